@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
@@ -33,11 +34,19 @@ final class SnapshotWriter {
 
   /**
    * Saves {@code handle} as {@code target}, which gets its name when it was forced and read back.
+   * If somebody deletes the temporary file, the save fails at the next piece, and frees its tree.
    */
   static void save(Path target, SnapshotHandle handle, Room room) throws IOException {
     Path temporary = target.resolveSibling(target.getFileName() + SnapshotName.TEMPORARY);
+    Room whileWanted =
+        bytes -> {
+          if (Files.notExists(temporary)) {
+            throw new NoSuchFileException(temporary.toString());
+          }
+          room.require(bytes);
+        };
     try {
-      write(temporary, handle, room, true);
+      write(temporary, handle, whileWanted, true);
       SnapshotReader.verify(temporary);
       DurableFiles.replace(temporary, target);
     } finally {

@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Props;
@@ -219,6 +221,25 @@ final class ChunkedSnapshotStoreTest {
     assertEquals(List.of(10L), kept());
     snapshots.save(whole);
     assertEquals(20, loaded());
+  }
+
+  /** Else its tree would stay in memory beside the one that is loaded. */
+  @Test
+  void whatNobodyOwnsAnyMoreEndsAtItsNextPiece() throws IOException {
+    save(10);
+    var written = new AtomicInteger();
+    SnapshotHandle.Tree tree =
+        pieces -> {
+          for (int i = 0; i < 5; i++) {
+            pieces.accept(Bytes.utf8("piece"));
+            written.incrementAndGet();
+            assertEquals(10, recovered());
+          }
+        };
+    var handle =
+        new SnapshotHandle(SnapshotFixture.meta(20), SnapshotFixture.owner(10, false), tree);
+    assertThrows(IOException.class, () -> snapshots.save(handle));
+    assertEquals(1, written.get());
   }
 
   private long recovered() {
