@@ -10,6 +10,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -24,7 +26,12 @@ final class GrpcAnswer {
   static final AsciiString CONTENT_TYPE = AsciiString.cached("content-type");
   private static final AsciiString STATUS = AsciiString.cached("grpc-status");
   private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");
-  private static final String OK = "200";
+  private static final AsciiString OK = AsciiString.cached("200");
+  private static final Status DONE = new Status(Code.OK, "");
+  private static final Http2Headers HEAD =
+      ReadOnlyHttp2Headers.serverHeaders(false, OK, CONTENT_TYPE, GRPC);
+  private static final Http2Headers SUCCESS =
+      ReadOnlyHttp2Headers.trailers(false, STATUS, AsciiString.cached("0"));
 
   /** Of one call, that may wait for its reader before more is made. */
   private static final int UNSENT_BYTES_MAX = 64 << 10;
@@ -35,7 +42,7 @@ final class GrpcAnswer {
   private final GrpcServer server;
   private final GrpcConnection connection;
   private final ChannelHandlerContext context;
-  private final int stream;
+  private final Http2Stream stream;
   private final Runnable hasRoomAgain;
   private boolean begun;
   private boolean ended;
@@ -48,7 +55,7 @@ final class GrpcAnswer {
       GrpcServer server,
       GrpcConnection connection,
       ChannelHandlerContext context,
-      int stream,
+      Http2Stream stream,
       Runnable hasRoomAgain) {
     this.server = server;
     this.connection = connection;
@@ -69,9 +76,10 @@ final class GrpcAnswer {
 
   /**
    * @param taken the room that it has already
+   * @param isLast the call succeeds with it
    * @return false if it takes too much room just now, and is not sent
    */
-  boolean send(Message message, Optional<AnswerRoom.Place> taken) {
+  boolean send(Message message, Optional<AnswerRoom.Place> taken, boolean isLast) {
     int length = message.encodedBytes();
     boolean needsPlace = connection.unsent(length) > AnswerRoom.SMALL_BYTES && taken.isEmpty();
     Optional<AnswerRoom.Place> place = needsPlace ? server.answers().take(length) : taken;
@@ -79,32 +87,52 @@ final class GrpcAnswer {
       connection.unsent(-length);
       return false;
     }
-    if (!begun) {
-      begun = true;
-      Http2Headers head = new DefaultHttp2Headers(false, 2).status(OK).set(CONTENT_TYPE, GRPC);
-      connection.encoder().writeHeaders(context, stream, head, 0, false, context.newPromise());
-    }
+    Optional<Http2Headers> head = begun ? Optional.empty() : Optional.of(HEAD);
+    begun = true;
     unsentBytes += length;
-    Bytes encoded = Protobuf.encode(message);
-    byte[] before = new byte[PREFIX_BYTES];
-    Unpooled.wrappedBuffer(before).setInt(1, length);
-    ByteBuf data = Unpooled.wrappedBuffer(before, encoded.unsafeArray());
     place.ifPresent(held -> held.awaitReader(this::crowdedOut));
+    Bytes encoded = Protobuf.encode(message);
+    ShortFrames frames = connection.shortFrames();
+    boolean isShort = frames.fits(stream, encoded);
+    ended = isLast && isShort;
+    ChannelFuture written =
+        isShort
+            ? frames.write(
+                context, stream, head, encoded, isLast ? Optional.of(SUCCESS) : Optional.empty())
+            : queue(head, encoded, place);
+    written.addListener(
+        sent -> {
+          place.ifPresent(AnswerRoom.Place::leave);
+          sent(length);
+        });
+    if (isLast) {
+      end(DONE, true);
+    }
+    return true;
+  }
+
+  /** Leaves it to Netty to send a message as the client makes room for it. */
+  private ChannelFuture queue(
+      Optional<Http2Headers> head, Bytes message, Optional<AnswerRoom.Place> place) {
+    head.ifPresent(fields -> write(fields, false));
+    byte[] before = new byte[PREFIX_BYTES];
+    Unpooled.wrappedBuffer(before).setInt(1, message.length());
+    ByteBuf data = Unpooled.wrappedBuffer(before, message.unsafeArray());
     while (data.readableBytes() > PIECE_BYTES_MAX) {
       write(data.readRetainedSlice(PIECE_BYTES_MAX))
           .addListener(sent -> place.ifPresent(held -> held.moved(PIECE_BYTES_MAX)));
     }
-    write(data)
-        .addListener(
-            sent -> {
-              place.ifPresent(AnswerRoom.Place::leave);
-              sent(length);
-            });
-    return true;
+    return write(data);
+  }
+
+  private void write(Http2Headers fields, boolean ends) {
+    connection.encoder().writeHeaders(context, stream.id(), fields, 0, ends, context.newPromise());
   }
 
   private ChannelFuture write(ByteBuf data) {
-    return connection.encoder().writeData(context, stream, data, 0, false, context.newPromise());
+    return connection
+        .encoder()
+        .writeData(context, stream.id(), data, 0, false, context.newPromise());
   }
 
   /**
@@ -112,7 +140,9 @@ final class GrpcAnswer {
    * nobody takes it for leave to repeat a write.
    */
   private void crowdedOut() {
-    context.executor().execute(() -> connection.reset(context, stream, Http2Error.INTERNAL_ERROR));
+    context
+        .executor()
+        .execute(() -> connection.reset(context, stream.id(), Http2Error.INTERNAL_ERROR));
   }
 
   private void sent(int length) {
@@ -140,19 +170,18 @@ final class GrpcAnswer {
     if (status.code() != Code.OK) {
       end.set(MESSAGE, escaped(status.message()));
     }
-    connection.encoder().writeHeaders(context, stream, end, 0, true, context.newPromise());
+    write(end, true);
     if (!clientHasEnded) {
       connection
           .encoder()
-          .writeRstStream(context, stream, Http2Error.NO_ERROR.code(), context.newPromise());
+          .writeRstStream(context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
     }
   }
 
   /** For what is no gRPC. */
   void refuse() {
     ended = true;
-    Http2Headers refusal = new DefaultHttp2Headers().status("415");
-    connection.encoder().writeHeaders(context, stream, refusal, 0, true, context.newPromise());
+    write(new DefaultHttp2Headers().status("415"), true);
   }
 
   /** The stream has gone, whatever was sent. */

@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
@@ -32,7 +33,6 @@ final class GrpcCall {
   private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
 
   private static final Status NO_LEADER = new Status(Code.UNAVAILABLE, "etcdserver: no leader");
-  private static final Status DONE = new Status(Code.OK, "");
 
   /** After which a message is offered again that found no room; then twice as long, and so on. */
   private static final int ROOM_MILLIS_MIN = 50;
@@ -77,7 +77,10 @@ final class GrpcCall {
   private boolean clientHasEnded;
 
   GrpcCall(
-      GrpcServer server, GrpcConnection connection, ChannelHandlerContext context, int stream) {
+      GrpcServer server,
+      GrpcConnection connection,
+      ChannelHandlerContext context,
+      Http2Stream stream) {
     this.server = server;
     this.connection = connection;
     this.context = context;
@@ -241,9 +244,7 @@ final class GrpcCall {
       case Reply.Failed(Status status) -> fail(status.code(), status.message());
       case Reply.Done done when answer.hasEnded() -> done.leave(); // the client has gone
       case Reply.Done(Message made, Optional<AnswerRoom.Place> place) -> {
-        if (answer.send(made, place)) {
-          answer.end(DONE, true);
-        } else {
+        if (!answer.send(made, place, true)) {
           fail(Code.UNAVAILABLE, "etcdserver: too many answers wait for their readers");
         }
       }
@@ -272,7 +273,7 @@ final class GrpcCall {
         streamed.end().ifPresent(this::end);
         break;
       }
-      if (!answer.send(next.get(), Optional.empty())) {
+      if (!answer.send(next.get(), Optional.empty(), false)) {
         long bytes = next.get().encodedBytes();
         if (server.answers().isEverRoomFor(bytes)) {
           streamed.takeBack();

@@ -5,6 +5,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
+import io.netty.handler.codec.http2.DefaultHttp2Connection;
+import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionDecoder;
@@ -15,6 +17,7 @@ import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.UniformStreamByteDistributor;
 import io.netty.handler.timeout.IdleStateEvent;
 import java.io.IOException;
 
@@ -37,6 +40,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
   private final GrpcServer server;
   private final Http2Connection.PropertyKey calls = connection().newKey();
+  private final ShortFrames shortFrames = new ShortFrames(this);
 
   /** Whether the client has said nothing since it was asked. */
   private boolean asked;
@@ -51,7 +55,11 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     Builder(GrpcServer server) {
       this.server = server;
-      server(true);
+      Http2Connection streams = new DefaultHttp2Connection(true);
+      // gRPC has no priorities, so no tree of them is kept.
+      var inTurn = new UniformStreamByteDistributor(streams);
+      streams.remote().flowController(new DefaultHttp2RemoteFlowController(streams, inTurn));
+      connection(streams);
       frameListener(new Http2FrameAdapter());
       gracefulShutdownTimeoutMillis(server.limits().stopGrace().toMillis());
       decoderEnforceMaxRstFramesPerWindow(STREAMS_MAX, RESETS_SECONDS);
@@ -115,7 +123,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
         ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean end) {
       Http2Stream stream = connection().stream(id);
       if (stream.getProperty(calls) == null) {
-        GrpcCall call = new GrpcCall(server, GrpcConnection.this, context, id);
+        GrpcCall call = new GrpcCall(server, GrpcConnection.this, context, stream);
         stream.setProperty(calls, call);
         call.begin(headers, server.callBegins());
       }
@@ -175,6 +183,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
               return true;
             });
     super.close(context, closed);
+  }
+
+  ShortFrames shortFrames() {
+    return shortFrames;
   }
 
   /** Ends a call without waiting for the client to read what was sent, or the end. */

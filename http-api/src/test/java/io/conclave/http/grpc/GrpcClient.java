@@ -24,6 +24,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersFrame;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2ResetFrame;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.codec.http2.Http2StreamChannelBootstrap;
 import io.netty.util.ReferenceCountUtil;
@@ -41,6 +42,10 @@ public final class GrpcClient implements AutoCloseable {
   private volatile boolean needsLeader;
 
   public GrpcClient(int port) throws InterruptedException {
+    this(port, Http2Settings.defaultSettings());
+  }
+
+  GrpcClient(int port, Http2Settings settings) throws InterruptedException {
     connection =
         new Bootstrap()
             .group(loop)
@@ -52,7 +57,7 @@ public final class GrpcClient implements AutoCloseable {
                     channel
                         .pipeline()
                         .addLast(
-                            Http2FrameCodecBuilder.forClient().build(),
+                            Http2FrameCodecBuilder.forClient().initialSettings(settings).build(),
                             new Http2MultiplexHandler(new ChannelInboundHandlerAdapter()));
                   }
                 })

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.http.grpc.GrpcClient.Answer;
 import io.conclave.http.routes.TestServer;
 import io.conclave.raft.core.Bytes;
+import io.netty.handler.codec.http2.Http2Settings;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -14,9 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** gRPC on the port of HTTP/1.1, also with clients that don't do what they should. */
 final class GrpcServerTest {
@@ -165,6 +169,29 @@ final class GrpcServerTest {
       }
       Message all = get("/many/").set("range_end", "/many0").set("count_only", true);
       assertEquals(200, client.call(RANGE, all).as("RangeResponse").number("count"));
+    }
+  }
+
+  /** Netty's client ends a connection whose windows are overrun, or whose tables differ. */
+  @ParameterizedTest
+  @CsvSource({"65535, 4096", "65535, 0", "1000, 40", "7, 4096"})
+  void shortAndLongAnswersKeepToTheSettingsOfTheClient(int window, int table) throws Exception {
+    var settings = Http2Settings.defaultSettings().initialWindowSize(window).headerTableSize(table);
+    List<Bytes> values =
+        Stream.of(1, 900, 1_900, 5_000).map(bytes -> Bytes.utf8("v".repeat(bytes))).toList();
+    try (var client = new GrpcClient(server.clientPort(), settings)) {
+      for (int i = 0; i < values.size(); i++) {
+        assertEquals("0", client.call(PUT, put("/sizes/" + i, values.get(i))).status());
+      }
+      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      for (int i = 0; i < 100; i++) {
+        Bytes request = Protobuf.encode(get("/sizes/" + i % values.size()));
+        answers.add(client.send(RANGE, List.of(GrpcClient.framed(request))));
+      }
+      for (int i = 0; i < answers.size(); i++) {
+        assertEquals(
+            values.get(i % values.size()), value(answers.get(i).get(20, TimeUnit.SECONDS)));
+      }
     }
   }
 
