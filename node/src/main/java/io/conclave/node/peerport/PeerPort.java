@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -157,7 +158,10 @@ public final class PeerPort implements AutoCloseable {
     try {
       for (Listen url : urls) {
         port.listeners.add(
-            listen(loops, url.address(), BACKLOG, channel -> port.admit(channel, url.tls())));
+            await(
+                url.address(),
+                loops.listenOnFirst(
+                    url.address(), BACKLOG, channel -> port.admit(channel, url.tls()))));
       }
     } catch (AddressUnavailable unavailable) {
       port.close();
@@ -170,8 +174,13 @@ public final class PeerPort implements AutoCloseable {
   public static Channel listen(
       EventLoops loops, InetSocketAddress address, int backlog, Consumer<Channel> accepted)
       throws AddressUnavailable {
+    return await(address, loops.listen(address, backlog, accepted));
+  }
+
+  private static Channel await(InetSocketAddress address, CompletionStage<Channel> listening)
+      throws AddressUnavailable {
     try {
-      return loops.listen(address, backlog, accepted).toCompletableFuture().join();
+      return listening.toCompletableFuture().join();
     } catch (CompletionException failed) {
       Throwable problem = failed.getCause();
       throw new AddressUnavailable(address, new IOException(problem.getMessage(), problem));
