@@ -73,6 +73,9 @@ public final class ChangeHistory {
   private long placeOf(long revision) {
     long low = changes.oldest();
     long high = changes.newest() + 1;
+    if (high - low > 2 && changes.at(high - 2).revision() < revision) {
+      low = high - 1; // watches that keep up ask for the newest, or for what follows it
+    }
     while (low < high) {
       long middle = (low + high) >>> 1;
       if (changes.at(middle).revision() < revision) {
