@@ -31,7 +31,7 @@ sealed interface FirstStep {
   }
 
   /** Write this first; the cluster begins with it, and the member with what {@code then} says. */
-  record Found(JournalEvent.Appended first, Run then) implements FirstStep {}
+  record WriteFirst(JournalEvent.Appended first, Run then) implements FirstStep {}
 
   record Refuse(ExitCode code, String reason) implements FirstStep {}
 
@@ -107,7 +107,7 @@ sealed interface FirstStep {
     var changed =
         new RecoveredState(
             event.hardState(), state.snapshot(), state.before(), log, state.clusterTime());
-    return new Found(event, new Run(changed, run.durableSeq(), run.tree(), true));
+    return new WriteFirst(event, new Run(changed, run.durableSeq(), run.tree(), true));
   }
 
   private static void tellOfForce(Membership before, KeySpace tree, MemberId self) {
@@ -123,12 +123,12 @@ sealed interface FirstStep {
 
   private static FirstStep ofEmptyJournal(MemberSetup setup) {
     return switch (setup.founding().beginning()) {
-      case Founding.Beginning.Found(Membership initial) -> {
+      case Founding.Beginning.NewCluster(Membership initial) -> {
         JournalEvent.Appended first = FirstEntry.event(initial.members().values());
         var state =
             new RecoveredState(
                 first.hardState(), Optional.empty(), first.before(), first.entries());
-        yield new Found(first, new Run(state, 0, emptyTree(setup), true));
+        yield new WriteFirst(first, new Run(state, 0, emptyTree(setup), true));
       }
       case Founding.Beginning.Join() -> new Run(RecoveredState.NOTHING, 0, emptyTree(setup), false);
       case Founding.Beginning.Over() ->
@@ -145,7 +145,7 @@ sealed interface FirstStep {
     return !state.entries().isEmpty()
         && state.entries().getFirst().payload()
             instanceof LogEntry.Payload.Bootstrap(Membership founders)
-        && founding.beginning() instanceof Founding.Beginning.Found(Membership expected)
+        && founding.beginning() instanceof Founding.Beginning.NewCluster(Membership expected)
         && !expected.equals(founders);
   }
 

@@ -14,7 +14,7 @@ public interface Founding {
      *
      * @param initial the log's first configuration, the same at all its members; contains this one
      */
-    record Found(Membership initial) implements Beginning {}
+    record NewCluster(Membership initial) implements Beginning {}
 
     /** The cluster exists and sends this member its log; until then it has no configuration. */
     record Join() implements Beginning {}

@@ -184,7 +184,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     }
     switch (FirstStep.after(recovered, setup)) {
       case FirstStep.Run run -> run(run);
-      case FirstStep.Found(JournalEvent.Appended event, FirstStep.Run then) -> {
+      case FirstStep.WriteFirst(JournalEvent.Appended event, FirstStep.Run then) -> {
         founded = Optional.of(then);
         journal.orElseThrow().tell(new Journal.Append(event, fromJournal));
       }

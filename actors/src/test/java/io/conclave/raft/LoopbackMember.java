@@ -262,7 +262,7 @@ final class LoopbackMember implements AutoCloseable {
       if (formed) {
         return new Beginning.Over();
       }
-      return founders.<Beginning>map(Beginning.Found::new).orElseGet(Beginning.Join::new);
+      return founders.<Beginning>map(Beginning.NewCluster::new).orElseGet(Beginning.Join::new);
     }
 
     @Override

@@ -21,16 +21,16 @@ final class OwnProposals {
 
   private final MemberIdentity identity;
   private final long patienceNanos;
-  private Mine introduction = Mine.NONE;
-  private Mine sync = Mine.NONE;
+  private Pending introduction = Pending.NONE;
+  private Pending sync = Pending.NONE;
   private boolean published;
 
   /**
    * One under way. It is over when the member's own tree shows it, not when it is told to be
    * applied: till then, what was due would seem to be due still.
    */
-  private static final class Mine implements Proposer {
-    private static final Mine NONE = new Mine();
+  private static final class Pending implements Proposer {
+    private static final Pending NONE = new Pending();
 
     static {
       NONE.failed = true;
@@ -74,7 +74,7 @@ final class OwnProposals {
     if (published && (!leads || !now.tree().clusterVersion().isEmpty())) {
       return Optional.empty();
     }
-    introduction = new Mine();
+    introduction = new Pending();
     Command next =
         published
             ? new Command.SetClusterVersion(CLUSTER_VERSION)
@@ -93,11 +93,11 @@ final class OwnProposals {
     if (sync.isUnderWay(now) || !now.tree().wantsSync(clusterTime)) {
       return Optional.empty();
     }
-    sync = new Mine();
+    sync = new Pending();
     return Optional.of(propose(new Command.Sync(), sync, nowNanos));
   }
 
-  private Request.Propose propose(Command command, Mine mine, long nowNanos) {
-    return new Request.Propose(CommandCodec.encode(command), nowNanos + patienceNanos, mine);
+  private Request.Propose propose(Command command, Pending pending, long nowNanos) {
+    return new Request.Propose(CommandCodec.encode(command), nowNanos + patienceNanos, pending);
   }
 }

@@ -204,7 +204,7 @@ public record Bootstrap(
       }
       return bootstrap
           .flatMap(Bootstrap::founders)
-          .<Beginning>map(Beginning.Found::new)
+          .<Beginning>map(Beginning.NewCluster::new)
           .orElseGet(Beginning.Over::new);
     }
 
