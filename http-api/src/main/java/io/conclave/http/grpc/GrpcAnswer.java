@@ -36,6 +36,9 @@ final class GrpcAnswer {
   /** Of one call, that may wait for its reader before more is made. */
   private static final int UNSENT_BYTES_MAX = 64 << 10;
 
+  /** What holds a message while it waits: buffers, a promise, its place. */
+  static final int HOLDER_BYTES = 512;
+
   /** So that a client which takes a long message slowly is seen to take it. */
   private static final int PIECE_BYTES_MAX = 64 << 10;
 
@@ -47,6 +50,9 @@ final class GrpcAnswer {
   private boolean begun;
   private boolean ended;
   private long unsentBytes;
+
+  /** A message is in Netty's queue, where it waits for the client's window. */
+  private boolean queued;
 
   /**
    * @param hasRoomAgain runs, in a turn of its own, when there is room after there was none
@@ -69,9 +75,9 @@ final class GrpcAnswer {
     return ended;
   }
 
-  /** False while the client has much to read. */
+  /** False while the client has much to read, or had no room for the last message. */
   boolean hasRoom() {
-    return unsentBytes < UNSENT_BYTES_MAX;
+    return !queued && unsentBytes < UNSENT_BYTES_MAX;
   }
 
   /**
@@ -82,7 +88,8 @@ final class GrpcAnswer {
   boolean send(Message message, Optional<AnswerRoom.Place> taken, boolean isLast) {
     int length = message.encodedBytes();
     boolean needsPlace = connection.unsent(length) > AnswerRoom.SMALL_BYTES && taken.isEmpty();
-    Optional<AnswerRoom.Place> place = needsPlace ? server.answers().take(length) : taken;
+    Optional<AnswerRoom.Place> place =
+        needsPlace ? server.answers().take(length + HOLDER_BYTES) : taken;
     if (needsPlace && place.isEmpty()) {
       connection.unsent(-length);
       return false;
@@ -95,6 +102,7 @@ final class GrpcAnswer {
     ShortFrames frames = connection.shortFrames();
     boolean isShort = frames.fits(stream, encoded);
     ended = isLast && isShort;
+    queued = !isShort;
     ChannelFuture written =
         isShort
             ? frames.write(
@@ -103,7 +111,7 @@ final class GrpcAnswer {
     written.addListener(
         sent -> {
           place.ifPresent(AnswerRoom.Place::leave);
-          sent(length);
+          sent(length, !isShort);
         });
     if (isLast) {
       end(DONE, true);
@@ -145,8 +153,9 @@ final class GrpcAnswer {
         .execute(() -> connection.reset(context, stream.id(), Http2Error.INTERNAL_ERROR));
   }
 
-  private void sent(int length) {
+  private void sent(int length, boolean wasQueued) {
     boolean hadRoom = hasRoom();
+    queued &= !wasQueued;
     unsentBytes -= length;
     connection.unsent(-length);
     if (!hadRoom && hasRoom() && !ended) {

@@ -274,7 +274,7 @@ final class GrpcCall {
         break;
       }
       if (!answer.send(next.get(), Optional.empty(), false)) {
-        long bytes = next.get().encodedBytes();
+        long bytes = next.get().encodedBytes() + GrpcAnswer.HOLDER_BYTES;
         if (server.answers().isEverRoomFor(bytes)) {
           streamed.takeBack();
           waitForRoom();

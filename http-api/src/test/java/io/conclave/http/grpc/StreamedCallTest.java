@@ -10,6 +10,7 @@ import io.conclave.http.transport.EventLoops;
 import io.conclave.http.wire.TransferRoom;
 import io.conclave.raft.core.Bytes;
 import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2Settings;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +39,7 @@ final class StreamedCallTest {
   private final AtomicInteger asked = new AtomicInteger();
   private final AtomicBoolean hasLeader = new AtomicBoolean(true);
   private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile int answerBytes = LARGE;
   private GrpcServer server;
   private int port;
   private GrpcClient client;
@@ -100,7 +102,7 @@ final class StreamedCallTest {
             return Optional.empty();
           }
           asked.incrementAndGet();
-          int bytes = left == TOO_LARGE ? 2 * ALL_ANSWERS : LARGE;
+          int bytes = left == TOO_LARGE ? 2 * ALL_ANSWERS : answerBytes;
           return Optional.of(
               Message.of("WatchResponse")
                   .set("watch_id", left--)
@@ -171,6 +173,20 @@ final class StreamedCallTest {
     stream.read(true);
     for (long each = all; each > 0; each--) {
       assertEquals(each, stream.next().number("watch_id"));
+    }
+  }
+
+  /** Each takes far more memory than it is long. */
+  @Test
+  void oneShortMessageWaitsForAClientWithoutAWindow() throws Exception {
+    answerBytes = 1;
+    var settings = Http2Settings.defaultSettings().initialWindowSize(0);
+    try (var stalled = new GrpcClient(port, settings)) {
+      stalled.open(WATCH).send(count(10_000));
+      GrpcStream behind = stalled.open(WATCH);
+      behind.send(count(TOO_LARGE));
+      assertTrue(behind.status().startsWith("8 "));
+      assertEquals(2, asked.get(), "one for each");
     }
   }
 
