@@ -22,10 +22,17 @@ public final class TransferRoom {
   private static final int PATIENCES_IN_IDLE_TIMEOUT = 100;
   private static final long PATIENCE_NANOS_MIN = 1_000_000_000;
 
+  /** For so long a count of what stands still is believed: there may be very many to look at. */
+  private static final long COUNT_NANOS = 50_000_000;
+
   private final ByteBudget budget;
   private final long patienceNanos;
   private final LongSupplier nanoTime;
   private final Set<Guest> awaited = ConcurrentHashMap.newKeySet();
+  private volatile Count counted;
+
+  /** Of the bytes that those hold whose client stands still. */
+  private record Count(long bytes, long nanos) {}
 
   /**
    * @param idleTimeout a hundredth of it, and at least a second, is how long a client may stand
@@ -36,6 +43,7 @@ public final class TransferRoom {
     this.patienceNanos =
         Math.max(PATIENCE_NANOS_MIN, idleTimeout.toNanos() / PATIENCES_IN_IDLE_TIMEOUT);
     this.nanoTime = nanoTime;
+    this.counted = new Count(0, nanoTime.getAsLong() - COUNT_NANOS);
   }
 
   /**
@@ -122,11 +130,18 @@ public final class TransferRoom {
 
     /** Nobody loses his room in vain. */
     private boolean takeFromOthers(long shared) {
-      long since = nanoTime.getAsLong() - patienceNanos;
+      long now = nanoTime.getAsLong();
+      long lacking = budget.taken() + shared - taken - bytesMax();
+      Count last = counted;
+      if (now - last.nanos < COUNT_NANOS && last.bytes < lacking) {
+        return false;
+      }
+      long since = now - patienceNanos;
       List<Guest> still =
           awaited.stream().filter(each -> each != this && each.movedNanos - since < 0).toList();
       long theirs = still.stream().mapToLong(each -> each.taken).sum();
-      if (budget.taken() - theirs + shared - taken > bytesMax()) {
+      counted = new Count(theirs, now);
+      if (theirs < lacking) {
         return false;
       }
       for (Guest other : still) {
