@@ -1,27 +1,40 @@
 package io.conclave.testkit.golden;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads JSON values out of a text, one after another. Besides numbers it accepts placeholders such
- * as {@code <idx:+1>}, which recordings have in their places.
+ * Reads JSON values out of a text, one after another. Recordings have placeholders such as {@code
+ * <idx:+1>} in the place of numbers: Jackson is shown as many digits, and each leaf is spelled as
+ * in the text.
  */
 final class JsonParser {
-  private static final Pattern LITERAL =
-      Pattern.compile(
-          "true|false|null|-?\\d+(?:\\.\\d+)?(?:[eE][+-]?\\d+)?|<[a-zA-Z0-9]+(?::[+-]?\\d+)?>");
-  private static final int DEPTH_MAX = 500;
+  private static final Pattern STRING_OR_PLACEHOLDER =
+      Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|(<[a-zA-Z0-9]+(?::[+-]?\\d+)?>)");
+  private static final JsonFactory JACKSON =
+      JsonFactory.builder()
+          .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(500).build())
+          .build();
 
   private final String text;
+  private final char[] shown;
   private int at;
-  private int depth;
 
   JsonParser(String text) {
     this.text = text;
+    this.shown = text.toCharArray();
+    for (Matcher found = STRING_OR_PLACEHOLDER.matcher(text); found.find(); ) {
+      if (found.start(1) >= 0) {
+        Arrays.fill(shown, found.start(), found.end(), '1');
+      }
+    }
   }
 
   /**
@@ -32,9 +45,8 @@ final class JsonParser {
   static Json parse(String text) {
     JsonParser parser = new JsonParser(text);
     Json value = parser.next();
-    parser.skipBlanks();
-    if (parser.at != text.length()) {
-      throw parser.refused("more than one value");
+    if (!text.substring(parser.at).isBlank()) {
+      throw new IllegalArgumentException("more than one value at " + parser.at);
     }
     return value;
   }
@@ -50,122 +62,48 @@ final class JsonParser {
    * @throws IllegalArgumentException when there is none
    */
   Json next() {
-    skipBlanks();
-    if (depth > DEPTH_MAX) {
-      throw refused("nested too deeply");
-    }
-    depth++;
-    Json value =
-        switch (peek()) {
-          case '{' -> new Json.Obj(list('}', this::member));
-          case '[' -> new Json.Arr(list(']', this::next));
-          case '"' -> string();
-          default -> literal();
-        };
-    depth--;
-    return value;
-  }
-
-  private <T> List<T> list(char close, Supplier<T> element) {
-    List<T> elements = new ArrayList<>();
-    at++;
-    skipBlanks();
-    if (peek() == close) {
-      at++;
-      return elements;
-    }
-    while (true) {
-      elements.add(element.get());
-      skipBlanks();
-      char c = peek();
-      at++;
-      if (c == close) {
-        return elements;
-      }
-      if (c != ',') {
-        throw refused("comma expected");
-      }
+    try (var tokens = JACKSON.createParser(shown, at, shown.length - at)) {
+      tokens.nextToken();
+      Json value = value(tokens);
+      boolean isLeaf = tokens.currentToken().isScalarValue();
+      at = start(tokens) + (isLeaf ? value.text().length() : 1);
+      return value;
+    } catch (IOException noJson) {
+      throw new IllegalArgumentException(noJson.getMessage(), noJson);
     }
   }
 
-  private Json.Member member() {
-    skipBlanks();
-    Json.Str name = string();
-    skipBlanks();
-    if (peek() != ':') {
-      throw refused("colon expected");
-    }
-    at++;
-    return new Json.Member(name.text(), name.value(), next());
-  }
-
-  private Json.Str string() {
-    if (peek() != '"') {
-      throw refused("string expected");
-    }
-    int from = at++;
-    while (peek() != '"') {
-      if (peek() < ' ') {
-        throw refused("string without an end");
-      }
-      at += peek() == '\\' ? 2 : 1;
-    }
-    at++;
-    return new Json.Str(text.substring(from, at), unescape(text.substring(from + 1, at - 1)));
-  }
-
-  private Json.Literal literal() {
-    Matcher matcher = LITERAL.matcher(text).region(at, text.length());
-    if (!matcher.lookingAt()) {
-      throw refused("value expected");
-    }
-    at = matcher.end();
-    return new Json.Literal(matcher.group());
-  }
-
-  private String unescape(String spelled) {
-    if (spelled.indexOf('\\') < 0) {
-      return spelled;
-    }
-    StringBuilder value = new StringBuilder();
-    for (int i = 0; i < spelled.length(); i++) {
-      char c = spelled.charAt(i);
-      if (c != '\\') {
-        value.append(c);
-        continue;
-      }
-      char escaped = spelled.charAt(++i);
-      switch (escaped) {
-        case 'n' -> value.append('\n');
-        case 'r' -> value.append('\r');
-        case 't' -> value.append('\t');
-        case 'b' -> value.append('\b');
-        case 'f' -> value.append('\f');
-        case '"', '\\', '/' -> value.append(escaped);
-        case 'u' -> {
-          if (i + 4 >= spelled.length()) {
-            throw refused("escape cut short");
-          }
-          value.append((char) Integer.parseInt(spelled.substring(i + 1, i + 5), 16));
-          i += 4;
+  private Json value(com.fasterxml.jackson.core.JsonParser tokens) throws IOException {
+    return switch (tokens.currentToken()) {
+      case null -> throw new IOException("value expected at " + at);
+      case START_OBJECT -> {
+        List<Json.Member> members = new ArrayList<>();
+        while (tokens.nextToken() != JsonToken.END_OBJECT) {
+          Json.Str name = (Json.Str) value(tokens);
+          tokens.nextToken();
+          members.add(new Json.Member(name.text(), name.value(), value(tokens)));
         }
-        default -> throw refused("unknown escape");
+        yield new Json.Obj(members);
       }
-    }
-    return value.toString();
+      case START_ARRAY -> {
+        List<Json> elements = new ArrayList<>();
+        while (tokens.nextToken() != JsonToken.END_ARRAY) {
+          elements.add(value(tokens));
+        }
+        yield new Json.Arr(elements);
+      }
+      case FIELD_NAME, VALUE_STRING -> {
+        String meant = tokens.getText();
+        Matcher spelled = STRING_OR_PLACEHOLDER.matcher(text);
+        spelled.find(start(tokens));
+        yield new Json.Str(spelled.group(), meant);
+      }
+      default ->
+          new Json.Literal(text.substring(start(tokens), start(tokens) + tokens.getTextLength()));
+    };
   }
 
-  private char peek() {
-    return at < text.length() ? text.charAt(at) : '\0';
-  }
-
-  void skipBlanks() {
-    while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-      at++;
-    }
-  }
-
-  private IllegalArgumentException refused(String why) {
-    return new IllegalArgumentException(why + " at " + at);
+  private int start(com.fasterxml.jackson.core.JsonParser tokens) {
+    return at + (int) tokens.currentTokenLocation().getCharOffset();
   }
 }
