@@ -68,7 +68,7 @@ class EtcdThreeClientsTest {
     cluster.close();
   }
 
-  private static boolean isInstalled(String tool) {
+  static boolean isInstalled(String tool) {
     return Stream.of(System.getenv("PATH").split(File.pathSeparator))
         .anyMatch(directory -> Files.isExecutable(Path.of(directory, tool)));
   }

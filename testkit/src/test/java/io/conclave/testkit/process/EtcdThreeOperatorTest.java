@@ -1,0 +1,113 @@
+package io.conclave.testkit.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What operators do with {@code etcdctl} of v3: members, status, hashes and alarms. */
+@Tag("slow")
+class EtcdThreeOperatorTest {
+  @TempDir private Path home;
+
+  @BeforeAll
+  static void needsEtcdctl() {
+    assumeTrue(EtcdThreeClientsTest.isInstalled("etcdctl"), "etcdctl is missing");
+  }
+
+  /** What it prints, errors too. */
+  private static String etcdctl(MemberProcess at, String... words) {
+    List<String> command =
+        new ArrayList<>(
+            List.of("etcdctl", "--command-timeout=60s", "--endpoints=" + at.clientUrl()));
+    command.addAll(List.of(words));
+    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    builder.environment().put("ETCDCTL_API", "3");
+    try (var printed = builder.start().getInputStream()) {
+      return new String(printed.readAllBytes(), UTF_8).strip();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void assertHas(String part, String printed) {
+    assertTrue(printed.contains(part), printed);
+  }
+
+  private static String hash(MemberProcess at) {
+    return etcdctl(at, "endpoint", "hashkv").split(", ")[1];
+  }
+
+  @Test
+  void aMemberIsAddedUpdatedAndRemoved() throws Exception {
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
+      cluster.form();
+      MemberProcess first = cluster.member(1);
+      MemberProcess second = cluster.prepareOneMore();
+      String empty = hash(first);
+      assertEquals("OK", etcdctl(first, "put", "/a", "1"));
+      assertNotEquals(empty, hash(first));
+
+      String mistyped = "--peer-urls=http://127.0.0.1:" + second.clientUrl().getPort();
+      String added = etcdctl(first, "member", "add", second.name(), mistyped);
+      assertHas(" added to cluster ", added);
+      String id = added.split(" +")[1];
+      String right = "--peer-urls=" + second.peerUrl();
+      assertHas(" updated in cluster ", etcdctl(first, "member", "update", id, right));
+      cluster.join(second, List.of(first));
+      cluster.awaitReady(List.of(second));
+      // The columns tell whether it leads, and whether it is a learner.
+      cluster.awaitFact(
+          "a voter", () -> etcdctl(second, "endpoint", "status").contains(", false, false, "));
+      assertHas(", true, false, ", etcdctl(first, "endpoint", "status"));
+      assertEquals("/a\n1", etcdctl(second, "get", "/a"));
+      assertEquals(hash(first), hash(second));
+
+      assertHas(" removed from cluster ", etcdctl(first, "member", "remove", id));
+      assertEquals(1, etcdctl(first, "member", "list").lines().count());
+    }
+  }
+
+  @Test
+  void theAlarmLastsWhileWritesAreRefused() throws Exception {
+    var small = LaunchCommand.member(List.of("-Dconclave.keyspace.tree-bytes-max=1MiB"));
+    try (var cluster = ProcessCluster.prepare(small, 1, home)) {
+      cluster.form();
+      MemberProcess member = cluster.member(1);
+      assertEquals("", etcdctl(member, "alarm", "list"));
+      int keys = 0;
+      for (int bytes = 100_000; bytes > 0; bytes /= 4) {
+        while (etcdctl(member, "put", "/full/" + keys++, "v".repeat(bytes)).equals("OK")) {
+          assertTrue(keys < 100, "more than the limit is stored");
+        }
+      }
+      assertHas("database space exceeded", etcdctl(member, "put", "/full/last", "v"));
+      assertHas("alarm:NOSPACE", etcdctl(member, "alarm", "list"));
+      assertHas("alarm:NOSPACE", etcdctl(member, "endpoint", "status"));
+      etcdctl(member, "del", "--prefix", "/full/");
+      assertEquals("", etcdctl(member, "alarm", "list"));
+    }
+  }
+
+  @Test
+  void withoutV3AMemberIsEtcdTwo() throws Exception {
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
+      cluster.form("--v3", "off");
+      MemberProcess member = cluster.member(1);
+      assertHas("\"etcdserver\":\"2.3.8\"", ProcessCluster.ask(member, "/version"));
+      assertHas("Error: ", etcdctl(member, "--command-timeout=1s", "put", "/a", "1"));
+      assertHas("Key not found", ProcessCluster.ask(member, "/v2/keys/a"));
+    }
+  }
+}
