@@ -22,7 +22,7 @@ public enum Flag {
   NAME(Section.MEMBER, TEXT, "default", "Name of this member."),
   DATA_DIR(Section.MEMBER, TEXT, "", "Directory of the data; if empty, <name>.etcd."),
   WAL_DIR(Section.MEMBER, TEXT, "", "Directory of the journal, if it shall not be in data-dir."),
-  SNAPSHOT_COUNT(Section.MEMBER, NUMBER, "10000", "Applied entries between two snapshots."),
+  SNAPSHOT_COUNT(Section.MEMBER, NUMBER, "10000", "Least entries between two snapshots."),
   HEARTBEAT_INTERVAL(Section.MEMBER, NUMBER, "100", "Time between heartbeats, in ms."),
   ELECTION_TIMEOUT(
       Section.MEMBER, NUMBER, "1000", "Time without a leader before an election, in ms."),
