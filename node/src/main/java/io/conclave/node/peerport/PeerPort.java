@@ -157,11 +157,13 @@ public final class PeerPort implements AutoCloseable {
     PeerPort port = new PeerPort(targets, limits, events);
     try {
       for (Listen url : urls) {
+        InetSocketAddress address = url.address();
+        Consumer<Channel> admit = channel -> port.admit(channel, url.tls());
+        // Strangers' handshakes take long: the loop of the heartbeats must not get them all.
         port.listeners.add(
-            await(
-                url.address(),
-                loops.listenOnFirst(
-                    url.address(), BACKLOG, channel -> port.admit(channel, url.tls()))));
+            url.tls()
+                ? listen(loops, address, BACKLOG, admit)
+                : await(address, loops.listenOnFirst(address, BACKLOG, admit)));
       }
     } catch (AddressUnavailable unavailable) {
       port.close();
