@@ -87,8 +87,8 @@ public final class ClusterClient {
       return new Request("GET", target, Map.of(), Bytes.EMPTY);
     }
 
-    /** Whether it may be sent again when nobody knows what became of it. */
-    boolean isSafe() {
+    /** Whether a request may be sent again when nobody knows what became of it. */
+    public static boolean isSafe(String method) {
       return method.equals("GET") || method.equals("HEAD");
     }
 
@@ -202,7 +202,7 @@ public final class ClusterClient {
         exchange.close();
         last = failed;
         failures.add(endpoints.get(at) + ": " + reason(failed));
-        maybeDone = exchange.sent() && !request.isSafe();
+        maybeDone = exchange.sent() && !Request.isSafe(request.method());
       }
     }
     throw new Unanswered(

@@ -276,7 +276,7 @@ public final class Exchange implements AutoCloseable {
     for (Map.Entry<String, String> header : request.headers().entrySet()) {
       line(head, header.getKey(), header.getValue());
     }
-    if (!request.isSafe() || !request.body().isEmpty()) {
+    if (!Request.isSafe(request.method()) || !request.body().isEmpty()) {
       line(head, "Content-Length", Integer.toString(request.body().length()));
     }
     try {

@@ -1,5 +1,6 @@
 package io.conclave.http;
 
+import io.conclave.log.LogInterval;
 import io.conclave.raft.MemberView;
 import java.time.Duration;
 import java.util.Set;
@@ -16,7 +17,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class SlowRequests {
   private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
-  private static final long INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
   private static final int PATH_CHARS_MAX = 200;
 
   /** What watches the member: the first scrape after a start loads classes, and nobody waits. */
@@ -24,7 +24,7 @@ public final class SlowRequests {
 
   private final MemberGateways gateways;
   private final long slowNanos;
-  private final AtomicLong toldNanos = new AtomicLong(System.nanoTime() - INTERVAL_NANOS);
+  private final LogInterval lines = new LogInterval(Duration.ofSeconds(1));
   private final AtomicLong untold = new AtomicLong();
 
   /**
@@ -53,9 +53,7 @@ public final class SlowRequests {
   }
 
   private void tell(HttpRequest request, RequestTarget target, HttpResponse response, long nanos) {
-    long now = System.nanoTime();
-    long before = toldNanos.get();
-    if (now - before < INTERVAL_NANOS || !toldNanos.compareAndSet(before, now)) {
+    if (!lines.isDue()) {
       untold.incrementAndGet();
       return;
     }

@@ -2,6 +2,7 @@ package io.conclave.node;
 
 import io.conclave.http.HttpServer;
 import io.conclave.http.MemberUrl;
+import io.conclave.log.Causes;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.peerport.AddressUnavailable;
@@ -15,7 +16,6 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
@@ -81,15 +81,12 @@ final class ListenCheck {
 
   /** Why a server could not bind, though the check had been fine. */
   static String problem(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    Throwable deepest = cause;
-    while (deepest.getCause() != null) {
-      deepest = deepest.getCause();
-    }
+    Throwable cause = Causes.unwrapped(failure);
     if (cause instanceof AddressUnavailable) {
       return cause.getMessage();
     }
-    return cause instanceof HttpServer.BindFailed bind && deepest instanceof IOException reason
+    return cause instanceof HttpServer.BindFailed bind
+            && Causes.root(cause) instanceof IOException reason
         ? new AddressUnavailable(
                 new InetSocketAddress(bind.url().getHost(), bind.url().getPort()), reason)
             .getMessage()

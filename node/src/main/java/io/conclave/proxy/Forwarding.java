@@ -8,6 +8,7 @@ import static io.netty.handler.codec.http.HttpHeaderNames.ORIGIN;
 import static io.netty.handler.codec.http.HttpHeaderNames.TRANSFER_ENCODING;
 import static io.netty.handler.codec.http.HttpHeaderNames.VIA;
 
+import io.conclave.client.ClusterClient;
 import io.conclave.http.wire.Exchange;
 import io.conclave.http.wire.Exchanges;
 import io.conclave.http.wire.Head;
@@ -408,14 +409,13 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       exchange.cut(); // another member would not tell what has happened meanwhile
       return;
     }
-    boolean isSafe = request.method().equals("GET") || request.method().equals("HEAD");
     if (connection.isReused()) {
       untried.push(connection.endpoint());
     } else {
       endpoints.failed(connection.endpoint());
       tried++;
     }
-    if (!isSafe || bodySent) {
+    if (!ClusterClient.Request.isSafe(request.method()) || bodySent) {
       tried = Math.max(tried, 1);
       untried.clear();
     }

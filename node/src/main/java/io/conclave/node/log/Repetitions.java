@@ -4,10 +4,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
+import io.conclave.log.LogInterval;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Marker;
 
 /**
@@ -21,13 +21,12 @@ public final class Repetitions extends TurboFilter {
   private static final String ACCEPT = "Accept error";
   private static final String ARTERY = "org.apache.pekko.remote.artery.";
   private static final String CONNECTS_AGAIN = "failed. Restarting it.";
-  private static final Duration ACCEPT_TOLD_EVERY = Duration.ofSeconds(10);
   private static final Duration ARTERY_TOLD_EVERY = Duration.ofMinutes(1);
 
-  private final AtomicLong accepting = new AtomicLong(System.nanoTime());
+  private final LogInterval accepting = new LogInterval(Duration.ofSeconds(10));
 
   /** By the class that warns. */
-  private final Map<String, AtomicLong> artery = new ConcurrentHashMap<>();
+  private final Map<String, LogInterval> artery = new ConcurrentHashMap<>();
 
   @Override
   public FilterReply decide(
@@ -46,9 +45,7 @@ public final class Repetitions extends TurboFilter {
       if ((isWhole ? format : String.valueOf(arguments[0])).contains(CONNECTS_AGAIN)) {
         return FilterReply.DENY;
       }
-      long now = System.nanoTime();
-      return isTime(
-              artery.computeIfAbsent(name, first -> new AtomicLong(now)), now, ARTERY_TOLD_EVERY)
+      return artery.computeIfAbsent(name, first -> new LogInterval(ARTERY_TOLD_EVERY)).isDue()
           ? FilterReply.NEUTRAL
           : FilterReply.DENY;
     }
@@ -58,7 +55,7 @@ public final class Repetitions extends TurboFilter {
         || !format.startsWith(ACCEPT)) {
       return FilterReply.NEUTRAL;
     }
-    if (isTime(accepting, System.nanoTime(), ACCEPT_TOLD_EVERY)) {
+    if (accepting.isDue()) {
       logger
           .getLoggerContext()
           .getLogger(Repetitions.class)
@@ -67,10 +64,5 @@ public final class Repetitions extends TurboFilter {
           .log("can't accept connections");
     }
     return FilterReply.DENY;
-  }
-
-  private static boolean isTime(AtomicLong tellAtNanos, long now, Duration every) {
-    long tellAt = tellAtNanos.get();
-    return now - tellAt >= 0 && tellAtNanos.compareAndSet(tellAt, now + every.toNanos());
   }
 }

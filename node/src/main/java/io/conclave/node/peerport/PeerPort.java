@@ -1,6 +1,7 @@
 package io.conclave.node.peerport;
 
 import io.conclave.http.transport.EventLoops;
+import io.conclave.log.LogInterval;
 import io.conclave.raft.peer.PeerEnvelope;
 import io.conclave.raft.peer.PeerLane;
 import io.netty.channel.Channel;
@@ -15,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -38,7 +38,6 @@ import org.slf4j.LoggerFactory;
 public final class PeerPort implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerPort.class);
   private static final int BACKLOG = 1024;
-  private static final Duration TLS_TOLD_EVERY = Duration.ofMinutes(1);
 
   private final Targets targets;
   private final Limits limits;
@@ -53,7 +52,7 @@ public final class PeerPort implements AutoCloseable {
   private final Map<Refused, LongAdder> refused =
       Stream.of(Refused.values())
           .collect(Collectors.toUnmodifiableMap(Function.identity(), why -> new LongAdder()));
-  private final AtomicLong tlsToldNanos = new AtomicLong(System.nanoTime());
+  private final LogInterval tlsFailures = new LogInterval(Duration.ofMinutes(1));
   private volatile boolean closed;
 
   /** One peer URL of this member. */
@@ -294,9 +293,7 @@ public final class PeerPort implements AutoCloseable {
   /** A failed TLS is counted each time, and told once a minute with what came since. */
   void countTls(InetSocketAddress remote, Refused why, String reason) {
     count(remote, why);
-    long now = System.nanoTime();
-    long tellAt = tlsToldNanos.get();
-    if (now - tellAt >= 0 && tlsToldNanos.compareAndSet(tellAt, now + TLS_TOLD_EVERY.toNanos())) {
+    if (tlsFailures.isDue()) {
       LOG.atWarn()
           .addKeyValue("remote", remote)
           .addKeyValue("reason", reason)
