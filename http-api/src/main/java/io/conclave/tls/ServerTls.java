@@ -1,5 +1,8 @@
 package io.conclave.tls;
 
+import io.conclave.http.transport.HandshakeTurns;
+import io.conclave.log.Causes;
+import io.conclave.log.LogInterval;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -27,7 +30,6 @@ import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
@@ -71,7 +73,6 @@ public final class ServerTls implements AutoCloseable {
           "h2");
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
-  private static final Duration TELL_EVERY = Duration.ofMinutes(1);
 
   /** Why a connection failed that was told to use {@code https}. */
   private static final Exception PLAIN = new NotSslRecordException("HTTP");
@@ -79,7 +80,7 @@ public final class ServerTls implements AutoCloseable {
   private static final AttributeKey<String> COMMON_NAME = AttributeKey.valueOf("common-name");
 
   private final LongAdder refused = new LongAdder();
-  private final AtomicLong tellAtNanos = new AtomicLong(System.nanoTime());
+  private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
   private final boolean demandsCertificate;
   private final LiveTls<SslContext> live;
 
@@ -114,7 +115,8 @@ public final class ServerTls implements AutoCloseable {
                 meet(connection, tls.engine().getSession());
               }
             });
-    connection.pipeline().addFirst(plain, tls);
+    HandshakeTurns.secure(connection, tls);
+    connection.pipeline().addFirst(plain);
   }
 
   /** Whom the certificate of the other side names; "" without one, or before it was judged. */
@@ -168,9 +170,7 @@ public final class ServerTls implements AutoCloseable {
 
   private void failed(SocketAddress remote, Throwable cause) {
     refused.increment();
-    long now = System.nanoTime();
-    long tellAt = tellAtNanos.get();
-    if (now - tellAt >= 0 && tellAtNanos.compareAndSet(tellAt, now + TELL_EVERY.toNanos())) {
+    if (refusals.isDue()) {
       LOG.atWarn()
           .addKeyValue("remote", remote)
           .addKeyValue("reason", reason(cause))
@@ -181,10 +181,7 @@ public final class ServerTls implements AutoCloseable {
 
   /** The first cause, from OpenSSL without what it is called there: PEER_DID_NOT_RETURN_A_... */
   private static String reason(Throwable cause) {
-    Throwable first = cause;
-    while (first.getCause() != null && first.getCause() != first) {
-      first = first.getCause();
-    }
+    Throwable first = Causes.root(cause);
     String text = String.valueOf(first.getMessage());
     return switch (first) {
       case ClosedChannelException gone -> "the client went";

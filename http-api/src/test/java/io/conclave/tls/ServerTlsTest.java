@@ -334,6 +334,25 @@ final class ServerTlsTest {
     }
   }
 
+  /** The request and its end come while the last step of the handshake waits for its turn. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aClientMayCloseItsSideBehindItsFirstRequest(boolean demandsCertificate) throws Exception {
+    SSLSocketFactory tls = socketsOfAlice();
+    try (Served served = Served.by(demandsCertificate)) {
+      for (int i = 0; i < 20; i++) {
+        try (Socket below = served.connect(new byte[0]);
+            Socket client = tls.createSocket(below, "localhost", served.port(), false)) {
+          client.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+          below.shutdownOutput();
+          String status =
+              new String(client.getInputStream().readNBytes(12), StandardCharsets.UTF_8);
+          assertEquals("HTTP/1.1 200", status);
+        }
+      }
+    }
+  }
+
   @Test
   void plainHttpIsToldSo() throws Exception {
     try (Served served = Served.by(true);

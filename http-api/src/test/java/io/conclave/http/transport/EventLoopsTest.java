@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A sync may block a loop that serves one connection, and nobody else. */
+/** Who may keep a loop waiting: a sync only where there is one connection, many jobs nowhere. */
 @Timeout(120)
 final class EventLoopsTest {
   private final ActorTestKit kit = ActorTestKit.create("loops", ConfigFactory.load("test-server"));
@@ -118,6 +118,35 @@ final class EventLoopsTest {
       order.add(syncs.poll(30, TimeUnit.SECONDS));
     }
     assertTrue(order.indexOf("turn") < 10, order.toString());
+  }
+
+  @Test
+  void jobsThatShareAPlaceLetOtherTasksHaveTurns() throws Exception {
+    EventLoop loop = loopOfNewClient();
+    Turns turns = new Turns(loop, () -> {});
+    Runnable withdrawn = step("withdrawn");
+    loop.execute(
+        () -> {
+          turns.add(withdrawn);
+          turns.add(step("second"));
+          turns.addFirst(step("first"));
+          turns.remove(withdrawn);
+          loop.execute(step("other task"));
+        });
+    for (String expected : List.of("first", "other task", "second")) {
+      assertEquals(expected, syncs.poll(30, TimeUnit.SECONDS));
+    }
+  }
+
+  /** Takes longer than a turn. */
+  private Runnable step(String name) {
+    return () -> {
+      long endNanos = System.nanoTime() + 2 * EventLoops.TASKS_NANOS_MAX;
+      while (System.nanoTime() - endNanos < 0) {
+        Thread.onSpinWait();
+      }
+      syncs.add(name);
+    };
   }
 
   private EventLoop loopOfNewClient() throws Exception {

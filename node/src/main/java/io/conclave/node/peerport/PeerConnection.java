@@ -1,6 +1,7 @@
 package io.conclave.node.peerport;
 
 import io.conclave.http.transport.EventLoops;
+import io.conclave.http.transport.HandshakeTurns;
 import io.conclave.node.peerport.PeerPort.Refused;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -191,7 +192,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
       if (PeerTls.isFor(MessageStreams.PROTOCOL, hello)) {
         tls = false;
         secured = true;
-        channel.pipeline().addFirst(to.tls().serverHandler());
+        HandshakeTurns.secure(channel, to.tls().serverHandler());
         passThrough();
       } else if (PeerTls.isFor(PeerTls.PROTOCOL, hello)) {
         to.tls().expect(hello, this);

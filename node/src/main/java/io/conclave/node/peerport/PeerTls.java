@@ -118,16 +118,12 @@ public final class PeerTls implements AutoCloseable {
   Optional<ChannelHandler> clientHandler(String address, String host, int port) {
     return isPlain.test(address)
         ? Optional.empty()
-        : Optional.of(handler(engine(host, port, true, MessageStreams.PROTOCOL)));
+        : Optional.of(new SslHandler(engine(host, port, true, MessageStreams.PROTOCOL)));
   }
 
   /** For a connection that a member has made; {@link #checkMember} must follow. */
-  ChannelHandler serverHandler() {
-    return handler(engine("", 0, false, MessageStreams.PROTOCOL));
-  }
-
-  private static ChannelHandler handler(SSLEngine engine) {
-    return new SslHandler(engine);
+  SslHandler serverHandler() {
+    return new SslHandler(engine("", 0, false, MessageStreams.PROTOCOL));
   }
 
   /**
