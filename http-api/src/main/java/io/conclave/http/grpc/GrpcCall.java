@@ -43,6 +43,7 @@ final class GrpcCall {
   private final GrpcConnection connection;
   private final ChannelHandlerContext context;
   private final GrpcAnswer answer;
+  private final Runnable sending = this::takeTurn;
 
   /** Null if there is none of that name. */
   private EtcdApi.Call called;
@@ -93,7 +94,7 @@ final class GrpcCall {
    */
   void begin(Http2Headers headers, boolean hasPlace) {
     if (!hasPlace) {
-      fail(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+      end(Status.TOO_MANY_REQUESTS);
       return;
     }
     CharSequence type = headers.get(GrpcAnswer.CONTENT_TYPE);
@@ -157,7 +158,7 @@ final class GrpcCall {
     }
     if (streamed != null && prefixBytes == 0) {
       streamed.clientEnds();
-      sendMore();
+      wakeUp();
     } else {
       fail(Code.INTERNAL, "the request has ended before its message");
     }
@@ -184,7 +185,7 @@ final class GrpcCall {
       boolean isWhole = messageBytes + more == wantedBytes;
       // One connection may have thousands that wait for the rest: then all of it counts.
       if (!room.hold(isWhole ? larger : TransferRoom.OWN_BYTES + larger, true)) {
-        fail(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+        end(Status.TOO_MANY_REQUESTS);
         return;
       }
       into = Arrays.copyOf(into, larger);
@@ -193,7 +194,7 @@ final class GrpcCall {
     data.readBytes(into, messageBytes, more);
     messageBytes += more;
     if (room.isOut()) {
-      fail(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+      end(Status.TOO_MANY_REQUESTS);
     }
   }
 
@@ -201,7 +202,7 @@ final class GrpcCall {
     taken = streamed == null;
     byte[] whole = message;
     if (!room.hold(wantedBytes, false) || whole.length < wantedBytes) {
-      fail(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+      end(Status.TOO_MANY_REQUESTS);
       return;
     }
     calling = true;
@@ -215,7 +216,7 @@ final class GrpcCall {
         reply.whenComplete(this::answerSoon);
       } else {
         streamed.receive(request);
-        sendMore();
+        wakeUp();
       }
     } catch (MalformedMessage malformed) {
       fail(
@@ -250,7 +251,7 @@ final class GrpcCall {
       }
     }
     if (!calling) {
-      connection.flush(context); // else that happens behind all that it has read
+      connection.flushSoon(context); // else that happens behind all that it has read
     }
   }
 
@@ -258,15 +259,21 @@ final class GrpcCall {
   private void wakeUp() {
     if (!context.executor().inEventLoop()) {
       context.executor().execute(this::wakeUp);
-    } else if (!calling) {
+    } else if (!answer.hasEnded()) {
+      connection.turns().add(sending);
+    }
+  }
+
+  private void takeTurn() {
+    try {
       sendMore();
-      connection.flush(context);
+    } catch (RuntimeException bug) {
+      fail(Code.INTERNAL, "etcdserver: " + bug);
     }
   }
 
   /** Asks the streamed call for all that the client has room for. */
   private void sendMore() {
-    calling = true;
     while (!answer.hasEnded() && answer.hasRoom() && !waitsForRoom) {
       Optional<Message> next = streamed.next();
       if (next.isEmpty()) {
@@ -285,7 +292,6 @@ final class GrpcCall {
       }
       roomMillis = ROOM_MILLIS_MIN;
     }
-    calling = false;
   }
 
   private void waitForRoom() {
@@ -334,6 +340,7 @@ final class GrpcCall {
     message = new byte[0];
     room.leave();
     if (streamed != null) {
+      connection.turns().remove(sending);
       streamed.close();
       streamed = null;
     }

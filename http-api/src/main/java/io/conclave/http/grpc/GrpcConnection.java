@@ -1,5 +1,8 @@
 package io.conclave.http.grpc;
 
+import io.conclave.http.AnswerRoom;
+import io.conclave.http.transport.EventLoops;
+import io.conclave.http.transport.Turns;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -37,10 +40,14 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
   private static final long HEADERS_BYTES_MAX = 8 << 10;
   private static final long PING = 1;
+  private static final Runnable NOTHING = () -> {};
 
   private final GrpcServer server;
   private final Http2Connection.PropertyKey calls = connection().newKey();
   private final ShortFrames shortFrames = new ShortFrames(this);
+
+  /** Of its streamed calls. A few bytes can ask for all of the history, and so can each call. */
+  private Turns turns;
 
   /** Whether the client has said nothing since it was asked. */
   private boolean asked;
@@ -143,9 +150,35 @@ final class GrpcConnection extends Http2ConnectionHandler {
   }
 
   @Override
+  public void handlerAdded(ChannelHandlerContext context) throws Exception {
+    turns = new Turns(context.executor(), () -> flush(context));
+    super.handlerAdded(context);
+  }
+
+  /**
+   * A client whose calls took long to begin is read again behind the loop's tasks. Else it would
+   * fill their queue faster than they are done, and all others would wait at its end.
+   */
+  @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
     asked = false;
+    long begunNanos = System.nanoTime();
     super.channelRead(context, message);
+    if (System.nanoTime() - begunNanos > EventLoops.TASKS_NANOS_MAX
+        && context.channel().config().isAutoRead()) {
+      context.channel().config().setAutoRead(false);
+      turns.add(() -> context.channel().config().setAutoRead(true));
+    }
+  }
+
+  /** Netty would ask for the next read even so. */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+    if (context.channel().config().isAutoRead()) {
+      super.channelReadComplete(context);
+    } else {
+      flush(context);
+    }
   }
 
   @Override
@@ -183,6 +216,20 @@ final class GrpcConnection extends Http2ConnectionHandler {
               return true;
             });
     super.close(context, closed);
+  }
+
+  /** What is written in one turn goes to the socket together. */
+  Turns turns() {
+    return turns;
+  }
+
+  /** Answers that are ready together share a write, as long as they need no room for that. */
+  void flushSoon(ChannelHandlerContext context) {
+    if (connection().numActiveStreams() <= 1 || unsentBytes > AnswerRoom.SMALL_BYTES / 2) {
+      flush(context);
+    } else {
+      turns.add(NOTHING);
+    }
   }
 
   ShortFrames shortFrames() {

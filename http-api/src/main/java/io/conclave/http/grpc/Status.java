@@ -6,6 +6,9 @@ import java.util.Locale;
  * Why a call has failed: the number that gRPC gives it, and etcd's words. Clients decide by both.
  */
 public record Status(Code code, String message) {
+  public static final Status TOO_MANY_REQUESTS =
+      new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+
   /** As clients in Go write it, and etcd where it has no place for a status. */
   public String inWords() {
     StringBuilder name = new StringBuilder();

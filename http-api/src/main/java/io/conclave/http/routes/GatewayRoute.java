@@ -79,7 +79,7 @@ final class GatewayRoute implements RequestHandler {
   private CompletionStage<HttpResponse> answer(
       EtcdApi.Call call, Optional<Bytes> body, HttpRequest request) {
     if (body.isEmpty()) {
-      return failed(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+      return failed(Code.RESOURCE_EXHAUSTED, Status.TOO_MANY_REQUESTS.message());
     }
     if (body.get().length() > JSON_GROWTH * requestBytesMax) {
       return tooLarge();

@@ -10,6 +10,7 @@ import io.conclave.http.transport.EventLoops;
 import io.conclave.http.wire.TransferRoom;
 import io.conclave.raft.core.Bytes;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Settings;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,6 +42,8 @@ final class StreamedCallTest {
   private final AtomicBoolean hasLeader = new AtomicBoolean(true);
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile int answerBytes = LARGE;
+  private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
+  private volatile Runnable whenAsked = () -> {};
   private GrpcServer server;
   private int port;
   private GrpcClient client;
@@ -56,7 +60,13 @@ final class StreamedCallTest {
             hasLeader::get);
     Channel listener =
         loops
-            .listen(new InetSocketAddress("127.0.0.1", 0), 16, server::accept)
+            .listen(
+                new InetSocketAddress("127.0.0.1", 0),
+                16,
+                connection -> {
+                  accepted.complete(connection);
+                  server.accept(connection);
+                })
             .toCompletableFuture()
             .get();
     port = ((InetSocketAddress) listener.localAddress()).getPort();
@@ -102,6 +112,7 @@ final class StreamedCallTest {
             return Optional.empty();
           }
           asked.incrementAndGet();
+          whenAsked.run();
           int bytes = left == TOO_LARGE ? 2 * ALL_ANSWERS : answerBytes;
           return Optional.of(
               Message.of("WatchResponse")
@@ -209,6 +220,51 @@ final class StreamedCallTest {
       stream.send(count(1));
       assertEquals(1, stream.next().number("watch_id"));
     }
+  }
+
+  /** A watch from the past may have the whole history to look through. */
+  @Test
+  void othersHaveTheirTurnsBetweenTheCallsOfOneConnection() throws Exception {
+    int calls = 20;
+    answerBytes = 1;
+    var askedBeforeOthers = new CompletableFuture<Integer>();
+    var allSent = new CompletableFuture<Void>();
+    List<GrpcStream> streams = new ArrayList<>();
+    for (int i = 0; i < calls; i++) {
+      streams.add(client.open(WATCH));
+    }
+    streams.getFirst().send(count(1));
+    streams.getFirst().next();
+    EventLoop loop = accepted.join().eventLoop();
+    loop.execute(allSent::join);
+    whenAsked =
+        () -> {
+          loop.execute(() -> askedBeforeOthers.complete(asked.get() - 1));
+          LockSupport.parkNanos(2 * EventLoops.TASKS_NANOS_MAX);
+        };
+    try {
+      for (GrpcStream stream : streams) {
+        stream.send(count(1));
+      }
+      client.open(WATCH); // waits for the client's thread
+    } finally {
+      allSent.complete(null);
+    }
+    for (GrpcStream stream : streams) {
+      assertEquals(1, stream.next().number("watch_id"));
+    }
+    assertTrue(askedBeforeOthers.get() < calls / 2, "in a row: " + askedBeforeOthers.get());
+  }
+
+  @Test
+  void aServiceThatFailsEndsIt() throws Exception {
+    whenAsked =
+        () -> {
+          throw new IllegalStateException("planted");
+        };
+    GrpcStream stream = client.open(WATCH);
+    stream.send(count(1));
+    assertEquals("13 etcdserver: java.lang.IllegalStateException: planted", stream.status());
   }
 
   @Test

@@ -50,7 +50,7 @@ final class KeepAlive implements StreamedCall {
         open++;
       }
     } else {
-      failed(new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"));
+      failed(Status.TOO_MANY_REQUESTS);
     }
   }
 

@@ -170,6 +170,9 @@ public final class WatchCalls {
 
     @Override
     public void receive(Message request) {
+      if (end.isPresent()) {
+        return;
+      }
       request.message("create_request").ifPresent(this::create);
       request
           .message("cancel_request")
@@ -177,7 +180,7 @@ public final class WatchCalls {
       request.message("progress_request").ifPresent(progress -> watches.askForProgress());
       if (watches.answers() > UNREAD_MAX || !holds(watches.bytes())) {
         close();
-        end = Optional.of(new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"));
+        end = Optional.of(Status.TOO_MANY_REQUESTS);
       }
     }
 

@@ -89,7 +89,7 @@ final class Writes {
   /** Clients ask another member then. */
   static Status unavailable(String cause) {
     return cause.equals(MemberAccess.TOO_MANY_REQUESTS)
-        ? new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests")
+        ? Status.TOO_MANY_REQUESTS
         : new Status(Code.UNAVAILABLE, cause);
   }
 }
