@@ -1,5 +1,6 @@
 package io.conclave.node;
 
+import io.conclave.http.grpc.MalformedMessage;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.DurableFiles;
 import io.conclave.raft.peer.FreePort;
@@ -63,6 +64,7 @@ final class Rehearsal {
         | IOException
         | ExecutionException
         | InterruptedException
+        | MalformedMessage
         | RuntimeException failure) {
       System.err.println("Members will start slowly, their rehearsal failed: " + failure);
     }
@@ -75,11 +77,13 @@ final class Rehearsal {
     Runtime.getRuntime().halt(0);
   }
 
-  private void play() throws StartRefused, IOException, InterruptedException, ExecutionException {
+  private void play()
+      throws StartRefused, IOException, InterruptedException, ExecutionException, MalformedMessage {
     for (Part part : parts) {
       part.enter();
     }
     serve();
+    GrpcRehearsal.play(URI.create(parts.getFirst().clientUrl));
     for (int change = 0; change < CHANGES_OF_LEADER; change++) {
       Part leader = leader();
       leader.leave();
