@@ -195,6 +195,22 @@ final class GrpcServerTest {
     }
   }
 
+  /** The room holds 13 of them. */
+  @Test
+  void largeReadsWaitForRoom() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
+      Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
+      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      for (int i = 0; i < 30; i++) {
+        answers.add(client.send(RANGE, List.of(request)));
+      }
+      for (var answer : answers) {
+        assertEquals("0", answer.get(20, TimeUnit.SECONDS).status());
+      }
+    }
+  }
+
   /** Until a large answer finds some. */
   private static void awaitRoom(GrpcClient reader) throws Exception {
     String status = "8";
@@ -225,10 +241,12 @@ final class GrpcServerTest {
    */
   @Test
   void aClientThatDoesNotReadKeepsNoMoreThanTheRoomForAnswers() throws Exception {
-    try (var reader = new GrpcClient(server.clientPort())) {
+    String limits = "answers-bytes-max = 8 MiB, idle-timeout = 10 h";
+    try (var patient = TestServer.start("conclave.http { v3 = on, " + limits + " }");
+        var reader = new GrpcClient(patient.clientPort())) {
       assertEquals("0", reader.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
       Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
-      try (var deaf = new GrpcClient(server.clientPort())) {
+      try (var deaf = new GrpcClient(patient.clientPort())) {
         String status = "0";
         for (int i = 0; i < 200 && status.equals("0"); i++) {
           deaf.send(RANGE, "application/grpc", List.of(request), false);

@@ -20,6 +20,7 @@ import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.keyspace.tree.PastReads;
 import io.conclave.keyspace.tree.Revisions;
+import io.conclave.raft.MemberAccess;
 import io.conclave.raft.MemberReply;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -42,6 +43,7 @@ public final class KeyCalls implements Calls {
   private final ReplyHeader header;
   private final Writes writes;
   private final OldTrees old = new OldTrees();
+  private final WaitingReads waiting = new WaitingReads();
 
   public KeyCalls(KeyGateway keys, KeyLimits limits, AccessControl access, ReplyHeader header) {
     this.keys = keys;
@@ -82,15 +84,33 @@ public final class KeyCalls implements Calls {
             ? request.flag("serializable")
             : isSerializable(request);
     return serializable
-        ? read(from, keys.newest(), operation, false)
+        ? read(from, keys.newest(), request, operation, false)
         : keys.linearizable()
             .thenCompose(
                 reply ->
                     switch (reply) {
                       case MemberReply.Done(KeySpace tree, LogPosition applied) ->
-                          read(from, tree, operation, true);
+                          read(from, tree, request, operation, true);
                       case MemberReply.Failed(Failure why) -> Reply.now(refused(why));
                     });
+  }
+
+  /** If its answer has to wait for room, a newer tree is as good. */
+  private CompletionStage<Reply> read(
+      Credentials from, KeySpace tree, Message request, KeyOperation operation, boolean confirmed) {
+    CompletionStage<Reply> first = read(from, tree, operation, confirmed);
+    if (!operation.isRead() || request.encodedBytes() > AnswerRoom.SMALL_BYTES) {
+      return first;
+    }
+    long index = tree.index();
+    return waiting.answer(
+        first,
+        () -> {
+          KeySpace now = keys.newest();
+          return now.index() < index
+              ? Reply.now(WaitingReads.NO_ROOM)
+              : read(from, now, operation, false);
+        });
   }
 
   /** As in etcd, if all reads of a transaction are. */
@@ -168,9 +188,12 @@ public final class KeyCalls implements Calls {
   }
 
   private static Reply refused(Failure why) {
-    return why instanceof Failure.NoRoom
-        ? Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + why.cause())
-        : new Reply.Failed(Writes.unavailable(why.cause()));
+    if (!(why instanceof Failure.NoRoom)) {
+      return new Reply.Failed(Writes.unavailable(why.cause()));
+    }
+    return why.cause().equals(MemberAccess.TOO_MANY_REQUESTS)
+        ? WaitingReads.NO_ROOM
+        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + why.cause());
   }
 
   /** In etcd's words. */

@@ -1,0 +1,39 @@
+package io.conclave.http.keys.v3;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import io.conclave.http.grpc.Message;
+import io.conclave.http.grpc.Reply;
+import io.conclave.http.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class WaitingReadsTest {
+  private static final Reply FOUND = Reply.of(Message.of("RangeResponse"));
+
+  private final WaitingReads waiting = new WaitingReads();
+
+  private CompletableFuture<Reply> ask(Reply first, CompletableFuture<Reply> again) {
+    return waiting.answer(Reply.now(first), () -> again).toCompletableFuture();
+  }
+
+  @Test
+  void aThousandWaitAndTheNextOneOnlyWhenTheyHaveGone() {
+    var held = new CompletableFuture<Reply>();
+    CompletableFuture<Reply> last = held;
+    for (int i = 0; i < 1_000; i++) {
+      last = ask(WaitingReads.NO_ROOM, held);
+    }
+    assertSame(WaitingReads.NO_ROOM, ask(WaitingReads.NO_ROOM, held).getNow(FOUND));
+    held.complete(FOUND);
+    last.join();
+    assertFalse(ask(WaitingReads.NO_ROOM, new CompletableFuture<>()).isDone());
+  }
+
+  @Test
+  void whatABusyMemberRefusesDoesNotWait() {
+    Reply busy = new Reply.Failed(Status.TOO_MANY_REQUESTS);
+    assertSame(busy, ask(busy, CompletableFuture.completedFuture(FOUND)).join());
+  }
+}
