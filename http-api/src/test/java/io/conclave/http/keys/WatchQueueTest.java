@@ -12,8 +12,11 @@ import io.conclave.raft.core.Bytes;
 import io.conclave.watch.WatchQuery;
 import io.conclave.watch.WatchRequest;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
@@ -306,6 +309,20 @@ final class WatchQueueTest {
     WatchQueue reader = open(watches(10));
     assertTrue(reader.offer(event(1, "x".repeat(300))));
     assertFalse(reader.isGivenUp());
+  }
+
+  /** Each is done with it before the next one asks. A garbage collection may come in between. */
+  @Test
+  void readersOneAfterTheOtherShareALongText() {
+    KeyEvent event = event(1, "x".repeat(10_000));
+    Set<ByteString> texts = Collections.newSetFromMap(new IdentityHashMap<>());
+    for (int reader = 0; reader < 100; reader++) {
+      var queue = new WatchQueue(EVENTS_MAX, true, unlimited, INDEXES, () -> true);
+      queue.offer(event);
+      texts.add(queue.poll().orElseThrow());
+      queue.detach();
+    }
+    assertTrue(texts.size() < 50, "written " + texts.size() + " times");
   }
 
   @Test
