@@ -133,6 +133,9 @@ final class ClientConnection {
     void send(ByteBuffer next) throws IOException {
       request = next;
       wrap();
+      if (request.hasRemaining()) {
+        request = request.duplicate(); // other connections send the same one during the handshake
+      }
     }
 
     /** Sends what can be sent before the other side says something. */

@@ -123,6 +123,7 @@ final class TlsProcessTest {
                   bench,
                   "--certificates=" + certificates.directory(),
                   "--workloads=get,put",
+                  "--keys=2", // so that connections which begin together have the same request
                   "--connections=4",
                   "--new-connections=4",
                   "--rounds=1",
