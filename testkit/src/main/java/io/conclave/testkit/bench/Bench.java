@@ -72,7 +72,8 @@ public final class Bench implements Callable<Integer> {
       defaultValue = "get,put,mixed,watch",
       description =
           "get, get-beside-guessing (of passwords, with authentication on), quorum-get, put,"
-              + " put-beside-delete, mixed, watch (streams), watch-poll (long polls); over gRPC:"
+              + " put-beside-delete, mixed, watch (streams), watch-poll (long polls),"
+              + " watch-keys and watch-poll-keys (a key each); over gRPC:"
               + " v3-range (serializable), v3-linear-range, v3-put, v3-txn (a compare and a put),"
               + " v3-keep-alive (one of as many leases as keys), v3-watch (of one key),"
               + " v3-watch-keys (a key each)")

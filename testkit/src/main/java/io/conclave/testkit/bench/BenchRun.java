@@ -107,7 +107,9 @@ final class BenchRun {
     }
     List<Summary> summaries = new ArrayList<>();
     for (int i = 0; i < results.size(); i++) {
-      summaries.add(Summary.of(row, plan.targets().get(i), results.get(i), processorMicros.get(i)));
+      Target target = plan.targets().get(i);
+      summaries.add(
+          Summary.of(row, target, results.get(i), processorMicros.get(i), target.residentBytes()));
     }
     return new Report.Line(summaries);
   }

@@ -45,6 +45,7 @@ enum Report {
     }
   }
 
+  private static final int MIB = 1 << 20;
   private static final List<String> HEADINGS =
       List.of(
           "workload",
@@ -57,6 +58,7 @@ enum Report {
           "longest ms",
           "first p50/max ms",
           "server cpu µs",
+          "server MiB",
           "failures");
   private static final String CSV_HEADINGS =
       "workload,connections,kept,target,per_second,per_second_min,per_second_max,p50_ms,p99_ms,"
@@ -91,9 +93,8 @@ enum Report {
         summary.row().keepAlive()
             ? format("%.1f/%.1f", summary.firstP50().median(), summary.firstMax().max())
             : "",
-        Double.isNaN(summary.processorMicros().median())
-            ? ""
-            : format("%.1f", summary.processorMicros().median()),
+        ifKnown("%.1f", summary.processorMicros().median()),
+        ifKnown("%,.0f", summary.residentBytes() / MIB),
         Failure.describe(summary.failures()));
   }
 
@@ -109,13 +110,20 @@ enum Report {
         "",
         "",
         quotient(one.processorMicros(), other.processorMicros()),
+        quotient(one.residentBytes(), other.residentBytes()),
         "");
   }
 
   private static String quotient(Spread one, Spread other) {
-    return other.median() == 0 || Double.isNaN(one.median() / other.median())
-        ? "-"
-        : format("%.2f", one.median() / other.median());
+    return quotient(one.median(), other.median());
+  }
+
+  private static String quotient(double one, double other) {
+    return Double.isFinite(one / other) ? format("%.2f", one / other) : "-";
+  }
+
+  private static String ifKnown(String layout, double figure) {
+    return Double.isNaN(figure) ? "" : format(layout, figure);
   }
 
   private static String csv(Summary summary) {

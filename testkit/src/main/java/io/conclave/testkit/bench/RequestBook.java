@@ -71,7 +71,9 @@ final class RequestBook {
           V3_WATCH,
           V3_WATCH_KEYS,
           WATCH,
-          WATCH_POLL ->
+          WATCH_POLL,
+          WATCH_KEYS,
+          WATCH_POLL_KEYS ->
           throw new IllegalArgumentException("no closed loop of v2: " + workload);
     };
   }

@@ -16,6 +16,7 @@ import java.util.function.ToDoubleFunction;
  * @param firstP50 half of the first answers on kept connections; subscriptions for watches
  * @param firstMax the slowest first answer
  * @param processorMicros of the server for each answer; NaN if it doesn't tell
+ * @param residentBytes of the server after the last round; NaN if it doesn't tell
  * @param failures failed requests of all rounds together
  */
 record Summary(
@@ -29,12 +30,18 @@ record Summary(
     Spread firstP50,
     Spread firstMax,
     Spread processorMicros,
+    double residentBytes,
     Map<Failure, Long> failures) {
 
   /**
    * @param processorMicros of the rounds
    */
-  static Summary of(Row row, Target target, List<LoadResult> rounds, List<Double> processorMicros) {
+  static Summary of(
+      Row row,
+      Target target,
+      List<LoadResult> rounds,
+      List<Double> processorMicros,
+      double residentBytes) {
     Map<Failure, Long> failures = new EnumMap<>(Failure.class);
     for (LoadResult round : rounds) {
       round.failures().forEach((kind, count) -> failures.merge(kind, count, Long::sum));
@@ -50,6 +57,7 @@ record Summary(
         spread(rounds, round -> millis(round.first().nanosAt(0.5))),
         spread(rounds, round -> millis(round.first().maxNanos())),
         Spread.of(processorMicros),
+        residentBytes,
         failures);
   }
 

@@ -12,7 +12,6 @@ import java.net.UnknownHostException;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.Scanner;
-import java.util.regex.Pattern;
 
 /**
  * An endpoint under load.
@@ -33,9 +32,6 @@ record Target(
     String credentials,
     boolean tls,
     String grpcPath) {
-  private static final Pattern PROCESSOR =
-      Pattern.compile("^process_cpu_seconds_total [0-9.e+]+", Pattern.MULTILINE);
-
   /**
    * Reads a URL such as {@code http://127.0.0.1:2379}, or {@code http://USER:PASSWORD@HOST:PORT}.
    *
@@ -90,20 +86,29 @@ record Target(
 
   /** Processor time that the server has used so far, as its metrics tell; NaN if they don't. */
   double processorSeconds() {
+    return metric("process_cpu_seconds_total");
+  }
+
+  /** Its resident memory, likewise. */
+  double residentBytes() {
+    return metric("process_resident_memory_bytes");
+  }
+
+  private double metric(String name) {
     URI metrics = URI.create((tls ? "https" : "http") + "://" + authority + "/metrics");
     try {
       URLConnection connection = metrics.toURL().openConnection();
       connection.setRequestProperty("Connection", "close"); // only those that are measured stay
-      return processorSeconds(connection);
+      return metric(name, connection);
     } catch (IOException none) {
       return Double.NaN;
     }
   }
 
-  private static double processorSeconds(URLConnection metrics) throws IOException {
+  private static double metric(String name, URLConnection metrics) throws IOException {
     try (InputStream in = metrics.getInputStream();
         Scanner text = new Scanner(in, UTF_8)) {
-      String line = text.findWithinHorizon(PROCESSOR, 0);
+      String line = text.findWithinHorizon("(?m)^" + name + " [0-9.eE+]+", 0);
       return line == null ? Double.NaN : Double.parseDouble(line.split(" ")[1]);
     }
   }

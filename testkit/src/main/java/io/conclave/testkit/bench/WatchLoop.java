@@ -20,6 +20,7 @@ final class WatchLoop implements Callable<LoadResult> {
   private static final int PAUSE_MILLIS = 10;
   private static final int READ_BYTES = 64 * 1024;
   private static final int KEYS = 100;
+  private static final String DIRECTORY = RequestBook.ROOT + "/watch";
 
   private final Target target;
   private final Workload workload;
@@ -29,12 +30,16 @@ final class WatchLoop implements Callable<LoadResult> {
 
   private final LoadShape shape;
   private final List<ByteBuffer> writes = new ArrayList<>();
+
+  /** By their numbers; those that have failed, too. */
   private final List<Watcher> watchers = new ArrayList<>();
+
   private final ByteBuffer scratch = ByteBuffer.allocateDirect(READ_BYTES);
   private final LatencyRecorder deliveries = new LatencyRecorder();
   private final LatencyRecorder subscriptions = new LatencyRecorder();
   private final Map<Failure, Long> failures = new EnumMap<>(Failure.class);
   private Writer writer;
+  private int failed;
   private int notArmed;
   private int notDelivered;
   private long written;
@@ -49,10 +54,10 @@ final class WatchLoop implements Callable<LoadResult> {
   WatchLoop(Target target, Workload workload, int valueBytes, LoadShape shape) {
     this.target = target;
     this.workload = workload;
-    this.streaming = workload != Workload.WATCH_POLL;
+    this.streaming = !workload.polls();
     this.shape = shape;
+    int keys = workload.hasKeyEach() ? shape.connections() : workload == Workload.WATCH ? KEYS : 1;
     if (workload.isV3()) {
-      int keys = workload == Workload.V3_WATCH ? 1 : shape.connections();
       CallBook calls = new CallBook(keys, valueBytes);
       for (int key = 0; key < keys; key++) {
         writes.add(calls.put(key));
@@ -60,10 +65,13 @@ final class WatchLoop implements Callable<LoadResult> {
       return;
     }
     SplittableRandom random = new SplittableRandom(valueBytes);
-    for (int key = 0; key < (streaming ? KEYS : 1); key++) {
-      String path = streaming ? RequestBook.ROOT + "/watch/k" + key : RequestBook.ROOT + "/poll";
-      writes.add(RequestBook.put(target, path, RequestBook.value(random, valueBytes), true));
+    for (int key = 0; key < keys; key++) {
+      writes.add(RequestBook.put(target, path(key), RequestBook.value(random, valueBytes), true));
     }
+  }
+
+  private static String path(int key) {
+    return DIRECTORY + "/k" + key;
   }
 
   @Override
@@ -76,7 +84,7 @@ final class WatchLoop implements Callable<LoadResult> {
       }
       try {
         writer.start();
-        List.copyOf(watchers).forEach(Watcher::start);
+        watchers.forEach(Watcher::start);
         return run(selector);
       } finally {
         writer.connection.close();
@@ -88,7 +96,7 @@ final class WatchLoop implements Callable<LoadResult> {
   private LoadResult run(Selector selector) throws IOException {
     long startNanos = 0;
     long now = System.nanoTime();
-    while (!watchers.isEmpty() && writer.alive) {
+    while (failed < watchers.size() && writer.alive) {
       boolean ready = notArmed == 0 && notDelivered == 0 && !writer.waiting && writer.connected;
       if (ready) {
         startNanos = startNanos == 0 ? now : startNanos;
@@ -136,7 +144,7 @@ final class WatchLoop implements Callable<LoadResult> {
       writer.fail(Failure.TIMEOUT);
     }
     if (now - Math.max(sentNanos, writer.askedNanos) > limitNanos) {
-      for (Watcher watcher : List.copyOf(watchers)) {
+      for (Watcher watcher : watchers) {
         if (watcher.events < watcher.wanted || !watcher.armed) {
           watcher.fail(Failure.TIMEOUT);
         }
@@ -149,6 +157,7 @@ final class WatchLoop implements Callable<LoadResult> {
     final ClientConnection connection;
     final Exchange exchange;
     long askedNanos;
+    boolean alive = true;
 
     Party(Selector selector, Target target, boolean countLines) {
       connection = new ClientConnection(selector, target, this);
@@ -184,9 +193,11 @@ final class WatchLoop implements Callable<LoadResult> {
   }
 
   private final class Writer extends Party {
-    private boolean alive = true;
     private boolean connected;
     private boolean waiting;
+
+    /** By the last write. */
+    private List<Watcher> concerned = List.of();
 
     Writer(Selector selector) {
       super(selector, workload.isV3() ? target.calling(CallBook.PUT) : target, false);
@@ -200,16 +211,8 @@ final class WatchLoop implements Callable<LoadResult> {
     void writeNext() {
       waiting = true;
       int next = (int) (written++ % writes.size());
-      for (Watcher watcher : watchers) {
-        if (workload != Workload.V3_WATCH_KEYS || watcher.number == next) {
-          watcher.wanted++;
-          notDelivered++;
-        }
-      }
-      if (!streaming) {
-        notArmed = watchers.size();
-        watchers.forEach(watcher -> watcher.armed = false);
-      }
+      concerned = workload.hasKeyEach() ? List.of(watchers.get(next)) : watchers;
+      concerned.forEach(Watcher::expectEvent);
       askedNanos = System.nanoTime();
       sentNanos = askedNanos;
       try {
@@ -231,9 +234,7 @@ final class WatchLoop implements Callable<LoadResult> {
       waiting = false;
       if (!streaming && exchange instanceof ResponseParser answer) {
         writtenIndex = answer.etcdIndex();
-        for (Watcher watcher : List.copyOf(watchers)) {
-          watcher.askAgain();
-        }
+        concerned.forEach(Watcher::askAgain);
       }
     }
 
@@ -264,21 +265,31 @@ final class WatchLoop implements Callable<LoadResult> {
         ask(CallBook.watch(number % writes.size()));
         return;
       }
-      String path =
-          streaming
-              ? RequestBook.ROOT + "/watch?wait=true&recursive=true&stream=true"
-              : RequestBook.ROOT + "/poll?wait=true";
-      ask(RequestBook.get(target, path, true));
+      ask(RequestBook.get(target, watched() + (streaming ? "&stream=true" : ""), true));
+    }
+
+    private String watched() {
+      return workload == Workload.WATCH
+          ? DIRECTORY + "?wait=true&recursive=true"
+          : path(number % writes.size()) + "?wait=true";
+    }
+
+    void expectEvent() {
+      if (alive) {
+        wanted++;
+        notDelivered++;
+        armed = streaming;
+        notArmed += armed ? 0 : 1;
+      }
     }
 
     /** A poll that was answered asks for what comes after the last write, as real clients do. */
     void askAgain() {
-      if (!answered || writer.waiting) {
+      if (!alive || !answered || writer.waiting) {
         return;
       }
       try {
-        String path = RequestBook.ROOT + "/poll?wait=true&waitIndex=" + (writtenIndex + 1);
-        ask(RequestBook.get(target, path, true));
+        ask(RequestBook.get(target, watched() + "&waitIndex=" + (writtenIndex + 1), true));
       } catch (IOException e) {
         fail(Failure.RESET);
       }
@@ -328,9 +339,11 @@ final class WatchLoop implements Callable<LoadResult> {
 
     @Override
     void fail(Failure kind) {
-      failures.merge(kind, 1L, Long::sum);
-      connection.close();
-      if (watchers.remove(this)) {
+      if (alive) {
+        alive = false;
+        failed++;
+        failures.merge(kind, 1L, Long::sum);
+        connection.close();
         notDelivered -= events < wanted ? 1 : 0;
         notArmed -= armed ? 0 : 1;
       }

@@ -20,6 +20,10 @@ enum Workload {
   WATCH,
   /** Long polls for one key, asked again after each event, and a writer of it. */
   WATCH_POLL,
+  /** Streams on a key each, and a writer of one after the other. */
+  WATCH_KEYS,
+  /** The same with long polls. */
+  WATCH_POLL_KEYS,
   /** Serializable reads of single keys over gRPC. */
   V3_RANGE("/etcdserverpb.KV/Range"),
   /** The same reads, linearizable. */
@@ -60,7 +64,16 @@ enum Workload {
   }
 
   boolean isWatch() {
-    return this == WATCH || this == WATCH_POLL || grpcPath.equals(CallBook.WATCH);
+    return this == WATCH || this == V3_WATCH || polls() || hasKeyEach();
+  }
+
+  boolean polls() {
+    return this == WATCH_POLL || this == WATCH_POLL_KEYS;
+  }
+
+  /** Whether each write concerns one watcher. */
+  boolean hasKeyEach() {
+    return this == WATCH_KEYS || this == WATCH_POLL_KEYS || this == V3_WATCH_KEYS;
   }
 
   /**

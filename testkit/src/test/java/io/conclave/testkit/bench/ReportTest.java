@@ -26,10 +26,10 @@ class ReportTest {
     assertEquals(5, rows.size());
     assertEquals(
         "| get | 16 kept | one | 3,000 (2,000-4,000) | 0.50 | 0.50 (0.50-0.50) | 0.50 | 0.5 |"
-            + " 1.0/1.0 | 20.0 |  |",
+            + " 1.0/1.0 | 20.0 | 3 |  |",
         rows.get(2));
     assertTrue(rows.get(3).endsWith("| timeout 6 |"), rows.get(3));
-    assertEquals("|  |  | ratio | 2.00 | 0.25 | 0.25 | 0.25 |  |  | 0.50 |  |", rows.get(4));
+    assertEquals("|  |  | ratio | 2.00 | 0.25 | 0.25 | 0.25 |  |  | 0.50 | 0.75 |  |", rows.get(4));
   }
 
   @Test
@@ -79,9 +79,14 @@ class ReportTest {
     List<LoadResult> other = List.of(result(1500, 2, 1), result(1500, 2, 2), result(1500, 2, 3));
     return new Report.Line(
         List.of(
-            Summary.of(ROW, Target.parse("http://127.0.0.1:1", "one", false), one, List.of(20.0)),
             Summary.of(
-                ROW, Target.parse("http://127.0.0.1:2", "other", false), other, List.of(40.0))));
+                ROW, Target.parse("http://127.0.0.1:1", "one", false), one, List.of(20.0), 3 << 20),
+            Summary.of(
+                ROW,
+                Target.parse("http://127.0.0.1:2", "other", false),
+                other,
+                List.of(40.0),
+                4 << 20)));
   }
 
   private static LoadResult result(double perSecond, double millis, long timeouts) {

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class WatchLoopTest {
   private static final String EVENT = "3\r\n{}\n\r\n";
@@ -40,6 +43,35 @@ class WatchLoopTest {
       assertEquals(3, result.first().count());
       assertEquals(3 * (index - 7), result.steady().count());
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"WATCH_KEYS", "WATCH_POLL_KEYS"})
+  void withAKeyEachAWriteConcernsOneWatcher(Workload workload) throws Exception {
+    Map<String, OutputStream> byKey = new ConcurrentHashMap<>();
+    ScriptedServer.Script keyEach =
+        (line, out) -> {
+          String key = line.split("[ ?]")[1];
+          if (line.startsWith("GET ")) {
+            byKey.put(key, out);
+            send(out, HEAD);
+          } else {
+            send(byKey.get(key), EVENT + (workload.polls() ? "0\r\n\r\n" : ""));
+            send(out, written());
+          }
+          return true;
+        };
+    try (ScriptedServer server = new ScriptedServer(keyEach)) {
+      LoadShape shape = new LoadShape(3, true, Duration.ofMillis(150), Duration.ofSeconds(10));
+      LoadResult result = new WatchLoop(server.target(), workload, 8, shape).call();
+      assertEquals(Map.of(), result.failures());
+      assertEquals(3, byKey.size());
+      assertEquals(index - 7, result.steady().count());
+    }
+  }
+
+  private synchronized String written() {
+    return "HTTP/1.1 200 OK\r\nX-Etcd-Index: " + ++index + "\r\nContent-Length: 0\r\n\r\n";
   }
 
   @Test
@@ -81,7 +113,7 @@ class WatchLoopTest {
       send(out, HEAD);
       return true;
     }
-    index++;
+    String answer = written();
     List<OutputStream> now = List.copyOf(watching);
     if (event.endsWith("0\r\n\r\n")) {
       watching.clear();
@@ -89,7 +121,7 @@ class WatchLoopTest {
     for (OutputStream watcher : now) {
       send(watcher, event);
     }
-    send(out, "HTTP/1.1 200 OK\r\nX-Etcd-Index: " + index + "\r\nContent-Length: 0\r\n\r\n");
+    send(out, answer);
     return true;
   }
 
