@@ -3,6 +3,7 @@ package io.conclave.testkit.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -17,6 +18,8 @@ import io.etcd.jetcd.Lock;
 import io.etcd.jetcd.auth.Permission;
 import io.etcd.jetcd.election.CampaignResponse;
 import io.etcd.jetcd.election.LeaderKey;
+import io.etcd.jetcd.election.LeaderResponse;
+import io.etcd.jetcd.election.NoLeaderException;
 import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.lock.LockResponse;
 import io.etcd.jetcd.op.Cmp;
@@ -35,9 +38,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -144,14 +149,43 @@ class EtcdThreeClientsTest {
                 .campaign(bytes("seat"), lease, bytes("a"))
                 .get(1, TimeUnit.MINUTES)
                 .getLeader();
+        BlockingQueue<String> observed = new LinkedBlockingQueue<>();
+        election.observe(bytes("seat"), new Observer(observed));
+        assertEquals("a", observed.poll(1, TimeUnit.MINUTES));
         election.proclaim(leader, bytes("b")).get(1, TimeUnit.MINUTES);
+        assertEquals("b", observed.poll(1, TimeUnit.MINUTES));
         assertEquals(
             bytes("b"), election.leader(bytes("seat")).get(1, TimeUnit.MINUTES).getKv().getValue());
         CompletableFuture<CampaignResponse> next =
             election.campaign(bytes("seat"), other, bytes("c"));
         leases.revoke(lease).get(1, TimeUnit.MINUTES);
-        next.get(1, TimeUnit.MINUTES);
+        LeaderKey successor = next.get(1, TimeUnit.MINUTES).getLeader();
+        assertEquals("c", observed.poll(1, TimeUnit.MINUTES));
+        election.resign(successor).get(1, TimeUnit.MINUTES);
+        var nobody = election.leader(bytes("seat"));
+        assertInstanceOf(
+            NoLeaderException.class,
+            assertThrows(ExecutionException.class, () -> nobody.get(1, TimeUnit.MINUTES))
+                .getCause());
       }
+    }
+  }
+
+  /** Notes what leaders say, and any end. */
+  private record Observer(BlockingQueue<String> observed) implements Election.Listener {
+    @Override
+    public void onNext(LeaderResponse leader) {
+      observed.add(leader.getKv().getValue().toString(UTF_8));
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      observed.add(failure.toString());
+    }
+
+    @Override
+    public void onCompleted() {
+      observed.add("the end");
     }
   }
 
