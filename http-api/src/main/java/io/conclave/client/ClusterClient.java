@@ -8,6 +8,7 @@ import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,8 +21,7 @@ import javax.net.ssl.SSLException;
  * is cached, and a request that may have changed something is never sent a second time.
  *
  * <p>For any thread; the caller's waits. A command that asks once shall be done in a tenth of a
- * second (docs/adr/0006-http-client.md), so the way of an ordinary request is without lambdas and
- * streams: the first one in a process takes as long as the request.
+ * second (docs/adr/0006-http-client.md).
  */
 public final class ClusterClient {
   /** So many times may an answer stop for as long as it may. */
@@ -117,9 +117,14 @@ public final class ClusterClient {
 
     private final boolean maybeDone;
 
-    private Unanswered(String message, boolean maybeDone, IOException last) {
+    private Unanswered(String message, boolean maybeDone, Throwable last) {
       super(message, last);
       this.maybeDone = maybeDone;
+    }
+
+    /** For an answer that came, but does not tell what became of the request. */
+    public static Unanswered unusable(String message) {
+      return new Unanswered(message, true, null);
     }
 
     /** Whether an endpoint may have done what was asked; false if certainly none has. */
@@ -182,31 +187,41 @@ public final class ClusterClient {
 
   private Exchange first(Request request, Optional<Duration> silence, Duration whole)
       throws Unanswered {
-    int start = preferred;
-    List<String> failures = new ArrayList<>();
-    boolean maybeDone = false;
-    IOException last = null;
-    for (int i = 0; i < endpoints.size() && !maybeDone; i++) {
-      int at = (start + i) % endpoints.size();
-      Exchange exchange = new Exchange(endpoints.get(at), settings, proxy, whole);
-      try {
-        exchange.send(request);
-        if (silence.isEmpty()) {
-          exchange.readWhole();
-        } else {
-          exchange.goOn(silence.get());
-        }
-        preferred = at;
-        return exchange;
-      } catch (IOException failed) {
-        exchange.close();
-        last = failed;
-        failures.add(endpoints.get(at) + ": " + reason(failed));
-        maybeDone = exchange.sent() && !Request.isSafe(request.method());
+    List<MemberUrl> inOrder = new ArrayList<>(endpoints);
+    Collections.rotate(inOrder, -preferred);
+    var failover = new Failover<>(inOrder, false);
+    return failover
+        .first(endpoint -> exchange(endpoint, request, silence, whole))
+        .orElseThrow(() -> together(failover.failed()));
+  }
+
+  private Exchange exchange(
+      MemberUrl endpoint, Request request, Optional<Duration> silence, Duration whole)
+      throws Unanswered {
+    Exchange exchange = new Exchange(endpoint, settings, proxy, whole);
+    try {
+      exchange.send(request);
+      if (silence.isEmpty()) {
+        exchange.readWhole();
+      } else {
+        exchange.goOn(silence.get());
       }
+      preferred = endpoints.indexOf(endpoint);
+      return exchange;
+    } catch (IOException failed) {
+      exchange.close();
+      boolean maybeDone = exchange.sent() && !Request.isSafe(request.method());
+      throw new Unanswered(endpoint + ": " + reason(failed), maybeDone, failed);
     }
-    throw new Unanswered(
-        failures.isEmpty() ? "no endpoint is given" : String.join("; ", failures), maybeDone, last);
+  }
+
+  private static Unanswered together(List<Failover.Failed<MemberUrl>> all) {
+    if (all.isEmpty()) {
+      return new Unanswered("no endpoint is given", false, null);
+    }
+    List<String> reasons = all.stream().map(one -> one.why().getMessage()).toList();
+    Unanswered last = all.getLast().why();
+    return new Unanswered(String.join("; ", reasons), last.maybeDone, last.getCause());
   }
 
   private static boolean isOfNoCa(Throwable failure) {

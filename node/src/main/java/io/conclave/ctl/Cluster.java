@@ -7,6 +7,8 @@ import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Settings;
 import io.conclave.client.ClusterClient.Unanswered;
 import io.conclave.client.Exchange;
+import io.conclave.client.Failover;
+import io.conclave.client.Failover.Failed;
 import io.conclave.client.ServiceRecords;
 import io.conclave.http.MemberUrl;
 import io.conclave.raft.core.Bytes;
@@ -36,6 +38,7 @@ final class Cluster {
   /** Members send it with whatever they have done. */
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
+  private static final String NO_MEMBER = " is no member of a cluster";
   private static final String LATE = "context deadline exceeded";
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(5);
@@ -168,31 +171,23 @@ final class Cluster {
    */
   Answer ask(Request request, boolean repeatable) throws Failure {
     var tries = new Tries(repeatable);
-    while (tries.goOn()) {
-      Endpoint endpoint = tries.next();
-      try {
-        Answer answer = follow(endpoint, request);
-        if (answer.status() == BAD_REQUEST && WANTS_HTTPS.matcher(answer.body().utf8()).find()) {
-          tries.reason = endpoint + " speaks https: the URL must begin with https://";
-          tries.failed(tries.reason);
-          continue;
-        }
-        if (answer.status() / 100 == 2 && !answer.headers().containsKey(CLUSTER_ID)) {
-          tries.failed(endpoint + " is no member of a cluster");
-          continue;
-        }
-        if (answer.status() < 500) {
+    return tries.first(
+        endpoint -> {
+          Answer answer = follow(endpoint, request);
+          if (answer.status() == BAD_REQUEST && WANTS_HTTPS.matcher(answer.body().utf8()).find()) {
+            tries.reason = endpoint + " speaks https: the URL must begin with https://";
+            throw Unanswered.unusable(tries.reason);
+          }
+          if (answer.status() / 100 == 2 && !answer.headers().containsKey(CLUSTER_ID)) {
+            throw Unanswered.unusable(endpoint + NO_MEMBER);
+          }
+          if (answer.status() >= 500) {
+            tries.reason = reason(answer.body());
+            throw tries.unable(endpoint, answer.status() + ": " + tries.reason);
+          }
           prefer(endpoint);
           return answer;
-        }
-        tries.reason = reason(answer.body());
-        tries.unable.add(endpoint);
-        tries.failed(endpoint + " answered " + answer.status() + ": " + tries.reason);
-      } catch (Unanswered failure) {
-        tries.failed(endpoint, failure);
-      }
-    }
-    throw tries.failure();
+        });
   }
 
   /** Whether no endpoints were given. */
@@ -220,32 +215,22 @@ final class Cluster {
    */
   Exchange open(Request request, Duration head, Duration silence, boolean again) throws Failure {
     var tries = new Tries(true);
-    while (tries.goOn()) {
-      Endpoint endpoint = tries.next();
-      try {
-        Duration left = left();
-        var settings =
-            new Settings(
-                left,
-                head.isZero() ? left : head,
-                ANSWER_BYTES_MAX,
-                tls,
-                credentialsFor(List.of(endpoint.url())));
-        Exchange exchange =
-            new ClusterClient(List.of(endpoint.url()), settings)
-                .open(at(endpoint, request, !again), silence);
-        if (exchange.status() < 500) {
+    return tries.first(
+        endpoint -> {
+          Duration left = left();
+          List<MemberUrl> url = List.of(endpoint.url());
+          var settings =
+              new Settings(
+                  left, head.isZero() ? left : head, ANSWER_BYTES_MAX, tls, credentialsFor(url));
+          Exchange exchange =
+              new ClusterClient(url, settings).open(at(endpoint, request, !again), silence);
+          if (exchange.status() >= 500) {
+            exchange.close();
+            throw tries.unable(endpoint, "" + exchange.status());
+          }
           prefer(endpoint);
           return exchange;
-        }
-        exchange.close();
-        tries.unable.add(endpoint);
-        tries.failed(endpoint + " answered " + exchange.status());
-      } catch (Unanswered failure) {
-        tries.failed(endpoint, failure);
-      }
-    }
-    throw tries.failure();
+        });
   }
 
   /** In the words of this kind of commands. */
@@ -263,25 +248,35 @@ final class Cluster {
   private void sync() throws Failure {
     trace("start to sync cluster using endpoints(" + list(",") + ")");
     var tries = new Tries(true);
-    while (tries.goOn()) {
-      Endpoint endpoint = tries.next();
-      try {
-        Answer answer = follow(endpoint, Request.get("/v2/members"));
-        if (answer.status() == 200) {
-          use(endpoint, Json.parse(answer.body()));
-          trace("got endpoints(" + list(",") + ") after sync");
-          return;
-        }
-        tries.failed(endpoint + " answered " + answer.status());
-      } catch (Unanswered failure) {
-        tries.failed(endpoint, failure);
-      } catch (IOException noJson) {
-        tries.failed(endpoint + " is no member of a cluster");
-      }
-    }
-    if (!tries.connected) {
+    if (tries.failover.first(this::syncWith).isPresent()) {
+      trace("got endpoints(" + list(",") + ") after sync");
+    } else if (tries.failover.failed().stream().allMatch(Cluster::isUnreachable)) {
       throw Failure.error(Failure.NO_CONNECTION, tries.detailed());
     }
+  }
+
+  private Answer syncWith(Endpoint endpoint) throws Unanswered, Failure {
+    Answer answer = follow(endpoint, Request.get("/v2/members"));
+    if (answer.status() != 200) {
+      throw Unanswered.unusable(endpoint + " answered " + answer.status());
+    }
+    try {
+      use(endpoint, Json.parse(answer.body()));
+      return answer;
+    } catch (IOException noJson) {
+      throw Unanswered.unusable(endpoint + NO_MEMBER);
+    }
+  }
+
+  private static boolean isUnreachable(Failed<Endpoint> failed) {
+    Throwable why = failed.why().getCause();
+    return why instanceof ConnectException
+        || why instanceof UnknownHostException
+        || why instanceof NoRouteToHostException;
+  }
+
+  private static boolean isSilent(Failed<Endpoint> failed) {
+    return failed.why().getCause() instanceof SocketTimeoutException;
   }
 
   private void use(Endpoint asked, Json members) throws Failure {
@@ -471,54 +466,27 @@ final class Cluster {
     return Optional.of(new Credentials(user.substring(0, colon), user.substring(colon + 1)));
   }
 
-  /** One way along the endpoints. */
+  /** One way along the endpoints, and how its failure is told. */
   private final class Tries {
-    private final boolean repeatable;
-    private final List<Endpoint> open = new ArrayList<>(inOrder());
-    private final List<String> errors = new ArrayList<>();
-    private String reason = "";
-    private boolean connected;
+    private final Failover<Endpoint> failover;
     private final List<Endpoint> unable = new ArrayList<>();
-    private boolean unknown;
+    private String reason = "";
 
     private Tries(boolean repeatable) {
-      this.repeatable = repeatable;
+      this.failover = new Failover<>(inOrder(), repeatable);
     }
 
-    private boolean goOn() {
-      return !open.isEmpty() && !unknown;
-    }
-
-    private Endpoint next() {
-      return open.removeFirst();
-    }
-
-    private void failed(Endpoint endpoint, Unanswered failure) throws Failure {
-      Throwable why = failure.getCause();
-      boolean silent = why instanceof SocketTimeoutException;
-      if (silent) {
-        left();
+    private <T> T first(Failover.Attempt<Endpoint, T, Failure> attempt) throws Failure {
+      Optional<T> answer = failover.first(attempt);
+      if (answer.isEmpty() && failover.failed().stream().anyMatch(Cluster::isSilent)) {
+        left(); // if the time of the command is over, that is what is told
       }
-      boolean refused =
-          why instanceof ConnectException
-              || why instanceof UnknownHostException
-              || why instanceof NoRouteToHostException;
-      connected |= !refused;
-      if (silent) {
-        unable.add(endpoint);
-      }
-      errors.add(
-          silent
-              ? "client: endpoint " + endpoint + " exceeded header timeout"
-              : failure.getMessage());
-      unknown = failure.maybeDone() && !repeatable;
+      return answer.orElseThrow(this::failure);
     }
 
-    /** It answered, but not in a way that tells what became of the request. */
-    private void failed(String error) {
-      connected = true;
-      errors.add(error);
-      unknown = !repeatable;
+    private Unanswered unable(Endpoint endpoint, String answer) {
+      unable.add(endpoint);
+      return Unanswered.unusable(endpoint + " answered " + answer);
     }
 
     private Failure failure() {
@@ -533,7 +501,11 @@ final class Cluster {
 
     /** What a member that runs, and could not answer, says of itself; empty if it is ready. */
     private String unreadiness() {
-      for (Endpoint endpoint : unable) {
+      for (Failed<Endpoint> failed : failover.failed()) {
+        Endpoint endpoint = failed.endpoint();
+        if (!isSilent(failed) && !unable.contains(endpoint)) {
+          continue;
+        }
         try {
           Request ready = Request.get(endpoint.path() + "/readyz");
           Answer answer = client(endpoint, REASON_PATIENCE).ask(ready, REASON_PATIENCE);
@@ -550,10 +522,15 @@ final class Cluster {
 
     private String detailed() {
       var text = new StringBuilder(UNAVAILABLE).append('\n');
-      for (int i = 0; i < errors.size(); i++) {
-        text.append("error #").append(i).append(": ").append(errors.get(i)).append('\n');
+      int count = 0;
+      for (Failed<Endpoint> failed : failover.failed()) {
+        String error =
+            isSilent(failed)
+                ? "client: endpoint " + failed.endpoint() + " exceeded header timeout"
+                : failed.why().getMessage();
+        text.append("error #").append(count++).append(": ").append(error).append('\n');
       }
-      if (!open.isEmpty()) {
+      if (count < inOrder().size()) {
         text.append("The change may have been made: no other endpoint was asked to make it.\n");
       }
       return text.toString();

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Answer;
+import io.conclave.client.ClusterClient.Unanswered;
+import io.conclave.client.Failover;
 import io.conclave.http.AfterRecovery;
 import io.conclave.http.MemberUrl;
 import io.conclave.node.flags.StartRefused;
@@ -70,17 +72,18 @@ public record RemoteCluster(long clusterId, List<Member> members) {
 
     private <T> Optional<T> first(
         List<MemberUrl> peerUrls, String path, String what, Reader<T> reader) {
-      for (MemberUrl url : peerUrls) {
-        try {
-          var client = new ClusterClient(List.of(url), settings(List.of(url)));
-          return Optional.of(reader.read(client.ask(ClusterClient.Request.get(path))));
-        } catch (ClusterClient.Unanswered silent) {
-          warnings.accept("could not get " + what + silent.getMessage());
-        } catch (IOException | StartRefused strange) {
-          warnings.accept("could not get " + what + url + ": " + strange.getMessage());
-        }
+      return new Failover<>(peerUrls, true).first(url -> ask(url, path, what, reader));
+    }
+
+    private <T> T ask(MemberUrl url, String path, String what, Reader<T> reader) throws Unanswered {
+      try {
+        var client = new ClusterClient(List.of(url), settings(List.of(url)));
+        return reader.read(client.ask(ClusterClient.Request.get(path)));
+      } catch (IOException | StartRefused failed) {
+        String why = (failed instanceof Unanswered ? "" : url + ": ") + failed.getMessage();
+        warnings.accept("could not get " + what + why);
+        throw Unanswered.unusable(why);
       }
-      return Optional.empty();
     }
 
     /** For a client of them, which shows the certificate of this member. */
