@@ -248,7 +248,7 @@ final class Cluster {
   private void sync() throws Failure {
     trace("start to sync cluster using endpoints(" + list(",") + ")");
     var tries = new Tries(true);
-    if (tries.failover.first(this::syncWith).isPresent()) {
+    if (tries.firstIfAny(this::syncWith).isPresent()) {
       trace("got endpoints(" + list(",") + ") after sync");
     } else if (tries.failover.failed().stream().allMatch(Cluster::isUnreachable)) {
       throw Failure.error(Failure.NO_CONNECTION, tries.detailed());
@@ -275,8 +275,8 @@ final class Cluster {
         || why instanceof NoRouteToHostException;
   }
 
-  private static boolean isSilent(Failed<Endpoint> failed) {
-    return failed.why().getCause() instanceof SocketTimeoutException;
+  private static boolean isSilent(Unanswered why) {
+    return why.getCause() instanceof SocketTimeoutException;
   }
 
   private void use(Endpoint asked, Json members) throws Failure {
@@ -477,11 +477,22 @@ final class Cluster {
     }
 
     private <T> T first(Failover.Attempt<Endpoint, T, Failure> attempt) throws Failure {
-      Optional<T> answer = failover.first(attempt);
-      if (answer.isEmpty() && failover.failed().stream().anyMatch(Cluster::isSilent)) {
-        left(); // if the time of the command is over, that is what is told
-      }
-      return answer.orElseThrow(this::failure);
+      return firstIfAny(attempt).orElseThrow(this::failure);
+    }
+
+    private <T> Optional<T> firstIfAny(Failover.Attempt<Endpoint, T, Failure> attempt)
+        throws Failure {
+      return failover.first(
+          endpoint -> {
+            try {
+              return attempt.at(endpoint);
+            } catch (Unanswered why) {
+              if (isSilent(why)) {
+                left(); // ends the command if its time is over
+              }
+              throw why;
+            }
+          });
     }
 
     private Unanswered unable(Endpoint endpoint, String answer) {
@@ -503,7 +514,7 @@ final class Cluster {
     private String unreadiness() {
       for (Failed<Endpoint> failed : failover.failed()) {
         Endpoint endpoint = failed.endpoint();
-        if (!isSilent(failed) && !unable.contains(endpoint)) {
+        if (!isSilent(failed.why()) && !unable.contains(endpoint)) {
           continue;
         }
         try {
@@ -525,7 +536,7 @@ final class Cluster {
       int count = 0;
       for (Failed<Endpoint> failed : failover.failed()) {
         String error =
-            isSilent(failed)
+            isSilent(failed.why())
                 ? "client: endpoint " + failed.endpoint() + " exceeded header timeout"
                 : failed.why().getMessage();
         text.append("error #").append(count++).append(": ").append(error).append('\n');
