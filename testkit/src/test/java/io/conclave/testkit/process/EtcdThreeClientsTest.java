@@ -220,6 +220,7 @@ class EtcdThreeClientsTest {
 
   private static Process etcdctl(String... words) throws IOException {
     List<String> command = new ArrayList<>(List.of("etcdctl", "--endpoints", urls().getLast()));
+    command.addAll(List.of("--dial-timeout", "60s", "--command-timeout", "60s"));
     command.addAll(List.of(words));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("ETCDCTL_API", "3");
