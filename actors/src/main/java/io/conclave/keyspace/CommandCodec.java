@@ -35,7 +35,7 @@ import java.util.Optional;
  */
 public final class CommandCodec {
   /** The latest version that is read: the one that brought the newest kind or flag. */
-  public static final int VERSION = 5;
+  public static final int VERSION = 6;
 
   /** It brought all kinds but those that name another one. */
   private static final int FIRST_VERSION = 1;
