@@ -145,7 +145,11 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     HttpSettings http = modules.http();
     this.clientRoutes =
         new ClientRoutes(
-            system, http, actors.gateways(), url -> MemberActors.peer(url, member.settings()));
+            system,
+            http,
+            actors.gateways(),
+            url -> MemberActors.peer(url, member.settings()),
+            System::nanoTime);
     PeerRoutes peerRoutes = new PeerRoutes(actors.gateways(), clientRoutes::metrics);
     context.pipeToSelf(
         Listeners.open(

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.headers.Authorization;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
@@ -104,8 +105,8 @@ final class AuthRouteTest {
     var unknown = new ClientAddress(InetAddress.getLoopbackAddress(), "nobody");
     HttpRequest read = HttpRequest.GET("/v2/keys/a");
     HttpRequest wrong = read.addHeader(Authorization.basic("carl", "no"));
-    var on = new AccessControl(server.gateways(), true, Duration.ofMinutes(1), true);
-    var off = new AccessControl(server.gateways(), true, Duration.ofMinutes(1), false);
+    var on = new AccessControl(server.gateways(), true, Duration.ofMinutes(1), true, () -> 0);
+    var off = new AccessControl(server.gateways(), true, Duration.ofMinutes(1), false, () -> 0);
     assertTrue(isAllowed(on, certified.of(read)));
     assertFalse(isAllowed(on, certified.of(wrong)), "a password wins");
     assertFalse(isAllowed(on, unknown.of(read)), "a guest");
@@ -158,11 +159,12 @@ final class AuthRouteTest {
 
   @Test
   void aMemberWithoutAClusterSoonGivesNobodyAnything() throws IOException {
-    try (TestServer alone = TestServer.start("conclave.http.rights-valid = 4s")) {
+    var nanos = new AtomicLong();
+    try (TestServer alone = TestServer.start("conclave.http.rights-valid = 4s", nanos::get)) {
       int own = alone.clientPort();
       assertEquals(201, put(own, "/v2/auth/users/root", user("root", "pw")).status());
       assertEquals(200, Wire.ask(own, "PUT", "/v2/auth/enable").status());
-      alone.await("keys are served", () -> status(own, "/v2/keys/") == 200);
+      assertEquals(200, status(own, "/v2/keys/"));
       var view = alone.gateways().published().view();
       MemberView led = view.get();
       view.set(
@@ -176,7 +178,10 @@ final class AuthRouteTest {
               led.commitIndex(),
               led.appliedIndex(),
               led.ready()));
-      alone.await("keys are refused", () -> status(own, "/v2/keys/") == 500);
+      nanos.set(Duration.ofSeconds(4).toNanos());
+      assertEquals(200, status(own, "/v2/keys/"));
+      nanos.incrementAndGet();
+      assertEquals(500, status(own, "/v2/keys/"));
       assertEquals(503, status(own, "/v2/auth/users"));
       assertEquals(200, status(own, "/v2/members"));
       view.set(led);

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.event.Level;
@@ -48,7 +49,7 @@ public final class TestServer implements AutoCloseable {
   private final HttpServer client;
   private final HttpServer peer;
 
-  private TestServer(String overrides, int clientPort, int peerPort) {
+  private TestServer(String overrides, int clientPort, int peerPort, LongSupplier nanoTime) {
     var config =
         ConfigFactory.parseString(overrides).withFallback(ConfigFactory.load("test-server"));
     kit = ActorTestKit.create("test", config);
@@ -86,7 +87,8 @@ public final class TestServer implements AutoCloseable {
             kit.system(),
             settings,
             gateways,
-            url -> new ClusterClient(List.of(url), Settings.plain(Duration.ofSeconds(1), 1 << 20)));
+            url -> new ClusterClient(List.of(url), Settings.plain(Duration.ofSeconds(1), 1 << 20)),
+            nanoTime);
     client = start(settings, clientPort, routes, routes.grpc());
     var peerRoutes = new PeerRoutes(gateways, routes::metrics);
     peer = start(settings, peerPort, peerRoutes, Optional.empty());
@@ -111,13 +113,20 @@ public final class TestServer implements AutoCloseable {
    * @param overrides settings in HOCON
    */
   public static TestServer start(String overrides) {
-    return new TestServer(overrides, 0, 0);
+    return start(overrides, System::nanoTime);
+  }
+
+  /**
+   * @param nanoTime a clock that the test advances, by which rights expire
+   */
+  public static TestServer start(String overrides, LongSupplier nanoTime) {
+    return new TestServer(overrides, 0, 0, nanoTime);
   }
 
   /** Serves on the port that is given, and on the next one for peers, until it is killed. */
   public static void main(String[] args) {
     int port = Integer.parseInt(args[0]);
-    new TestServer(args.length > 1 ? args[1] : "", port, port + 1);
+    new TestServer(args.length > 1 ? args[1] : "", port, port + 1, System::nanoTime);
   }
 
   public int clientPort() {
