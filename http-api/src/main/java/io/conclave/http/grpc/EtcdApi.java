@@ -27,7 +27,10 @@ public final class EtcdApi {
       Type          READ WRITE READWRITE
       """;
 
-  /** Each with its fields: number, name, type; a star for any number of them. */
+  /**
+   * Each message with its fields as number, name and type. A star marks a repeated field, and a bar
+   * marks a member of the message's oneof. No message has more than one oneof.
+   */
   private static final String MESSAGES =
       """
       ResponseHeader        1:cluster_id:uint64 2:member_id:uint64 3:revision:int64 4:raft_term:uint64
@@ -46,13 +49,13 @@ public final class EtcdApi {
       DeleteRangeResponse   1:header:ResponseHeader 2:deleted:int64 3:prev_kvs:KeyValue*
       CompactionRequest     1:revision:int64 2:physical:bool
       CompactionResponse    1:header:ResponseHeader
-      RequestOp             1:request_range:RangeRequest 2:request_put:PutRequest\
-                            3:request_delete_range:DeleteRangeRequest 4:request_txn:TxnRequest
-      ResponseOp            1:response_range:RangeResponse 2:response_put:PutResponse\
-                            3:response_delete_range:DeleteRangeResponse 4:response_txn:TxnResponse
+      RequestOp             1:request_range:RangeRequest| 2:request_put:PutRequest|\
+                            3:request_delete_range:DeleteRangeRequest| 4:request_txn:TxnRequest|
+      ResponseOp            1:response_range:RangeResponse| 2:response_put:PutResponse|\
+                            3:response_delete_range:DeleteRangeResponse| 4:response_txn:TxnResponse|
       Compare               1:result:CompareResult 2:target:CompareTarget 3:key:bytes\
-                            4:version:int64 5:create_revision:int64 6:mod_revision:int64\
-                            7:value:bytes 8:lease:int64 64:range_end:bytes
+                            4:version:int64| 5:create_revision:int64| 6:mod_revision:int64|\
+                            7:value:bytes| 8:lease:int64| 64:range_end:bytes
       TxnRequest            1:compare:Compare* 2:success:RequestOp* 3:failure:RequestOp*
       TxnResponse           1:header:ResponseHeader 2:succeeded:bool 3:responses:ResponseOp*
       Event                 1:type:EventType 2:kv:KeyValue 3:prev_kv:KeyValue
@@ -61,8 +64,8 @@ public final class EtcdApi {
                             7:watch_id:int64 8:fragment:bool
       WatchCancelRequest    1:watch_id:int64
       WatchProgressRequest
-      WatchRequest          1:create_request:WatchCreateRequest 2:cancel_request:WatchCancelRequest\
-                            3:progress_request:WatchProgressRequest
+      WatchRequest          1:create_request:WatchCreateRequest| 2:cancel_request:WatchCancelRequest|\
+                            3:progress_request:WatchProgressRequest|
       WatchResponse         1:header:ResponseHeader 2:watch_id:int64 3:created:bool 4:canceled:bool\
                             5:compact_revision:int64 6:cancel_reason:string 7:fragment:bool\
                             11:events:Event*
@@ -268,7 +271,8 @@ public final class EtcdApi {
     for (String written : fields) {
       String[] parts = written.split(":");
       boolean repeated = parts[2].endsWith("*");
-      String type = repeated ? parts[2].substring(0, parts[2].length() - 1) : parts[2];
+      boolean inOneof = parts[2].endsWith("|");
+      String type = repeated || inOneof ? parts[2].substring(0, parts[2].length() - 1) : parts[2];
       List<String> values = ENUM_VALUES.getOrDefault(type, List.of());
       all.add(
           new Field(
@@ -278,6 +282,7 @@ public final class EtcdApi {
               type,
               values,
               repeated,
+              inOneof,
               all.size()));
     }
     return new MessageType(name, all);

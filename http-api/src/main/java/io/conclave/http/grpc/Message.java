@@ -89,6 +89,9 @@ public final class Message {
 
   /** As it was read: one more of a repeated field, or what replaces the one before. */
   void read(Field field, Object value) {
+    if (field.inOneof()) {
+      type.fields().stream().filter(Field::inOneof).forEach(this::clear);
+    }
     if (!field.repeated()) {
       values[field.slot()] = value;
       return;
@@ -99,6 +102,10 @@ public final class Message {
     @SuppressWarnings("unchecked") // only what was put there above
     List<Object> list = (List<Object>) values[field.slot()];
     list.add(value);
+  }
+
+  void clear(Field field) {
+    values[field.slot()] = null;
   }
 
   Object valueOrNull(Field field) {

@@ -23,7 +23,7 @@ public final class MessageJson {
 
   private MessageJson() {}
 
-  /** An empty text is an empty message. What follows the first one is not looked at. */
+  /** Reads the first message of the text. An empty text and {@code null} are empty messages. */
   public static Message read(MessageType type, Bytes text) throws MalformedMessage {
     return read(type, text, 1).stream().findFirst().orElseGet(() -> new Message(type));
   }
@@ -40,7 +40,8 @@ public final class MessageJson {
     try (JsonParser parser = JSON.createParser(text.unsafeArray())) {
       while (messages.size() < messagesMax && parser.nextToken() != null) {
         limits.count();
-        messages.add(readMessage(parser, type, limits, 0));
+        boolean isNull = parser.currentToken() == JsonToken.VALUE_NULL;
+        messages.add(isNull ? new Message(type) : readMessage(parser, type, limits, 0));
       }
       return messages;
     } catch (JsonProcessingException malformed) {
@@ -63,7 +64,10 @@ public final class MessageJson {
       JsonToken value = parser.nextToken();
       if (field.isEmpty()) {
         parser.skipChildren();
-      } else if (value != JsonToken.VALUE_NULL) {
+        continue;
+      }
+      message.clear(field.get()); // If a name occurs twice, the last value counts, as in etcd.
+      if (value != JsonToken.VALUE_NULL) {
         readField(parser, message, field.get(), limits, depth);
       }
     }
@@ -128,7 +132,8 @@ public final class MessageJson {
       throw unfit(field, token);
     }
     try {
-      return Bytes.adopt(Base64.getDecoder().decode(text));
+      // Go skips the line ends that MIME encoders write. Java's MIME decoder would skip any junk.
+      return Bytes.adopt(Base64.getDecoder().decode(text.replace("\n", "").replace("\r", "")));
     } catch (IllegalArgumentException malformed) {
       throw new MalformedMessage("illegal base64 data in " + field.name());
     }

@@ -33,6 +33,7 @@ public final class MessageType {
   /**
    * @param type of an enum or a message, as the table names it
    * @param values of an enum, in order; empty for others
+   * @param inOneof whether reading this field clears the other members of the message's oneof
    * @param slot where a {@link Message} keeps it
    */
   public record Field(
@@ -42,6 +43,7 @@ public final class MessageType {
       String type,
       List<String> values,
       boolean repeated,
+      boolean inOneof,
       int slot) {
     boolean isNumber() {
       return switch (kind) {

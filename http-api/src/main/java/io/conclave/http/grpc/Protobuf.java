@@ -3,6 +3,7 @@ package io.conclave.http.grpc;
 import io.conclave.http.grpc.MessageType.Field;
 import io.conclave.http.grpc.MessageType.Kind;
 import io.conclave.raft.core.Bytes;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,6 +12,8 @@ public final class Protobuf {
   private static final int VARINT = 0;
   private static final int FIXED64 = 1;
   private static final int LENGTH = 2;
+  private static final int START_GROUP = 3;
+  private static final int END_GROUP = 4;
   private static final int FIXED32 = 5;
   private static final int TAG_BITS = 3;
 
@@ -27,7 +30,7 @@ public final class Protobuf {
 
   public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
     byte[] all = bytes.unsafeArray();
-    return new Reader(all).read(type, all.length, 0);
+    return new Reader(all).readInto(new Message(type), all.length, 0);
   }
 
   /** Looked up twice for each message, so it is remembered. */
@@ -123,60 +126,87 @@ public final class Protobuf {
       this.from = from;
     }
 
-    private Message read(MessageType type, int end, int depth) throws MalformedMessage {
+    /** Merges the fields up to {@code end} into the message, as protobuf does for duplicates. */
+    private Message readInto(Message message, int end, int depth) throws MalformedMessage {
       ReadLimits.checkDepth(depth);
-      Message message = new Message(type);
       while (at < end) {
-        long tag = varint(end);
+        long tag = tag(end);
         long number = tag >>> TAG_BITS;
         Optional<Field> known =
-            number <= Integer.MAX_VALUE ? type.field((int) number) : Optional.empty();
-        int form = (int) tag & (1 << TAG_BITS) - 1;
-        boolean isNumber = known.isPresent() && known.get().isNumber();
-        boolean isPacked = isNumber && known.get().repeated() && form == LENGTH;
-        if (number == 0 || isNumber && form != VARINT && !isPacked) {
-          throw new MalformedMessage("proto: wrong wireType = " + form);
-        }
-        limits.count();
-        switch (form) {
-          case VARINT -> {
-            long value = varint(end);
-            if (isNumber) {
-              message.read(known.get(), known.get().kind() == Kind.BOOL && value != 0 ? 1L : value);
-            }
-          }
-          case FIXED64 -> skip(Long.BYTES, end);
-          case FIXED32 -> skip(Integer.BYTES, end);
-          case LENGTH -> {
-            long length = varint(end);
-            int begin = at;
-            skip(length, end);
-            if (isPacked) {
-              int next = at;
-              for (at = begin; at < next; ) {
-                limits.count();
-                message.read(known.get(), varint(next));
-              }
-            } else if (known.isPresent()) {
-              int next = at;
-              at = begin;
-              message.read(known.get(), value(known.get(), next, depth));
-              at = next;
-            }
-          }
-          default -> throw new MalformedMessage("proto: illegal wireType " + form);
+            number <= Integer.MAX_VALUE ? message.type().field((int) number) : Optional.empty();
+        if (known.isPresent()) {
+          readField(message, known.get(), wireType(tag), end, depth);
+        } else {
+          skipField(tag, end, depth);
         }
       }
       return message;
     }
 
-    private Object value(Field field, int end, int depth) throws MalformedMessage {
-      if (field.kind() == Kind.MESSAGE) {
-        return read(EtcdApi.type(field.type()), end, depth + 1);
+    private void readField(Message message, Field field, int wireType, int end, int depth)
+        throws MalformedMessage {
+      if (field.isNumber() && wireType == VARINT) {
+        message.read(field, number(field, end));
+        return;
       }
-      byte[] value = new byte[end - at];
-      System.arraycopy(from, at, value, 0, value.length);
-      return Bytes.adopt(value);
+      if (wireType != LENGTH || field.isNumber() && !field.repeated()) {
+        throw new MalformedMessage(
+            "proto: wrong wireType = %d for field %s".formatted(wireType, field.name()));
+      }
+      long length = varint(end);
+      int begin = at;
+      skip(length, end);
+      int next = at;
+      if (field.isNumber()) {
+        for (at = begin; at < next; ) {
+          limits.count();
+          message.read(field, number(field, next));
+        }
+      } else if (field.kind() == Kind.MESSAGE) {
+        at = begin;
+        Message target =
+            message.valueOrNull(field) instanceof Message earlier
+                ? earlier
+                : Message.of(field.type());
+        message.read(field, readInto(target, next, depth + 1));
+      } else {
+        message.read(field, Bytes.adopt(Arrays.copyOfRange(from, begin, next)));
+      }
+    }
+
+    private long number(Field field, int end) throws MalformedMessage {
+      long value = varint(end);
+      return field.kind() == Kind.BOOL && value != 0 ? 1 : value;
+    }
+
+    private void skipField(long tag, int end, int depth) throws MalformedMessage {
+      switch (wireType(tag)) {
+        case VARINT -> varint(end);
+        case FIXED64 -> skip(Long.BYTES, end);
+        case FIXED32 -> skip(Integer.BYTES, end);
+        case LENGTH -> skip(varint(end), end);
+        case START_GROUP -> {
+          ReadLimits.checkDepth(depth + 1);
+          long endTag = tag - START_GROUP + END_GROUP;
+          for (long inner = tag(end); inner != endTag; inner = tag(end)) {
+            skipField(inner, end, depth + 1);
+          }
+        }
+        default -> throw new MalformedMessage("proto: illegal wireType " + wireType(tag));
+      }
+    }
+
+    private long tag(int end) throws MalformedMessage {
+      limits.count();
+      long tag = varint(end);
+      if (tag >>> TAG_BITS == 0) {
+        throw new MalformedMessage("proto: illegal tag 0");
+      }
+      return tag;
+    }
+
+    private static int wireType(long tag) {
+      return (int) tag & (1 << TAG_BITS) - 1;
     }
 
     private void skip(long length, int end) throws MalformedMessage {
