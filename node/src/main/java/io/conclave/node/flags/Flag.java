@@ -59,6 +59,8 @@ public enum Flag {
   DISCOVERY_SRV(Section.CLUSTERING, TEXT, "", "DNS domain whose SRV records name the members."),
   RESTORE_FROM(
       Section.CLUSTERING, TEXT, "", "Backup that a new cluster begins with; the same for all."),
+  DROP_V3_DATA(
+      Section.CLUSTERING, BOOLEAN, "false", "Let --restore-from leave out the v3 data of an etcd."),
   STRICT_RECONFIG_CHECK(
       Section.CLUSTERING, BOOLEAN, "false", "Refuse changes that would leave no quorum started."),
 

@@ -29,6 +29,7 @@ import java.util.Optional;
  * @param clusterToken tells clusters with equal URLs apart
  * @param joinsCluster whether an empty data directory joins a cluster that exists
  * @param restoreFrom backup that an empty data directory begins with
+ * @param dropV3Data whether an etcd directory is taken over without its v3 keys and users
  * @param forceNewCluster whether the member goes on alone with the data it has
  */
 public record NodeSettings(
@@ -53,6 +54,7 @@ public record NodeSettings(
     String clusterToken,
     boolean joinsCluster,
     Optional<Path> restoreFrom,
+    boolean dropV3Data,
     boolean forceNewCluster,
     boolean strictReconfigCheck,
     TlsSettings peerTls,
@@ -120,6 +122,7 @@ public record NodeSettings(
         values.text(Flag.INITIAL_CLUSTER_TOKEN),
         values.text(Flag.INITIAL_CLUSTER_STATE).equals("existing"),
         path(values, Flag.RESTORE_FROM),
+        values.isOn(Flag.DROP_V3_DATA),
         values.isOn(Flag.FORCE_NEW_CLUSTER),
         values.isOn(Flag.STRICT_RECONFIG_CHECK),
         peerTls,
@@ -160,6 +163,7 @@ public record NodeSettings(
         token,
         joinsCluster,
         restoreFrom,
+        dropV3Data,
         forceNewCluster,
         strictReconfigCheck,
         peerTls,
