@@ -30,6 +30,7 @@ import java.util.List;
  * @param clientCertUsers whether the common name of a client's certificate is a user's
  * @param ui whether there is a page to look at the keys and members with
  * @param v3 whether the API of etcd 3 is served, too
+ * @param v3Api the settings of that API
  */
 public record HttpSettings(
     int connectionsMax,
@@ -51,7 +52,8 @@ public record HttpSettings(
     Duration rightsValid,
     boolean clientCertUsers,
     boolean ui,
-    boolean v3) {
+    boolean v3,
+    V3Settings v3Api) {
   private static final Duration LONGEST = Duration.ofDays(1);
 
   private static final int REFUSED_MAX = 256;
@@ -89,7 +91,8 @@ public record HttpSettings(
             reader.duration("rights-valid", Duration.ofSeconds(4), Duration.ofDays(365)),
             reader.flag("client-cert-users"),
             reader.flag("ui"),
-            reader.flag("v3"));
+            reader.flag("v3"),
+            V3Settings.from(reader));
     reader.finish();
     return settings;
   }
@@ -121,7 +124,13 @@ public record HttpSettings(
         rightsValid,
         clientCertUsers,
         ui,
-        v3);
+        v3,
+        v3Api);
+  }
+
+  /** The limit on any request message of the v3 API. */
+  public int messageBytesMax() {
+    return Math.min(formBytesMax, v3Api.messageBytesMax());
   }
 
   /** Connections beyond the limit that still get a sentence. */

@@ -197,7 +197,8 @@ public final class RunningMember implements AutoCloseable {
           "the data directory is that of a proxy: choose another one, or delete it yourself");
     }
     if (values.isOn(Flag.EXPERIMENTAL_V3DEMO)) {
-      throw StartRefused.because("--experimental-v3demo: not implemented yet");
+      throw StartRefused.because(
+          "--experimental-v3demo is not supported: the v3 API is served at the client URLs");
     }
   }
 

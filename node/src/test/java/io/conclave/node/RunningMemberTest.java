@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.node.directory.DataDirectory.Content;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
-import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
@@ -39,24 +38,10 @@ final class RunningMemberTest {
   }
 
   @Test
-  void whatComesLaterIsRefused() {
+  void theV3DemoOfEtcd2IsRefused() {
     assertEquals(
-        "--experimental-v3demo: not implemented yet",
+        "--experimental-v3demo is not supported: the v3 API is served at the client URLs",
         refused(Content.NOTHING, "--experimental-v3demo"));
-  }
-
-  @Test
-  void theHelpSaysWhatComesLaterAndOnlyOfThat() throws StartRefused {
-    String help = ((Request.Print) CommandLine.read(List.of("--help"), Map.of(), log.log())).text();
-    for (Flag flag : Flag.values()) {
-      String from = help.substring(help.indexOf("--" + flag.flagName() + "="));
-      int end = from.indexOf("\n      --");
-      String entry = end < 0 ? from : from.substring(0, end);
-      assertEquals(
-          flag == Flag.EXPERIMENTAL_V3DEMO,
-          entry.replaceAll("\\s+", " ").contains("Not implemented yet"),
-          entry);
-    }
   }
 
   @Test

@@ -21,9 +21,6 @@ import javax.crypto.spec.SecretKeySpec;
  * can check a token, and a new password ends all of that user.
  */
 final class Tokens {
-  /** On cluster time, which is the same at all members. */
-  static final long VALID_MILLIS = Duration.ofHours(1).toMillis();
-
   /** Of tokens in use, some hundred bytes each; there are two generations. */
   private static final int GENERATION_MAX = 10_000;
 
@@ -31,13 +28,20 @@ final class Tokens {
   private static final int SIGNATURE_BYTES = 32;
   private static final Caller STRANGER = new Caller.Stranger();
 
-  /** When tokens that have had half of their time were last used, by signature. */
+  /** On cluster time, which is the same at all members. */
+  private final long ttlMillis;
+
+  /** The time of each token's last use, by signature. */
   private volatile Map<Bytes, Long> young = new ConcurrentHashMap<>();
 
   private volatile Map<Bytes, Long> old = Map.of();
 
-  static String of(Caller.Known user, long clusterTime) {
-    long end = clusterTime + VALID_MILLIS;
+  Tokens(Duration ttl) {
+    this.ttlMillis = ttl.toMillis();
+  }
+
+  String issue(Caller.Known user, long clusterTime) {
+    long end = clusterTime + ttlMillis;
     ByteBuffer token =
         ByteBuffer.allocate(Long.BYTES + SIGNATURE_BYTES + user.name().length())
             .putLong(end)
@@ -72,11 +76,11 @@ final class Tokens {
   }
 
   private boolean isInUse(Bytes token, long end, long clusterTime) {
-    if (end - clusterTime > VALID_MILLIS / 2) {
-      return true; // etcdctl logs in for each command: most tokens need no place
+    if (end - clusterTime > ttlMillis - ttlMillis / 100) {
+      return true; // etcdctl logs in for each command: a use right after that is not recorded
     }
     Long last = young.getOrDefault(token, old.get(token));
-    if (end <= clusterTime && (last == null || last + VALID_MILLIS <= clusterTime)) {
+    if (end <= clusterTime && (last == null || last + ttlMillis <= clusterTime)) {
       return false;
     }
     if (young.size() >= GENERATION_MAX) {

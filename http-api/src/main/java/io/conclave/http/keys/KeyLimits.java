@@ -9,14 +9,22 @@ import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.raft.core.Bytes;
 
 /**
- * How large a request for a key may be; etcd knows the first limit only.
+ * How large a request for a key may be.
  *
  * @param formBytesMax of a form body
  * @param keyBytesMax of the whole decoded path below the prefix of the API
  * @param keyDepthMax components of a key
  * @param valueBytesMax of a decoded value
+ * @param txnOperationsMax of a v3 transaction; a nested one has what the outer ones leave
+ * @param requestBytesMax of a v3 request that writes
  */
-public record KeyLimits(int formBytesMax, int keyBytesMax, int keyDepthMax, int valueBytesMax) {
+public record KeyLimits(
+    int formBytesMax,
+    int keyBytesMax,
+    int keyDepthMax,
+    int valueBytesMax,
+    int txnOperationsMax,
+    int requestBytesMax) {
   public KeyLimits {
     require(formBytesMax > 0, "form limit of %d bytes", formBytesMax);
     require(keyBytesMax > 0, "key limit of %d bytes", keyBytesMax);
@@ -29,7 +37,9 @@ public record KeyLimits(int formBytesMax, int keyBytesMax, int keyDepthMax, int 
         settings.formBytesMax(),
         settings.keyBytesMax(),
         settings.keyDepthMax(),
-        settings.valueBytesMax());
+        settings.valueBytesMax(),
+        settings.v3Api().txnOperationsMax(),
+        settings.v3Api().requestBytesMax());
   }
 
   /**

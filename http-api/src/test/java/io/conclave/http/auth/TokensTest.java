@@ -7,6 +7,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
 import io.conclave.raft.core.Bytes;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,9 @@ final class TokensTest {
   private static final Caller STRANGER = new Caller.Stranger();
   private static final long NOW = 1_000_000;
 
-  private final Tokens tokens = new Tokens();
+  private static final long TTL_MILLIS = 60_000;
+
+  private final Tokens tokens = new Tokens(Duration.ofMillis(TTL_MILLIS));
 
   private static AuthState users(String... namesAndHashes) {
     List<User> users =
@@ -31,36 +34,45 @@ final class TokensTest {
   }
 
   @Test
+  void anEarlyUseExtendsATokenByTheWholeTtl() {
+    String token = tokens.issue(user("ann", "h1"), NOW);
+    AuthState auth = users("ann=h1");
+    long used = NOW + TTL_MILLIS / 10;
+    assertEquals(user("ann", "h1"), tokens.check(token, auth, used));
+    assertEquals(user("ann", "h1"), tokens.check(token, auth, used + TTL_MILLIS - 1));
+  }
+
+  @Test
   void provesItsUserUntilItEnds() {
-    String token = Tokens.of(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), NOW);
     AuthState auth = users("ann=h1", "bob=h2");
     assertEquals(user("ann", "h1"), tokens.check(token, auth, NOW));
-    assertEquals(STRANGER, tokens.check(token, auth, NOW + Tokens.VALID_MILLIS));
+    assertEquals(STRANGER, tokens.check(token, auth, NOW + TTL_MILLIS));
   }
 
   @Test
   void doesNotEndWhileItIsUsed() {
-    String token = Tokens.of(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), NOW);
     AuthState auth = users("ann=h1");
     long time = NOW;
     for (int uses = 0; uses < 10; uses++) {
-      time += Tokens.VALID_MILLIS - 1;
+      time += TTL_MILLIS - 1;
       assertEquals(user("ann", "h1"), tokens.check(token, auth, time));
     }
     assertEquals(STRANGER, tokens.check(token, users("ann=h2"), time));
-    assertEquals(STRANGER, tokens.check(token, auth, time + Tokens.VALID_MILLIS));
+    assertEquals(STRANGER, tokens.check(token, auth, time + TTL_MILLIS));
   }
 
   @Test
   void endsWithThePasswordAndWithTheUser() {
-    String token = Tokens.of(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), NOW);
     assertEquals(STRANGER, tokens.check(token, users("ann=h3"), NOW));
     assertEquals(STRANGER, tokens.check(token, users("bob=h1"), NOW));
   }
 
   @Test
   void whatIsNoneProvesNothing() {
-    String token = Tokens.of(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), NOW);
     AuthState auth = users("ann=h1");
     for (int i = 0; i < token.length(); i++) {
       char other = token.charAt(i) == 'A' ? 'Q' : 'A';

@@ -232,6 +232,7 @@ public final class CommandLine {
     return switch (flag.kind()) {
       case BOOLEAN -> "true|false";
       case NUMBER -> "N";
+      case DURATION -> "TIME";
       case URLS -> "URL,...";
       case CHOICE -> String.join("|", flag.choices());
       case ADDRESS -> "IP:PORT";

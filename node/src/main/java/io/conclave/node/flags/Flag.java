@@ -3,6 +3,7 @@ package io.conclave.node.flags;
 import static io.conclave.node.flags.FlagKind.ADDRESS;
 import static io.conclave.node.flags.FlagKind.BOOLEAN;
 import static io.conclave.node.flags.FlagKind.CHOICE;
+import static io.conclave.node.flags.FlagKind.DURATION;
 import static io.conclave.node.flags.FlagKind.IGNORED;
 import static io.conclave.node.flags.FlagKind.NUMBER;
 import static io.conclave.node.flags.FlagKind.REMOVED;
@@ -17,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Every flag of a member: etcd 2.3.8's (spec cli §1, §4), and our own. */
+/** Every flag of a member: etcd 2.3.8's (spec cli §1, §4), some of etcd 3, and our own. */
 public enum Flag {
   NAME(Section.MEMBER, TEXT, "default", "Name of this member."),
   DATA_DIR(Section.MEMBER, TEXT, "", "Directory of the data; if empty, <name>.etcd."),
@@ -38,6 +39,16 @@ public enum Flag {
   V3(Section.MEMBER, "on", "Serve clients of etcd 3, too, on the same keys.", "on", "off"),
   WATCH_HISTORY(
       Section.MEMBER, NUMBER, "1000", "Past events that a watch can go back to, at most."),
+
+  MAX_TXN_OPS(Section.V3, NUMBER, "128", "Most operations in a transaction."),
+  MAX_REQUEST_BYTES(Section.V3, NUMBER, "10485760", "Largest request that writes keys."),
+  WATCH_PROGRESS_NOTIFY_INTERVAL(
+      Section.V3, DURATION, "10m", "Time between progress notifications of a quiet watch."),
+  EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL(
+      Section.V3, DURATION, "", "Old name of watch-progress-notify-interval."),
+  AUTH_TOKEN_TTL(
+      Section.V3, NUMBER, "3600", "Seconds after its last use at which a token expires."),
+  ENABLE_GRPC_GATEWAY(Section.V3, BOOLEAN, "true", "Serve the v3 API as JSON, too."),
 
   INITIAL_ADVERTISE_PEER_URLS(
       Section.CLUSTERING, URLS, Defaults.PEER_URLS, "This member's peer URLs, told to the others."),
@@ -101,10 +112,11 @@ public enum Flag {
   FORCE_NEW_CLUSTER(
       Section.UNSAFE, BOOLEAN, "false", "Form a cluster of one from this member's data."),
 
-  EXPERIMENTAL_V3DEMO(Section.EXPERIMENTAL, BOOLEAN, "false", "The v3 API. Not implemented yet."),
-  EXPERIMENTAL_GRPC_ADDR(Section.EXPERIMENTAL, TEXT, "127.0.0.1:2378", "Address of the v3 API."),
+  EXPERIMENTAL_V3DEMO(Section.EXPERIMENTAL, BOOLEAN, "false", "Refused: see --v3."),
+  EXPERIMENTAL_GRPC_ADDR(
+      Section.EXPERIMENTAL, TEXT, "127.0.0.1:2378", "No effect: v3 is served at the client URLs."),
   EXPERIMENTAL_AUTO_COMPACTION_RETENTION(
-      Section.EXPERIMENTAL, NUMBER, "0", "Hours of v3 history to keep."),
+      Section.EXPERIMENTAL, NUMBER, "0", "No effect: the history has a limit in bytes."),
 
   ADDR(Section.OLD, ADDRESS, "", "Old form of advertise-client-urls: ip:port."),
   BIND_ADDR(Section.OLD, ADDRESS, "", "Old form of listen-client-urls: ip:port."),
@@ -131,6 +143,7 @@ public enum Flag {
   /** Groups of the help text. */
   enum Section {
     MEMBER("Member"),
+    V3("The v3 API"),
     CLUSTERING("Clustering"),
     PROXY("Proxy"),
     SECURITY("Security"),
@@ -188,7 +201,8 @@ public enum Flag {
     this.defaultText = defaultText;
     this.description = description;
     this.choices = choices;
-    this.flagName = name().toLowerCase(Locale.ROOT).replace('_', '-').replace("grpc", "gRPC");
+    this.flagName =
+        name().toLowerCase(Locale.ROOT).replace('_', '-').replace("grpc-addr", "gRPC-addr");
   }
 
   /** The flag of that name, without dashes. */

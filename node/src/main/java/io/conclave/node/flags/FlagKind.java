@@ -12,6 +12,8 @@ enum FlagKind {
   TEXT,
   /** Zero or a positive whole number; {@code 0x}, {@code 0} and {@code 0b} prefixes as in Go. */
   NUMBER,
+  /** A time with its unit, as in Go: {@code 5s}, {@code 1m30s}. */
+  DURATION,
   /** Given alone or with {@code =}; never takes the next argument. */
   BOOLEAN,
   /** URLs separated by commas. */
@@ -38,6 +40,7 @@ enum FlagKind {
     return switch (this) {
       case TEXT, IGNORED -> Optional.empty();
       case NUMBER -> problemOfNumber(text);
+      case DURATION -> problemOfDuration(text);
       case BOOLEAN -> GoText.bool(text).isPresent() ? Optional.empty() : PARSE_ERROR;
       case CHOICE -> flag.choices().contains(text) ? Optional.empty() : INVALID;
       case URLS -> MemberUrl.problemOfList(text);
@@ -54,6 +57,15 @@ enum FlagKind {
     } catch (NumberFormatException e) {
       boolean isTooLarge = text.matches("[1-9][0-9]*");
       return isTooLarge ? Optional.of("value out of range") : PARSE_ERROR;
+    }
+  }
+
+  private static Optional<String> problemOfDuration(String text) {
+    try {
+      GoText.duration(text);
+      return Optional.empty();
+    } catch (IllegalArgumentException e) {
+      return Optional.of("parse error: write a time with its unit, such as 5s");
     }
   }
 

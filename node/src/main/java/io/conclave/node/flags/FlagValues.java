@@ -3,6 +3,7 @@ package io.conclave.node.flags;
 import io.conclave.go.GoText;
 import io.conclave.http.HostPort;
 import io.conclave.http.MemberUrl;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,10 @@ public final class FlagValues {
 
   public long number(Flag flag) {
     return GoText.number(text(flag));
+  }
+
+  Duration duration(Flag flag) {
+    return GoText.duration(text(flag));
   }
 
   List<MemberUrl> urls(Flag flag) {

@@ -8,27 +8,28 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Flags that etcd got with its versions 3.0 to 3.5, which scripts pass beside those of etcd 2. What
- * concerns only the v3 API, or asks for what happens anyway, is taken without effect. What would
- * change who may connect, or what is served where, is refused.
+ * Flags that etcd got with its versions 3.0 to 3.5, which scripts pass beside those of etcd 2.
+ * Those that we obey are in {@link Flag}. Those that tune etcd's internals, or ask for what happens
+ * anyway, are accepted without effect. Those that would change who may connect, or what is served
+ * where, are refused.
  */
 enum LaterFlags {
   /** Any value. */
   HARMLESS(
       "",
       "initial-election-tick-advance! pre-vote! quota-backend-bytes backend-bbolt-freelist-type"
-          + " backend-batch-interval backend-batch-limit max-txn-ops max-request-bytes"
+          + " backend-batch-interval backend-batch-limit"
           + " max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval"
           + " grpc-keepalive-timeout socket-reuse-port! socket-reuse-address!"
-          + " auto-compaction-retention auto-compaction-mode auth-token bcrypt-cost auth-token-ttl"
-          + " enable-grpc-gateway! metrics logger log-level log-outputs"
+          + " auto-compaction-retention auto-compaction-mode auth-token bcrypt-cost"
+          + " metrics logger log-level log-outputs"
           + " enable-log-rotation! log-rotation-config-json self-signed-cert-validity"
           + " unsafe-no-fsync! raft-read-timeout raft-write-timeout"
           + " experimental-initial-corrupt-check! experimental-corrupt-check-time"
           + " experimental-compact-hash-check-enabled! experimental-compact-hash-check-time"
           + " experimental-backend-bbolt-freelist-type experimental-enable-lease-checkpoint!"
           + " experimental-enable-lease-checkpoint-persist! experimental-compaction-batch-limit"
-          + " experimental-compaction-sleep-interval experimental-watch-progress-notify-interval"
+          + " experimental-compaction-sleep-interval"
           + " experimental-warning-apply-duration experimental-warning-unary-request-duration"
           + " experimental-memory-mlock! experimental-txn-mode-write-with-shared-buffer!"
           + " experimental-bootstrap-defrag-threshold-megabytes experimental-max-learners"
@@ -38,9 +39,9 @@ enum LaterFlags {
           + " experimental-distributed-tracing-service-name"
           + " experimental-distributed-tracing-instance-id"
           + " experimental-distributed-tracing-sampling-rate"),
-  ENABLE_V2("true", "enable-v2!", "the v2 API is all that there is"),
-  V2_DEPRECATION("not-yet", "v2-deprecation", "the v2 API is all that there is"),
-  V2_BY_V3("", "experimental-enable-v2v3", "there is no v3 API to keep v2 keys in"),
+  ENABLE_V2("true", "enable-v2!", "the v2 API is always served"),
+  V2_DEPRECATION("not-yet", "v2-deprecation", "the v2 API is always served"),
+  V2_BY_V3("", "experimental-enable-v2v3", "v2 and v3 always share the same keys"),
   AUTO_TLS(
       "false",
       "auto-tls! peer-auto-tls!",

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -25,6 +26,7 @@ import java.util.Optional;
  * @param corsOrigins that browsers may come from, {@code *} for all
  * @param ui whether {@code /ui} is served
  * @param v3 whether the API of etcd 3 is
+ * @param v3Settings the values of the flags for that API, by their keys in the configuration
  * @param initialCluster may lack this member; counts only while the data directory is empty
  * @param clusterToken tells clusters with equal URLs apart
  * @param joinsCluster whether an empty data directory joins a cluster that exists
@@ -49,6 +51,7 @@ public record NodeSettings(
     List<String> corsOrigins,
     boolean ui,
     boolean v3,
+    Map<String, Object> v3Settings,
     InitialCluster initialCluster,
     boolean initialClusterGiven,
     String clusterToken,
@@ -117,6 +120,7 @@ public record NodeSettings(
         origins(values.text(Flag.CORS)),
         values.text(Flag.UI).equals("on"),
         values.text(Flag.V3).equals("on"),
+        V3Flags.settings(values, log),
         initialCluster(values),
         values.isGiven(Flag.INITIAL_CLUSTER),
         values.text(Flag.INITIAL_CLUSTER_TOKEN),
@@ -158,6 +162,7 @@ public record NodeSettings(
         corsOrigins,
         ui,
         v3,
+        v3Settings,
         InitialCluster.parse(members),
         true,
         token,

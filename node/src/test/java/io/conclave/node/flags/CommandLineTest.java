@@ -165,8 +165,8 @@ final class CommandLineTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--enable-v2=false | --enable-v2=false is of etcd 3 and not supported: the v2 API is all"
-            + " that there is",
+        "--enable-v2=false | --enable-v2=false is of etcd 3 and not supported: the v2 API is always"
+            + " served",
         "--peer-auto-tls | --peer-auto-tls=true is of etcd 3 and not supported: certificates come"
             + " from --cert-file and --peer-cert-file",
         "--config-file=/etc/etcd.yml | --config-file=/etc/etcd.yml is of etcd 3 and not supported:"

@@ -23,8 +23,8 @@ import java.util.List;
 
 /** Reads one request for keys, and refuses what etcd 3.4 refuses, in its words. */
 final class KeyRequests {
-  /** Of a transaction; a nested one has what the outer ones leave. */
-  private static final int OPERATIONS_MAX = 128;
+  /** Levels of transactions, whatever --max-txn-ops says: members read no deeper than 200. */
+  private static final int DEPTH_MAX = 129;
 
   private static final List<String> REQUESTS =
       List.of("request_range", "request_put", "request_delete_range", "request_txn");
@@ -52,12 +52,31 @@ final class KeyRequests {
   }
 
   KeyOperation read(Message request) throws Refused {
-    KeyOperation operation = read(request, OPERATIONS_MAX);
+    KeyOperation operation = read(request, limits.txnOperationsMax());
+    if (depth(operation) > DEPTH_MAX) {
+      throw invalid("the transaction is nested deeper than %d levels".formatted(DEPTH_MAX));
+    }
     if (operation instanceof Txn txn
         && (WrittenKeys.overlap(txn.success()) || WrittenKeys.overlap(txn.failure()))) {
       throw invalid("etcdserver: duplicate key given in txn request");
     }
+    if (!operation.isRead() && request.encodedBytes() > limits.requestBytesMax()) {
+      throw invalid("etcdserver: request is too large");
+    }
     return operation;
+  }
+
+  private static int depth(KeyOperation operation) {
+    if (!(operation instanceof Txn txn)) {
+      return 0;
+    }
+    int deepest = 0;
+    for (List<KeyOperation> branch : List.of(txn.success(), txn.failure())) {
+      for (KeyOperation each : branch) {
+        deepest = Math.max(deepest, depth(each));
+      }
+    }
+    return 1 + deepest;
   }
 
   private KeyOperation read(Message request, int operationsMax) throws Refused {

@@ -24,6 +24,7 @@ import io.conclave.watch.range.Told;
 import io.conclave.watch.range.WatchStream;
 import io.conclave.watch.range.Wish;
 import io.netty.channel.EventLoop;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -39,9 +40,6 @@ import java.util.function.Function;
  * a change, and wakes them; they go on from the history when their clients read.
  */
 public final class WatchCalls {
-  /** As etcd by default. */
-  private static final long PROGRESS_MINUTES = 10;
-
   /** Requests that a client may make without reading the answers. */
   private static final int UNREAD_MAX = 10_000;
 
@@ -64,18 +62,20 @@ public final class WatchCalls {
   /**
    * @param loops those that serve connections
    * @param bytesMax what the watches of all clients may take
+   * @param progressInterval time between the progress notifications of a quiet watch
    */
   public WatchCalls(
       Published<KeySpace> tree,
       AccessControl access,
       ReplyHeader header,
       List<? extends EventLoop> loops,
-      long bytesMax) {
+      long bytesMax,
+      Duration progressInterval) {
     this.tree = tree;
     this.access = access;
     this.header = header;
     this.room = new ByteBudget(bytesMax);
-    this.loops = loops.stream().map(Loop::new).toList();
+    this.loops = loops.stream().map(loop -> new Loop(loop, progressInterval)).toList();
     tree.onChange(() -> this.loops.forEach(Loop::treeChanged));
   }
 
@@ -87,13 +87,13 @@ public final class WatchCalls {
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean woken = new AtomicBoolean();
 
-    private Loop(EventLoop thread) {
+    private Loop(EventLoop thread, Duration progressInterval) {
       this.thread = thread;
       thread.scheduleAtFixedRate(
           () -> streams.forEach(WatchStream::notifyOfProgress),
-          PROGRESS_MINUTES,
-          PROGRESS_MINUTES,
-          TimeUnit.MINUTES);
+          progressInterval.toMillis(),
+          progressInterval.toMillis(),
+          TimeUnit.MILLISECONDS);
     }
 
     /** Any thread. However many trees follow each other, it looks once, at the last. */

@@ -1,0 +1,96 @@
+package io.conclave.node.flags;
+
+import io.conclave.go.GoText;
+import io.conclave.http.V3Settings;
+import io.conclave.node.log.StartupLog;
+import io.conclave.raft.core.Sizes;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Translates the flags of the v3 API into {@link V3Settings}. Every value that etcd starts with is
+ * accepted. A value beyond our limits is replaced by the limit, with a warning.
+ */
+final class V3Flags {
+  /** A request may have 50,000 fields, and a put with a lease takes five of them. */
+  private static final int TXN_OPERATIONS_REACHABLE = 10_000;
+
+  private V3Flags() {}
+
+  /**
+   * Returns the values of the flags that were given, by their keys in the configuration.
+   *
+   * @throws StartRefused if the two spellings of the progress interval contradict each other
+   */
+  static Map<String, Object> settings(FlagValues values, StartupLog log) throws StartRefused {
+    Map<String, Object> settings = new HashMap<>();
+    if (values.isGiven(Flag.MAX_TXN_OPS)) {
+      settings.put("conclave.http.txn-operations-max", txnOperationsMax(values, log));
+    }
+    if (values.isGiven(Flag.MAX_REQUEST_BYTES)) {
+      settings.put("conclave.http.request-bytes-max", requestBytesMax(values, log));
+    }
+    Flag progress = progressFlag(values);
+    // Zero selects the default, here and for the token TTL, as in etcd.
+    if (values.isGiven(progress) && values.duration(progress).isPositive()) {
+      settings.put("conclave.http.progress-interval", progressInterval(values, progress, log));
+    }
+    long ttlSeconds = values.number(Flag.AUTH_TOKEN_TTL);
+    if (values.isGiven(Flag.AUTH_TOKEN_TTL) && ttlSeconds > 0) {
+      settings.put("conclave.http.token-ttl", bounded(Duration.ofSeconds(ttlSeconds)));
+    }
+    if (values.isGiven(Flag.ENABLE_GRPC_GATEWAY)) {
+      settings.put("conclave.http.gateway", values.isOn(Flag.ENABLE_GRPC_GATEWAY));
+    }
+    return Map.copyOf(settings);
+  }
+
+  private static int txnOperationsMax(FlagValues values, StartupLog log) {
+    long wanted = values.number(Flag.MAX_TXN_OPS);
+    if (wanted > TXN_OPERATIONS_REACHABLE) {
+      log.warn(
+          "--max-txn-ops=%d: the limit on the fields of a request allows about %d operations"
+              .formatted(wanted, TXN_OPERATIONS_REACHABLE));
+    }
+    return (int) Math.min(wanted, Integer.MAX_VALUE);
+  }
+
+  private static int requestBytesMax(FlagValues values, StartupLog log) {
+    long wanted = values.number(Flag.MAX_REQUEST_BYTES);
+    if (wanted > Sizes.VALUE_MAX) {
+      log.warn(
+          "--max-request-bytes=%d is more than members can replicate: the limit is %d"
+              .formatted(wanted, Sizes.VALUE_MAX));
+    }
+    return (int) Math.min(wanted, Sizes.VALUE_MAX);
+  }
+
+  private static Flag progressFlag(FlagValues values) throws StartRefused {
+    Flag current = Flag.WATCH_PROGRESS_NOTIFY_INTERVAL;
+    Flag old = Flag.EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL;
+    if (!values.isGiven(old)) {
+      return current;
+    }
+    if (values.isGiven(current) && !values.duration(current).equals(values.duration(old))) {
+      throw StartRefused.flags(
+          "Set only one of flags -%s and -%s".formatted(current.flagName(), old.flagName()));
+    }
+    return old;
+  }
+
+  private static Duration progressInterval(FlagValues values, Flag flag, StartupLog log) {
+    Duration shortest = V3Settings.PROGRESS_INTERVAL_MIN;
+    if (values.duration(flag).compareTo(shortest) >= 0) {
+      return bounded(values.duration(flag));
+    }
+    log.warn(
+        "--%s=%s is too short: the interval is %s"
+            .formatted(flag.flagName(), values.text(flag), GoText.text(shortest)));
+    return shortest;
+  }
+
+  private static Duration bounded(Duration time) {
+    return time.compareTo(V3Settings.DURATION_MAX) > 0 ? V3Settings.DURATION_MAX : time;
+  }
+}
