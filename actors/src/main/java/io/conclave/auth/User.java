@@ -8,10 +8,13 @@ import java.util.List;
 /**
  * Somebody with a password and roles (spec v2-auth §3).
  *
- * @param passwordHash by bcrypt, with its salt; never shown
+ * @param passwordHash by bcrypt, with its salt; never shown. A random secret follows a hash that a
+ *     client has computed.
  * @param roles names of roles, which need not exist
  */
 public record User(Bytes name, Bytes passwordHash, Names roles) {
+  private static final int BCRYPT_BYTES = 60;
+
   /** The user without whom authentication can't be switched on. */
   public static final Bytes ROOT = Role.ROOT;
 
@@ -36,6 +39,11 @@ public record User(Bytes name, Bytes passwordHash, Names roles) {
 
   long bytes() {
     return AuthState.OVERHEAD_BYTES + name.length() + passwordHash.length() + roles.bytes();
+  }
+
+  /** Returns the password hash without the secret that may follow it. */
+  public Bytes bcryptHash() {
+    return passwordHash.slice(0, Math.min(passwordHash.length(), BCRYPT_BYTES));
   }
 
   /** Without the hash, which must get into no log. */

@@ -207,7 +207,7 @@ final class EtcdStoreJson {
 
   private static void user(JsonGenerator object, User user) throws IOException {
     object.writeStringField("user", user.name().utf8());
-    object.writeStringField("password", user.passwordHash().utf8());
+    object.writeStringField("password", user.bcryptHash().utf8());
     names(object, "roles", user.roles());
   }
 

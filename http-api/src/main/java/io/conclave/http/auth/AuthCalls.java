@@ -139,6 +139,7 @@ public final class AuthCalls implements Calls {
           auth.isEnabled() ? Reply.now(done(asked)) : change(asked, new AuthChange.Enable());
       case "AuthDisable" ->
           auth.isEnabled() ? change(asked, new AuthChange.Switch(false)) : Reply.now(done(asked));
+      case "AuthStatus" -> Reply.now(Reply.of(status(asked)));
       case "UserList" -> names(asked, "users", auth.users().stream().map(User::name));
       case "RoleList" ->
           names(
@@ -185,6 +186,16 @@ public final class AuthCalls implements Calls {
     return Message.of(asked.call.response().name()).set("header", header.at(revision));
   }
 
+  /**
+   * Users and roles have no revision of their own. Every change of them advances the store index,
+   * so a client that compares two values of {@code authRevision} misses no change.
+   */
+  private Message status(Asked asked) {
+    return response(asked)
+        .set("enabled", asked.tree.auth().isEnabled())
+        .set("authRevision", asked.tree.index());
+  }
+
   private Reply done(Asked asked) {
     return Reply.of(response(asked));
   }
@@ -214,16 +225,19 @@ public final class AuthCalls implements Calls {
   }
 
   private CompletionStage<Reply> setPassword(Asked asked, boolean isNew) {
-    boolean none =
-        asked.get("password").isEmpty()
-            || isNew
-                && asked
-                    .request
-                    .message("options")
-                    .filter(given -> given.flag("no_password"))
-                    .isPresent();
-    // Such a user logs in with a certificate.
-    Bytes password = none ? Bytes.utf8(UUID.randomUUID().toString()) : asked.get("password");
+    boolean noPassword =
+        isNew
+            && asked.request.message("options").filter(set -> set.flag("no_password")).isPresent();
+    if (!noPassword && !asked.get("hashedPassword").isEmpty()) {
+      return Passwords.adopt(asked.get("hashedPassword"))
+          .map(hash -> change(asked, new AuthChange.SetPassword(asked.get("name"), hash, isNew)))
+          .orElseGet(() -> failed(Code.INVALID_ARGUMENT, Passwords.UNUSABLE_HASH));
+    }
+    // A user without a password gets one that nobody knows, and logs in to v2 with a certificate.
+    Bytes password =
+        noPassword || asked.get("password").isEmpty()
+            ? Bytes.utf8(UUID.randomUUID().toString())
+            : asked.get("password");
     return access
         .passwords()
         .hash(password, asked.from.client().address())

@@ -15,9 +15,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Tells whose password somebody knows. The first time that takes bcrypt, which is slow on purpose
@@ -27,6 +30,18 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Passwords {
   /** As etcd hashes them. */
   private static final int COST = 10;
+
+  /** The lowest cost that bcrypt defines. */
+  private static final int COST_MIN = 4;
+
+  /** Anybody can make a member check a password, and each step doubles the time that this takes. */
+  private static final int COST_MAX = 12;
+
+  private static final Pattern BCRYPT = Pattern.compile("\\$2[aby]\\$(\\d\\d)\\$[./A-Za-z0-9]{53}");
+
+  static final String UNUSABLE_HASH =
+      "etcdserver: hashedPassword must be the base64 of a bcrypt hash with a cost from %d to %d"
+          .formatted(COST_MIN, COST_MAX);
 
   /** With less the JVM does not compile all that hashes. */
   private static final int WARMING_COST = 9;
@@ -194,13 +209,32 @@ final class Passwords {
     return queue.add(from, () -> Bytes.adopt(HASHER.hash(COST, counting.toArray())));
   }
 
+  /**
+   * Returns what is stored for a hash that a client has computed, or empty if it is unusable. The
+   * stored value is the key that signs the user's {@link Tokens}, so a random secret is appended:
+   * otherwise anybody who has seen the hash, in a repository for example, could forge tokens.
+   */
+  static Optional<Bytes> adopt(Bytes base64) {
+    String hash;
+    try {
+      hash = Bytes.adopt(Base64.getDecoder().decode(base64.unsafeArray())).utf8();
+    } catch (IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
+    Matcher parts = BCRYPT.matcher(hash);
+    int cost = parts.matches() ? Integer.parseInt(parts.group(1)) : 0;
+    return cost >= COST_MIN && cost <= COST_MAX
+        ? Optional.of(Bytes.utf8(hash + UUID.randomUUID()))
+        : Optional.empty();
+  }
+
   private Caller verify(Credentials given, AuthState auth, List<Bytes> hashes) {
     Optional<Remembered> meanwhile = remembered(hashes.getLast(), auth);
     if (meanwhile.isPresent()) {
       return caller(meanwhile.get().user());
     }
     Optional<User> user = auth.user(given.name());
-    Bytes expected = user.map(User::passwordHash).orElse(NOBODYS_HASH);
+    Bytes expected = user.map(User::bcryptHash).orElse(NOBODYS_HASH);
     boolean right =
         VERIFIER.verify(counting(given.password()).toArray(), expected.toArray()).verified;
     if (!right || user.isEmpty()) {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What there is of etcd 3.4's API: one table for gRPC and for the JSON gateway. */
+/** The messages and calls of etcd 3.5's API: one table for gRPC and for the JSON gateway. */
 public final class EtcdApi {
   /** Each with its values, from 0 on. */
   private static final String ENUMS =
@@ -25,6 +25,8 @@ public final class EtcdApi {
       EventType     PUT DELETE
       FilterType    NOPUT NODELETE
       Type          READ WRITE READWRITE
+      DowngradeAction VALIDATE ENABLE CANCEL
+      ServingStatus UNKNOWN SERVING NOT_SERVING SERVICE_UNKNOWN
       """;
 
   /**
@@ -91,7 +93,7 @@ public final class EtcdApi {
       MemberUpdateResponse  1:header:ResponseHeader 2:members:Member*
       MemberPromoteRequest  1:ID:uint64
       MemberPromoteResponse 1:header:ResponseHeader 2:members:Member*
-      MemberListRequest
+      MemberListRequest     1:linearizable:bool
       MemberListResponse    1:header:ResponseHeader 2:members:Member*
       MoveLeaderRequest     1:targetID:uint64
       MoveLeaderResponse    1:header:ResponseHeader
@@ -108,6 +110,10 @@ public final class EtcdApi {
       HashResponse          1:header:ResponseHeader 2:hash:uint32
       HashKVRequest         1:revision:int64
       HashKVResponse        1:header:ResponseHeader 2:hash:uint32 3:compact_revision:int64
+      DowngradeRequest      1:action:DowngradeAction 2:version:string
+      DowngradeResponse     1:header:ResponseHeader 2:version:string
+      HealthCheckRequest    1:service:string
+      HealthCheckResponse   1:status:ServingStatus
       LockRequest           1:name:bytes 2:lease:int64
       LockResponse          1:header:ResponseHeader 2:key:bytes
       UnlockRequest         1:key:bytes
@@ -125,10 +131,13 @@ public final class EtcdApi {
       AuthEnableResponse    1:header:ResponseHeader
       AuthDisableRequest
       AuthDisableResponse   1:header:ResponseHeader
+      AuthStatusRequest
+      AuthStatusResponse    1:header:ResponseHeader 2:enabled:bool 3:authRevision:uint64
       AuthenticateRequest   1:name:string 2:password:string
       AuthenticateResponse  1:header:ResponseHeader 2:token:string
       UserAddOptions        1:no_password:bool
-      AuthUserAddRequest    1:name:string 2:password:string 3:options:UserAddOptions
+      AuthUserAddRequest    1:name:string 2:password:string 3:options:UserAddOptions\
+                            4:hashedPassword:string
       AuthUserAddResponse   1:header:ResponseHeader
       AuthUserGetRequest    1:name:string
       AuthUserGetResponse   1:header:ResponseHeader 2:roles:string*
@@ -136,7 +145,7 @@ public final class EtcdApi {
       AuthUserListResponse  1:header:ResponseHeader 2:users:string*
       AuthUserDeleteRequest 1:name:string
       AuthUserDeleteResponse 1:header:ResponseHeader
-      AuthUserChangePasswordRequest 1:name:string 2:password:string
+      AuthUserChangePasswordRequest 1:name:string 2:password:string 3:hashedPassword:string
       AuthUserChangePasswordResponse 1:header:ResponseHeader
       AuthUserGrantRoleRequest 1:user:string 2:role:string
       AuthUserGrantRoleResponse 1:header:ResponseHeader
@@ -158,9 +167,9 @@ public final class EtcdApi {
       """;
 
   /**
-   * Each call with its paths at the gateway, below the version; etcd 3.4 has none for HashKV. A
-   * star for those that stream; a colon where messages have another name; a dot behind a package
-   * that is not the usual one.
+   * Each call with its paths at the gateway, below the version. A star marks a streaming call. A
+   * colon gives the name of the messages if it is not that of the call. A service without a package
+   * is in etcdserverpb.
    */
   private static final String CALLS =
       """
@@ -185,9 +194,11 @@ public final class EtcdApi {
       Maintenance/Defragment  maintenance/defragment
       Maintenance/MoveLeader  maintenance/transfer-leadership
       Maintenance/Hash        maintenance/hash
-      Maintenance/HashKV
+      Maintenance/HashKV      maintenance/hashkv
+      Maintenance/Downgrade   maintenance/downgrade
       Auth/AuthEnable         auth/enable
       Auth/AuthDisable        auth/disable
+      Auth/AuthStatus         auth/status
       Auth/Authenticate       auth/authenticate
       Auth/UserAdd:AuthUserAdd                           auth/user/add
       Auth/UserGet:AuthUserGet                           auth/user/get
@@ -209,6 +220,8 @@ public final class EtcdApi {
       v3electionpb.Election/Leader        election/leader
       v3electionpb.Election/Observe*:Leader election/observe
       v3electionpb.Election/Resign        election/resign
+      grpc.health.v1.Health/Check:HealthCheck
+      grpc.health.v1.Health/Watch*:HealthCheck
       """;
 
   private static final String PACKAGE = "etcdserverpb.";
@@ -258,7 +271,7 @@ public final class EtcdApi {
       String path, String name, MessageType request, MessageType response, boolean streams) {
     /** Without its package. */
     public String service() {
-      return path.substring(path.indexOf('.') + 1, path.indexOf('/'));
+      return path.substring(path.lastIndexOf('.') + 1, path.indexOf('/'));
     }
   }
 

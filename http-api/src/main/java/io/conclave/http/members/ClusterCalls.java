@@ -23,6 +23,7 @@ import io.conclave.raft.core.Refusal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** The service {@code Cluster}: the members, and changes of them. */
 public final class ClusterCalls implements Calls {
@@ -43,7 +44,10 @@ public final class ClusterCalls implements Calls {
   @Override
   public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
     return switch (call.name()) {
-      case "MemberList" -> Reply.now(Reply.of(members(call)));
+      case "MemberList" ->
+          request.flag("linearizable")
+              ? afterLinearizableRead(_ -> Reply.now(Reply.of(members(call))))
+              : Reply.now(Reply.of(members(call)));
       case "MemberAdd" -> withUrls(request, urls -> change(call, MemberChanges.adding(urls), from));
       case "MemberUpdate" ->
           withUrls(
@@ -89,21 +93,25 @@ public final class ClusterCalls implements Calls {
 
   /** Nobody judges it where it is applied, so this member must know the rights of now. */
   private CompletionStage<Reply> change(EtcdApi.Call call, Change change, Credentials from) {
+    return afterLinearizableRead(
+        tree ->
+            access
+                .rootRefusal(from, tree)
+                .map(why -> Reply.now(new Reply.Failed(why)))
+                .orElseGet(
+                    () -> changes.make(change).thenApply(result -> reply(call, change, result))));
+  }
+
+  /** Continues with a tree that contains everything that was committed before this call. */
+  private CompletionStage<Reply> afterLinearizableRead(
+      Function<KeySpace, CompletionStage<Reply>> then) {
     return gateways
         .member()
         .read(gateways.deadlineNanos())
         .thenCompose(
             reply ->
                 switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition applied) ->
-                      access
-                          .rootRefusal(from, tree)
-                          .map(why -> Reply.now(new Reply.Failed(why)))
-                          .orElseGet(
-                              () ->
-                                  changes
-                                      .make(change)
-                                      .thenApply(result -> reply(call, change, result)));
+                  case MemberReply.Done(KeySpace tree, LogPosition applied) -> then.apply(tree);
                   case MemberReply.Failed(Failure why) ->
                       Reply.now(Reply.failed(Code.UNAVAILABLE, why.cause()));
                 });

@@ -27,7 +27,15 @@ import java.util.concurrent.CompletionStage;
 
 /** The service {@code Maintenance}: how this member is, and what is in it. */
 public final class MaintenanceCalls implements Calls {
+  /** Values of AlarmType. */
+  private static final long ANY_ALARM = 0;
+
   private static final long NO_SPACE = 1;
+
+  /** Values of AlarmAction. */
+  private static final long GET = 0;
+
+  private static final long DEACTIVATE = 2;
 
   /** Can it be written? */
   private static final Command SMALL_WRITE =
@@ -49,22 +57,31 @@ public final class MaintenanceCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
-    return switch (call.name()) {
-      case "Status" -> Reply.now(Reply.of(status()));
-      case "Alarm" -> Reply.now(Reply.of(alarms()));
-      case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
-      default ->
-          access
-              .rootRefusal(from, keys.newest())
-              .map(refusal -> Reply.now(new Reply.Failed(refusal)))
-              .orElseGet(() -> answerRoot(call, request));
-    };
+    if (call.name().equals("Status")) {
+      return Reply.now(Reply.of(status()));
+    }
+    if (call.name().equals("Alarm") && request.number("action") == GET) {
+      return Reply.now(Reply.of(alarms(request)));
+    }
+    KeySpace tree = keys.newest();
+    return access
+        .rootRefusal(from, tree)
+        .map(refusal -> Reply.now(new Reply.Failed(refusal)))
+        .orElseGet(() -> answerRoot(call, request, tree));
   }
 
-  private CompletionStage<Reply> answerRoot(EtcdApi.Call call, Message request) {
-    return call.name().equals("MoveLeader")
-        ? moveLeader(new MemberId(request.number("targetID")))
-        : hash(call, request);
+  private CompletionStage<Reply> answerRoot(EtcdApi.Call call, Message request, KeySpace tree) {
+    return switch (call.name()) {
+      case "Alarm" -> Reply.now(changeAlarm(request));
+      case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
+      case "Downgrade" ->
+          Reply.now(
+              Reply.failed(
+                  Code.UNIMPLEMENTED,
+                  "etcdserver: Conclave has no downgrade to another version of etcd"));
+      case "MoveLeader" -> moveLeader(new MemberId(request.number("targetID")));
+      default -> hash(call, request, tree);
+    };
   }
 
   private CompletionStage<Reply> moveLeader(MemberId to) {
@@ -119,10 +136,33 @@ public final class MaintenanceCalls implements Calls {
         .set("isLearner", !tree.membership().voters().contains(view.self()));
   }
 
-  /** It comes and goes with the want of space, whatever clients say. */
-  private Message alarms() {
+  /** The only alarm follows the free space, so clients can neither raise nor clear it. */
+  private Reply changeAlarm(Message request) {
+    if (request.number("action") != DEACTIVATE) {
+      return Reply.failed(
+          Code.UNIMPLEMENTED,
+          "etcdserver: alarms cannot be activated: NOSPACE is raised only by a lack of space");
+    }
+    long member = request.number("memberID");
+    boolean isThisMember =
+        member == 0 || member == gateways.published().view().get().self().value();
+    return isThisMember && isRaised(request)
+        ? Reply.failed(
+            Code.FAILED_PRECONDITION,
+            "etcdserver: there is still no space: delete keys or free the disk, and the alarm ends"
+                + " by itself")
+        : Reply.of(Message.of("AlarmResponse"));
+  }
+
+  /** Whether this member has an alarm of the type that the request names. */
+  private boolean isRaised(Message request) {
+    long type = request.number("alarm");
+    return (type == ANY_ALARM || type == NO_SPACE) && !keys.hasRoomFor(SMALL_WRITE);
+  }
+
+  private Message alarms(Message request) {
     Message alarms = Message.of("AlarmResponse"); // etcd has no header here
-    return keys.hasRoomFor(SMALL_WRITE)
+    return !isRaised(request)
         ? alarms
         : alarms.setAll(
             "alarms",
@@ -132,8 +172,7 @@ public final class MaintenanceCalls implements Calls {
                     .set("alarm", NO_SPACE)));
   }
 
-  private CompletionStage<Reply> hash(EtcdApi.Call call, Message request) {
-    KeySpace tree = keys.newest();
+  private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {
     long revision = call.name().equals("HashKV") ? request.number("revision") : 0;
     if (revision > tree.index()) {
       return Reply.now(KeyCalls.refused(Outcome.Unfit.FUTURE_REVISION));
@@ -142,15 +181,21 @@ public final class MaintenanceCalls implements Calls {
     return CompletableFuture.supplyAsync(
         () ->
             (revision > 0 ? tree.at(revision) : Optional.of(tree))
-                .map(keysThen -> hash(call, keysThen))
+                .map(keysThen -> hashed(call, keysThen.keysHash(), tree))
                 .orElseGet(() -> KeyCalls.refused(Outcome.Unfit.COMPACTED)),
         Thread::startVirtualThread);
   }
 
-  private Reply hash(EtcdApi.Call call, KeySpace tree) {
-    return Reply.of(
+  /** As in etcd, the hash is never 0, and the compact revision is -1 before any compaction. */
+  private Reply hashed(EtcdApi.Call call, int hash, KeySpace tree) {
+    Message response =
         Message.of(call.response().name())
             .set("header", header.at(tree.index()))
-            .set("hash", Integer.toUnsignedLong(tree.keysHash())));
+            .set("hash", hash == 0 ? 1 : Integer.toUnsignedLong(hash));
+    if (call.name().equals("HashKV")) {
+      long compacted = tree.changes().compacted();
+      response.set("compact_revision", compacted == 0 ? -1 : compacted);
+    }
+    return Reply.of(response);
   }
 }

@@ -5,6 +5,7 @@ import io.conclave.http.auth.AuthCalls;
 import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
 import io.conclave.http.grpc.EtcdApi;
+import io.conclave.http.grpc.HealthCalls;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.Reply;
 import io.conclave.http.grpc.Status.Code;
@@ -39,6 +40,7 @@ record EtcdCalls(
     return switch (call.service()) {
       case "Watch" -> watches.open(from, wakeUp);
       case "Lease" -> leases.open(call, from, wakeUp);
+      case "Health" -> HealthCalls.watch();
       case "Election" -> elections.open(call, from, wakeUp);
       default -> throw new IllegalArgumentException(call.path() + " does not stream");
     };
@@ -57,6 +59,7 @@ record EtcdCalls(
       case "Election" -> elections.answer(call, request, from);
       case "Cluster" -> cluster.answer(call, request, from);
       case "Maintenance" -> maintenance.answer(call, request, from);
+      case "Health" -> Reply.now(HealthCalls.check(request));
       default -> auth.answer(call, request, from);
     };
   }

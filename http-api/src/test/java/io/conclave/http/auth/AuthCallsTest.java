@@ -4,18 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import at.favre.lib.crypto.bcrypt.BCrypt;
+import at.favre.lib.crypto.bcrypt.BCrypt.Version;
+import io.conclave.auth.AccessRule.Caller;
 import io.conclave.http.grpc.EtcdApi;
 import io.conclave.http.grpc.GrpcClient;
 import io.conclave.http.grpc.GrpcStream;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.routes.TestServer;
+import io.conclave.raft.core.Bytes;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -216,5 +222,78 @@ final class AuthCallsTest {
       assertEquals(reason, ended.bytes("cancel_reason").utf8());
       stream.close();
     }
+  }
+
+  private static String hashed(String name, String hash) {
+    String base64 = Base64.getEncoder().encodeToString(hash.getBytes(UTF_8));
+    return "{'name':'%s','hashedPassword':'%s'}".formatted(name, base64);
+  }
+
+  private static String bcrypt(BCrypt.Version version, String password) {
+    return BCrypt.with(version).hashToString(4, password.toCharArray());
+  }
+
+  @Test
+  void aClientMaySendTheHashOfAPassword() throws Exception {
+    String root = token("root", "pw");
+    expect(200, "header", root, "user/add", hashed("hal", bcrypt(Version.VERSION_2A, "first")));
+    token("hal", "first");
+    for (Version version : List.of(Version.VERSION_2B, Version.VERSION_2Y)) {
+      expect(200, "header", root, "user/changepw", hashed("hal", bcrypt(version, "next")));
+      token("hal", "next");
+    }
+    assertEquals(400, authenticate("hal", "first").statusCode());
+  }
+
+  @Test
+  void knowingTheHashIsNotEnoughToForgeAToken() throws Exception {
+    String hash = bcrypt(Version.VERSION_2A, "pw");
+    expect(200, "header", token("root", "pw"), "user/add", hashed("ida", hash));
+    var user = new Caller.Known(Bytes.utf8("ida"), Bytes.utf8(hash));
+    String forged = new Tokens(Duration.ofHours(1)).issue(user, 0);
+    expect(401, "invalid auth token", forged, "user/get", "{'name':'ida'}");
+    expect(200, "header", token("ida", "pw"), "user/get", "{'name':'ida'}");
+  }
+
+  @Test
+  void aMalformedOrCostlyHashIsRefused() throws Exception {
+    String root = token("root", "pw");
+    String good = bcrypt(Version.VERSION_2A, "pw");
+    String refusal = "base64 of a bcrypt hash with a cost from 4 to 12";
+    for (String hash :
+        List.of("pw", good + "x", good.replace("$04$", "$13$"), good.replace("$04$", "$03$"))) {
+      expect(400, refusal, root, "user/add", hashed("joe", hash));
+    }
+    expect(400, refusal, root, "user/changepw", "{'name':'ann','hashedPassword':'" + good + "'}");
+    expect(412, "user name not found", root, "user/get", "{'name':'joe'}");
+  }
+
+  private static long authRevision(String token) throws Exception {
+    String status = v3("auth/status", token, "{}").body();
+    return Long.parseLong(status.replaceFirst(".*\"authRevision\":\"(\\d+)\".*", "$1"));
+  }
+
+  @Test
+  void rootSeesTheStatusWhoseRevisionGrowsWithEveryChange() throws Exception {
+    String root = token("root", "pw");
+    expect(200, "'enabled':true", root, "status", "{}");
+    long before = authRevision(root);
+    expect(200, "header", root, "role/add", "{'name':'counted'}");
+    assertTrue(authRevision(root) > before);
+    expect(403, "permission denied", token("ann", "pw"), "status", "{}");
+    expect(400, "user name is empty", "", "status", "{}");
+  }
+
+  @Test
+  void aTokenMayHaveTheBearerScheme() throws Exception {
+    expect(200, "'some'", "Bearer " + token("ann", "pw"), "user/get", "{'name':'ann'}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"defragment, 0", "downgrade, 0", "hashkv, 0", "alarm, 1", "alarm, 2"})
+  void maintenanceNeedsRoot(String call, int action) throws Exception {
+    String body = "{\"action\":" + action + "}";
+    assertEquals(403, v3("maintenance/" + call, token("ann", "pw"), body).statusCode());
+    assertEquals(400, v3("maintenance/" + call, "", body).statusCode());
   }
 }

@@ -22,11 +22,14 @@ import org.junit.jupiter.api.Test;
 
 /** Our table beside the {@code .proto} files that clients are made from. */
 final class EtcdApiTest {
-  /** What etcd 3.4 has, and those files don't. */
+  /** What etcd 3.5 has, and those files don't. */
   private static final Set<String> ONLY_IN_ETCD =
       Set.of(
           "Compare 8 lease int64",
           "AuthUserAddRequest 3 options UserAddOptions",
+          "AuthUserAddRequest 4 hashedPassword string",
+          "AuthUserChangePasswordRequest 3 hashedPassword string",
+          "MemberListRequest 1 linearizable bool",
           "UserAddOptions 1 no_password bool",
           "CompareTarget LEASE 4",
           "AlarmType CORRUPT 2",
@@ -36,6 +39,9 @@ final class EtcdApiTest {
           "WatchCreateRequest 7 watch_id int64",
           "WatchCreateRequest 8 fragment bool",
           "WatchResponse 7 fragment bool");
+
+  /** The messages of services and calls that are newer than those files. */
+  private static final Pattern NEWER = Pattern.compile("(AuthStatus|Downgrade|HealthCheck).*");
 
   private static final Pattern MESSAGE =
       Pattern.compile("message (\\w+) *\\{((?:[^{}]++|\\{[^{}]*\\})*+)\\}");
@@ -56,6 +62,10 @@ final class EtcdApiTest {
       }
     }
     return text.toString().replaceAll("//[^\n]*", "").replaceAll("(?s)/\\*.*?\\*/", "");
+  }
+
+  private static List<MessageType> types() {
+    return EtcdApi.types().stream().filter(type -> !NEWER.matcher(type.name()).matches()).toList();
   }
 
   private static List<MatchResult> all(Pattern pattern, String text) {
@@ -83,7 +93,7 @@ final class EtcdApiTest {
       }
     }
     assertTrue(wanted.size() > 50, "messages: " + wanted.size());
-    for (MessageType type : EtcdApi.types()) {
+    for (MessageType type : types()) {
       Set<String> ours = new TreeSet<>();
       for (Field field : type.fields()) {
         ours.add(
@@ -110,7 +120,7 @@ final class EtcdApiTest {
           .forEach(
               value -> values.add(found.group(1) + " " + value.group(1) + " " + value.group(2)));
     }
-    for (MessageType type : EtcdApi.types()) {
+    for (MessageType type : types()) {
       for (Field field : type.fields()) {
         if (field.kind() == Kind.ENUM) {
           Set<String> ours = new TreeSet<>();

@@ -95,6 +95,7 @@ class EtcdThreeOperatorTest {
       assertHas("database space exceeded", etcdctl(member, "put", "/full/last", "v"));
       assertHas("alarm:NOSPACE", etcdctl(member, "alarm", "list"));
       assertHas("alarm:NOSPACE", etcdctl(member, "endpoint", "status"));
+      assertHas("there is still no space", etcdctl(member, "alarm", "disarm"));
       etcdctl(member, "del", "--prefix", "/full/");
       assertEquals("", etcdctl(member, "alarm", "list"));
     }
