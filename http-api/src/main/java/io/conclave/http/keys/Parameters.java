@@ -2,6 +2,7 @@ package io.conclave.http.keys;
 
 import io.conclave.http.MediaType;
 import io.conclave.http.PercentEncoding;
+import io.conclave.http.RequestBody;
 import io.conclave.raft.core.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -24,17 +25,17 @@ public final class Parameters {
    * Reads the body, if it is a form, and the query behind it.
    *
    * @param contentType text of the header, "" for none
-   * @param body at most one byte more than the limit
    * @param query undecoded
    */
-  public static Parameters of(String contentType, Bytes body, int formBytesMax, String query) {
+  public static Parameters of(
+      String contentType, RequestBody body, int formBytesMax, String query) {
     Parameters parameters = new Parameters();
     MediaType type = MediaType.parse(contentType);
     String formProblem = type.problem();
     if (type.isForm() && body.length() > formBytesMax) {
       formProblem = "http: POST too large";
     } else if (type.isForm()) {
-      parameters.read(body);
+      parameters.read(body.bytes());
     }
     if (!query.isEmpty()) {
       parameters.read(Bytes.adopt(query.getBytes(StandardCharsets.ISO_8859_1)));

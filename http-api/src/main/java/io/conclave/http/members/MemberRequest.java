@@ -1,7 +1,7 @@
 package io.conclave.http.members;
 
 import io.conclave.http.MemberUrl;
-import io.conclave.raft.core.Bytes;
+import io.conclave.http.RequestBody;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Optional;
@@ -36,14 +36,14 @@ sealed interface MemberRequest {
   /**
    * @param contentType as it was sent, "" without one
    */
-  static MemberRequest add(String contentType, Bytes body) {
+  static MemberRequest add(String contentType, RequestBody body) {
     return withUrls(contentType, body, Add::new);
   }
 
   /**
    * @param id as it stands in the path
    */
-  static MemberRequest update(String id, String contentType, Bytes body) {
+  static MemberRequest update(String id, String contentType, RequestBody body) {
     return withId(id, member -> withUrls(contentType, body, urls -> new Update(member, urls)));
   }
 
@@ -70,14 +70,14 @@ sealed interface MemberRequest {
   }
 
   private static MemberRequest withUrls(
-      String contentType, Bytes body, Function<List<String>, MemberRequest> request) {
+      String contentType, RequestBody body, Function<List<String>, MemberRequest> request) {
     if (!contentType.equals(JSON)) {
       return new Invalid(415, "Bad Content-Type %s, accept %s".formatted(contentType, JSON));
     }
     if (body.length() > BODY_BYTES_MAX) {
       return new Invalid(413, "the request body is larger than %d bytes".formatted(BODY_BYTES_MAX));
     }
-    return switch (PeerUrlsBody.read(body)) {
+    return switch (PeerUrlsBody.read(body.bytes())) {
       case PeerUrlsBody.Malformed(String problem) -> new Invalid(400, problem);
       case PeerUrlsBody.Urls(List<String> given) -> {
         Optional<String> problem = MemberUrl.problemOf(given);

@@ -5,6 +5,7 @@ import io.conclave.http.ClientAddress;
 import io.conclave.http.ClientGone;
 import io.conclave.http.JsonBytes;
 import io.conclave.http.RequestBodies;
+import io.conclave.http.RequestBody;
 import io.conclave.http.RequestHandler;
 import io.conclave.http.RequestTarget;
 import io.conclave.http.Responses;
@@ -19,7 +20,6 @@ import io.conclave.http.grpc.Reply;
 import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.grpc.StreamedCall;
-import io.conclave.raft.core.Bytes;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -77,7 +77,7 @@ final class GatewayRoute implements RequestHandler {
   }
 
   private CompletionStage<HttpResponse> answer(
-      EtcdApi.Call call, Optional<Bytes> body, HttpRequest request) {
+      EtcdApi.Call call, Optional<RequestBody> body, HttpRequest request) {
     if (body.isEmpty()) {
       return failed(Code.RESOURCE_EXHAUSTED, Status.TOO_MANY_REQUESTS.message());
     }
@@ -87,9 +87,10 @@ final class GatewayRoute implements RequestHandler {
     Credentials from = credentials(request);
     try {
       if (call.streams()) {
-        return Responses.now(stream(call, MessageJson.readAll(call.request(), body.get()), from));
+        return Responses.now(
+            stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from));
       }
-      Message asked = MessageJson.read(call.request(), body.get());
+      Message asked = MessageJson.read(call.request(), body.get().bytes());
       if (asked.encodedBytes() > requestBytesMax) {
         return tooLarge();
       }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.conclave.http.MessageErrors;
 import io.conclave.http.RequestBodies;
+import io.conclave.http.RequestBody;
 import io.conclave.http.Responses;
 import io.conclave.raft.core.Bytes;
 import java.util.List;
@@ -46,8 +47,12 @@ final class LogLevelRoute {
                     : body.map(this::set).orElseGet(MessageErrors::tooManyRequests));
   }
 
-  private HttpResponse set(Bytes body) {
-    Optional<String> given = levelField(body);
+  private HttpResponse set(RequestBody body) {
+    if (body.length() > BODY_BYTES_MAX) {
+      String tooLarge = "the request body is larger than %d bytes".formatted(BODY_BYTES_MAX);
+      return MessageErrors.of(413, tooLarge, List.of());
+    }
+    Optional<String> given = levelField(body.bytes());
     if (given.isEmpty()) {
       return MessageErrors.of(400, "Invalid json body", List.of());
     }

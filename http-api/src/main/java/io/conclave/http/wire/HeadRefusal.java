@@ -11,6 +11,7 @@ enum HeadRefusal {
   VALUE_TOO_LONG(
       "431 Request Header Fields Too Large",
       ": Authorization, Content-Type, Origin or X-Forwarded-For is too long"),
+  BODY_TOO_LARGE("413 Content Too Large", ": this request needs no body, and has a huge one"),
   NO_ROOM("503 Service Unavailable", ": too many large requests"),
   INCOMPLETE("408 Request Timeout", ": the rest of the request did not come"),
   BODY_INCOMPLETE("408 Request Timeout", ": the rest of the body did not come"),

@@ -1,6 +1,7 @@
 package io.conclave.http.wire;
 
 import io.conclave.http.transport.EventLoops;
+import io.conclave.raft.core.Sizes;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -33,12 +34,23 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   private static final int REQUESTS_IN_A_ROW = 16;
 
   /**
-   * How long a client may send on after the last answer. If the connection were closed while it
-   * does, it would see an error of the network in place of the answer.
+   * How much of an unread body is discarded before its response is sent, to keep the connection: as
+   * in etcd, also a form that is a little too large. The response to a request with a longer body
+   * is sent at once, and is the last one.
+   */
+  private static final long UNREAD_BYTES_MAX = Sizes.VALUE_MAX + (1L << 20);
+
+  /** How much is discarded of a body that means nothing, or after the last response. */
+  private static final long DISCARDED_BYTES_MAX = 128L << 20;
+
+  /**
+   * After the last response the connection stays open while the client sends {@link
+   * #LINGER_BYTES_MIN} in this time. If it were closed at once, a client that reads only when it
+   * has sent its whole request would see a network error instead of the response.
    */
   private static final long LINGER_MILLIS = 1_000;
 
-  private static final long LINGER_BYTES_MAX = 256 << 10;
+  private static final long LINGER_BYTES_MIN = 64 << 10;
 
   private static final byte[] CONTINUE = HeadWriter.ascii("HTTP/1.1 100 Continue\r\n\r\n");
 
@@ -200,7 +212,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
     if (state == State.LINGERING) {
-      if (lingeredBytes > LINGER_BYTES_MAX) {
+      if (lingeredBytes > DISCARDED_BYTES_MAX) {
         close();
       }
     } else if (wanted && incoming.isPending()) {
@@ -301,7 +313,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     serversTurn();
     wanted = false;
     passedOn = false;
-    if (incoming.isBodyAhead() && !next.mayMeanItsBody()) {
+    if (!next.mayMeanItsBody() && incoming.isUnreadBeyond(DISCARDED_BYTES_MAX)) {
+      refuse(HeadRefusal.BODY_TOO_LARGE);
+    } else if (incoming.isBodyAhead() && !next.mayMeanItsBody()) {
       takeBody(Optional.empty()); // what is asked is judged when the request is whole
     } else {
       passOn();
@@ -371,6 +385,11 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
     if (peerClosed || progress == RequestReader.Progress.BROKEN) {
       cut();
+    } else if (answer.isPresent() && incoming.isUnreadBeyond(UNREAD_BYTES_MAX)) {
+      closing = true;
+      send(answer.get());
+    } else if (incoming.isUnreadBeyond(DISCARDED_BYTES_MAX) && !passedOn) {
+      refuse(HeadRefusal.BODY_TOO_LARGE);
     } else if (!paused) {
       want();
     }
@@ -411,7 +430,10 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       return;
     }
     // A client that was not told to send its body may do so or not: nobody could tell what follows.
-    boolean isLast = made.closes() || incoming.isBodyAhead() && head.isAnnounced();
+    boolean isLast =
+        made.closes()
+            || incoming.isBodyAhead() && head.isAnnounced()
+            || incoming.isUnreadBeyond(UNREAD_BYTES_MAX);
     closing |= isLast;
     if (incoming.isWhole() || isLast) {
       send(made);
@@ -472,7 +494,20 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     serversTurn();
     incoming.close();
     want();
-    channel.eventLoop().schedule(this::close, LINGER_MILLIS, TimeUnit.MILLISECONDS);
+    closeWhenQuiet();
+  }
+
+  private void closeWhenQuiet() {
+    long before = lingeredBytes;
+    Runnable check =
+        () -> {
+          if (lingeredBytes - before < LINGER_BYTES_MIN) {
+            close();
+          } else {
+            closeWhenQuiet();
+          }
+        };
+    channel.eventLoop().schedule(check, LINGER_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void close() {

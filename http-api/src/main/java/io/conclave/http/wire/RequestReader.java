@@ -16,9 +16,6 @@ final class RequestReader {
   /** Who sends less of a body during the idle timeout stands still. */
   private static final int STEP_BYTES = 64 << 10;
 
-  /** What is read and thrown away of a body before the connection is cut. */
-  private static final long DROPPED_BYTES_MAX = 64L << 20;
-
   private static final byte[] NOTHING = {};
 
   /** The body of the request in progress. */
@@ -34,7 +31,7 @@ final class RequestReader {
   enum Progress {
     WHOLE,
     GOING_ON,
-    /** It is none, or more than anybody reads. */
+    /** Its chunks are malformed. */
     BROKEN
   }
 
@@ -194,11 +191,18 @@ final class RequestReader {
       sinceStepBytes += count;
       if (chunks.map(ChunkedBody::isWhole).orElse(bodyLeft == 0)) {
         body = Body.WHOLE;
-      } else if (droppedBytes > DROPPED_BYTES_MAX) {
-        return Progress.BROKEN;
       }
     }
     return body == Body.WHOLE ? Progress.WHOLE : Progress.GOING_ON;
+  }
+
+  /** Whether more than so many bytes of a body that nobody reads have arrived or are announced. */
+  boolean isUnreadBeyond(long bytes) {
+    return switch (body) {
+      case WHOLE, READ -> false;
+      case AHEAD -> bodyLeft > bytes;
+      case DROPPED -> Math.max(0, bodyLeft) > bytes - droppedBytes;
+    };
   }
 
   /** Finds data of the body at {@link #from}, and says how much. */

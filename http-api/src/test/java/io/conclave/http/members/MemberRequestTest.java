@@ -2,6 +2,7 @@ package io.conclave.http.members;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.http.RequestBody;
 import io.conclave.http.members.MemberRequest.Add;
 import io.conclave.http.members.MemberRequest.Invalid;
 import io.conclave.http.members.MemberRequest.Remove;
@@ -73,7 +74,7 @@ final class MemberRequestTest {
   void aBodyIsRefused(String body, String message) {
     Invalid expected = new Invalid(400, message);
     assertEquals(expected, add(body));
-    assertEquals(expected, MemberRequest.update("1", JSON, Bytes.utf8(body)));
+    assertEquals(expected, MemberRequest.update("1", JSON, RequestBody.of(Bytes.utf8(body))));
   }
 
   @ParameterizedTest
@@ -113,15 +114,15 @@ final class MemberRequestTest {
       })
   void theContentTypeIsExactlyJson(String type) {
     Invalid expected = new Invalid(415, "Bad Content-Type " + type + ", accept application/json");
-    assertEquals(expected, MemberRequest.add(type, Bytes.utf8("x")));
-    assertEquals(expected, MemberRequest.update("1", type, Bytes.utf8("x")));
+    assertEquals(expected, MemberRequest.add(type, RequestBody.of(Bytes.utf8("x"))));
+    assertEquals(expected, MemberRequest.update("1", type, RequestBody.of(Bytes.utf8("x"))));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"xyz", "-1", "+1", "0x1", "11112222333344445", "1/", "leader"})
   void anIdIsReadFirst(String id) {
     Invalid expected = new Invalid(404, "No such member: " + id);
-    assertEquals(expected, MemberRequest.update(id, "", Bytes.utf8("x")));
+    assertEquals(expected, MemberRequest.update(id, "", RequestBody.of(Bytes.utf8("x"))));
     assertEquals(expected, MemberRequest.remove(id));
   }
 
@@ -131,10 +132,10 @@ final class MemberRequestTest {
     assertEquals(new Remove(id), MemberRequest.remove("8E9E05c52164694d"));
     assertEquals(
         new Update(id, List.of("http://a:1")),
-        MemberRequest.update("08e9e05c52164694d", JSON, Bytes.utf8(URLS)));
+        MemberRequest.update("08e9e05c52164694d", JSON, RequestBody.of(Bytes.utf8(URLS))));
   }
 
   private static MemberRequest add(String body) {
-    return MemberRequest.add(JSON, Bytes.utf8(body));
+    return MemberRequest.add(JSON, RequestBody.of(Bytes.utf8(body)));
   }
 }

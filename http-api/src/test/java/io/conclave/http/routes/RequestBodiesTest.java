@@ -143,6 +143,51 @@ final class RequestBodiesTest {
     }
   }
 
+  /** No byte of the body is sent here, and no {@code 100 Continue} comes first. */
+  @Test
+  void aHugeBodyIsRefusedByItsLengthOnEveryRoute() throws IOException {
+    record Refusal(String method, String path, String type, int status, String text) {}
+    String json = "Content-Type: application/json";
+    List<Refusal> refusals =
+        List.of(
+            new Refusal("PUT", "/v2/keys/a", FORM, 400, "POST too large"),
+            new Refusal("POST", "/v1/keys/a", FORM, 400, "POST too large"),
+            new Refusal("POST", "/v3/kv/put", json, 400, "request is too large"),
+            new Refusal("POST", "/v3/watch", json, 400, "request is too large"),
+            new Refusal("POST", "/v2/members", json, 413, "larger than"),
+            new Refusal("PUT", "/v2/auth/users/a", json, 413, "larger than"),
+            new Refusal("PUT", "/config/local/log", json, 413, "larger than"),
+            new Refusal("POST", "/nothing", json, 404, "not found"),
+            new Refusal("DELETE", "/v2/keys/a", FORM, 413, "needs no body"));
+    try (TestServer server = TestServer.start("conclave.http.v3 = on")) {
+      for (Refusal wanted : refusals) {
+        for (String expect : List.of("Accept: */*", "Expect: 100-continue")) {
+          try (Wire wire = Wire.to(server.clientPort())) {
+            wire.request(
+                wanted.method, wanted.path, wanted.type, expect, "Content-Length: 5000000000");
+            Answer answer = wire.answer(wanted.method);
+            assertEquals(wanted.status, answer.status(), wanted + " " + answer.body());
+            assertTrue(answer.body().contains(wanted.text), wanted + " " + answer.body());
+            assertEquals("close", answer.header("Connection"));
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void endlessChunksAreRefusedBeforeTheirEnd() throws IOException {
+    try (TestServer server = TestServer.start(SMALL);
+        Wire wire = Wire.to(server.clientPort())) {
+      wire.request("PUT", "/v2/keys/a", "Transfer-Encoding: chunked", FORM);
+      wire.send(("10000\r\n" + "x".repeat(1 << 16) + "\r\n").repeat(200));
+      Answer answer = wire.answer("PUT");
+      assertTrue(answer.body().contains("POST too large"), answer.body());
+      assertEquals("close", answer.header("Connection"));
+      assertEquals(0, taken(server));
+    }
+  }
+
   @Test
   void oneBodyMustFit() {
     String none = "conclave.http { form-bytes-max = 50000, bodies-bytes-max = 50000 }";

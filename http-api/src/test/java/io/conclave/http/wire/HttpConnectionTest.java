@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -296,6 +297,22 @@ final class HttpConnectionTest {
     send(client, PUT + "Content-Length: 5\r\nExpect: 100-continue\r\n\r\n");
     client.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
     received(client);
+    assertFalse(client.isOpen());
+  }
+
+  @Test
+  void aClientMaySendOnAfterAnEarlyResponseUntilItFallsQuiet() {
+    EmbeddedChannel client = client();
+    client.freezeTime();
+    send(client, "PUT /late HTTP/1.1\r\n" + HOST + "Content-Length: 100000000\r\n\r\n");
+    late.orElseThrow().answer(new Ok());
+    assertTrue(received(client).contains("Connection: close"));
+    for (int bytes : new int[] {LONG, LONG, LONG, 1}) {
+      assertTrue(client.isOpen());
+      send(client, "x".repeat(bytes));
+      client.advanceTimeBy(1, TimeUnit.SECONDS);
+      client.runPendingTasks();
+    }
     assertFalse(client.isOpen());
   }
 

@@ -11,6 +11,7 @@ import static io.conclave.http.keys.Parameters.Parameter.VALUE;
 import static io.conclave.http.keys.Parameters.Parameter.WAIT;
 import static io.conclave.http.keys.Parameters.Parameter.WAIT_INDEX;
 
+import io.conclave.http.RequestBody;
 import io.conclave.http.RequestTarget;
 import io.conclave.http.keys.KeyLimits;
 import io.conclave.http.keys.KeyRequest;
@@ -43,9 +44,8 @@ final class KeyRequestParser {
   /**
    * @param target below {@code /v2/keys}, clean
    * @param contentType text of the header, "" for none
-   * @param body at most one byte more than the limit of a form
    */
-  KeyRequest parse(Method method, RequestTarget target, String contentType, Bytes body) {
+  KeyRequest parse(Method method, RequestTarget target, String contentType, RequestBody body) {
     String type = method.readsForm() ? contentType : "";
     Parameters parameters = Parameters.of(type, body, limits.formBytesMax(), target.rawQuery());
     Checks checks = new Checks(parameters);

@@ -3,6 +3,7 @@ package io.conclave.http.keys.v2;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.conclave.http.RequestBody;
 import io.conclave.http.RequestTarget;
 import io.conclave.http.keys.KeyLimits;
 import io.conclave.http.keys.KeyRequest;
@@ -209,7 +210,7 @@ final class KeyFormTest {
 
   private KeyRequest parse(Method method, String target, String contentType, String body) {
     RequestTarget parsed = RequestTarget.parse(target).orElseThrow();
-    return parser.parse(method, parsed, contentType, Bytes.utf8(body));
+    return parser.parse(method, parsed, contentType, RequestBody.of(Bytes.utf8(body)));
   }
 
   /** The value that a PUT stores. */

@@ -3,6 +3,7 @@ package io.conclave.http.keys.v2;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.conclave.http.RequestBody;
 import io.conclave.http.RequestTarget;
 import io.conclave.http.keys.KeyLimits;
 import io.conclave.http.keys.KeyRequest;
@@ -227,7 +228,7 @@ final class KeyRequestParserTest {
   }
 
   private KeyRequest parse(Method method, String target) {
-    return parser.parse(method, RequestTarget.parse(target).orElseThrow(), "", Bytes.EMPTY);
+    return parser.parse(method, RequestTarget.parse(target).orElseThrow(), "", RequestBody.EMPTY);
   }
 
   private Command put(String form) {
@@ -236,7 +237,7 @@ final class KeyRequestParserTest {
 
   private Command command(Method method, String form) {
     RequestTarget target = RequestTarget.parse("/v2/keys/foo").orElseThrow();
-    KeyRequest request = parser.parse(method, target, FORM, Bytes.utf8(form));
+    KeyRequest request = parser.parse(method, target, FORM, RequestBody.of(Bytes.utf8(form)));
     return assertInstanceOf(KeyRequest.Write.class, request).command();
   }
 
