@@ -5,6 +5,7 @@ import io.conclave.client.Exchange;
 import io.conclave.ctl.Cluster.Failures;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdWriter.Version;
+import io.conclave.etcd.V3Check;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
 import io.conclave.persistence.DurableFiles;
@@ -54,6 +55,9 @@ final class Backups {
   }
 
   void run() throws Failure {
+    if (arguments.is(Option.DROP_V3_DATA) && !readsEtcd()) {
+      throw Failure.usage("--drop-v3-data applies only to the --data-dir of an etcd");
+    }
     String every = arguments.text(Option.EVERY).orElse("");
     if (!every.isEmpty()) {
       arguments.require(1, "the directory for the backups is missing: backup --every 1h DIRECTORY");
@@ -65,6 +69,13 @@ final class Backups {
       Path file = path(arguments.positional().getFirst());
       console.out().println("saved " + save(file) + ": " + file);
     }
+  }
+
+  private boolean readsEtcd() {
+    return arguments
+        .text(Option.DATA_DIR)
+        .flatMap(data -> EtcdDirectory.at(path(data), journal()))
+        .isPresent();
   }
 
   private void ofDirectory() throws Failure {
@@ -80,10 +91,11 @@ final class Backups {
           "backup needs a FILE for the keys of a running cluster, or --data-dir and --backup-dir");
     }
     try {
+      V3Check.refuseSnapshotFile(path(data));
       Optional<Path> journal = journal();
       Optional<EtcdDirectory> etcd = EtcdDirectory.at(path(data), journal);
       if (etcd.isPresent()) {
-        new EtcdBackups(console).ofEtcd(etcd.get(), path(copy));
+        new EtcdBackups(console).ofEtcd(etcd.get(), path(copy), arguments.is(Option.DROP_V3_DATA));
       } else {
         Backup.ofDirectory(path(data), journal, path(copy));
       }

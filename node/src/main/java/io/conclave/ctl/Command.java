@@ -11,6 +11,7 @@ import static io.conclave.ctl.Option.DATA_DIR;
 import static io.conclave.ctl.Option.DEBUG;
 import static io.conclave.ctl.Option.DIR;
 import static io.conclave.ctl.Option.DISCOVERY_SRV;
+import static io.conclave.ctl.Option.DROP_V3_DATA;
 import static io.conclave.ctl.Option.ENDPOINT;
 import static io.conclave.ctl.Option.ENDPOINTS;
 import static io.conclave.ctl.Option.EVERY;
@@ -108,6 +109,7 @@ enum Command {
       BACKUP_DIR,
       WAL_DIR,
       BACKUP_WAL_DIR,
+      DROP_V3_DATA,
       FOR_ETCD,
       EVERY,
       KEEP),

@@ -7,6 +7,7 @@ import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdEnd;
 import io.conclave.etcd.EtcdUse;
 import io.conclave.etcd.EtcdWriter;
+import io.conclave.etcd.V3Check;
 import io.conclave.keyspace.tree.ClusterMember;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.persistence.Backup;
@@ -27,15 +28,18 @@ final class EtcdBackups {
   }
 
   /** Of the data of an etcd. If its cluster has ended with it, a new one can go on from there. */
-  void ofEtcd(EtcdDirectory etcd, Path copy) throws IOException {
+  void ofEtcd(EtcdDirectory etcd, Path copy, boolean dropV3Data) throws IOException {
     EtcdUse use = new EtcdUse(etcd);
     boolean runs = use.isUsed();
-    EtcdData data = etcd.read();
+    EtcdData data = etcd.read(dropV3Data);
     Optional<String> survivor =
         runs ? Optional.of("etcd") : EtcdEnd.survivor(data.members(), url -> true);
     boolean ended = survivor.isEmpty() && !use.isUsed();
     Backup backup = EtcdEnd.backup(data, ended);
     backup.writeTo(copy);
+    if (dropV3Data) {
+      console.err().println(V3Check.dropped(data));
+    }
     String follows =
         EtcdEnd.isRecent(backup)
             ? "Its cluster has stopped: a new one goes on from here"

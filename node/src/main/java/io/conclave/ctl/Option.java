@@ -61,6 +61,8 @@ enum Option {
       "backup-dir", Kind.TEXT, "DIRECTORY", "the copy; conclave --restore-from begins with it"),
   WAL_DIR("wal-dir", Kind.TEXT, "DIRECTORY", "the member's own --wal-dir"),
   BACKUP_WAL_DIR("backup-wal-dir", Kind.TEXT, "DIRECTORY", "no effect: a backup has no journal"),
+  DROP_V3_DATA(
+      "drop-v3-data", Kind.SWITCH, "", "save an etcd without its v3 keys, users and roles"),
   FOR_ETCD(
       "for-etcd",
       Kind.TEXT,

@@ -28,6 +28,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   /** From this version on names of in-order keys have 20 digits. */
   private static final int PADS_NAMES = 2_002;
 
+  private static final int HAS_V3 = 3_000;
   private static final int SAVES_TIMES = 3_001;
   private static final int KEEPS_TTL_OF_DIRECTORIES = 3_005;
 
@@ -54,20 +55,24 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   }
 
   /**
-   * Reads all keys with their indexes, TTLs and events, users and roles.
+   * Reads all v2 keys with their indexes, TTLs and events, and the v2 users and roles.
    *
-   * @throws IOException in one sentence, if something is damaged or missing, or there is nothing
+   * @param dropV3Data whether v3 keys, users and roles are left out instead of being refused
+   * @throws IOException if something is damaged or missing, if there is no v2 data, or if v3 data
+   *     would be lost
    */
-  public EtcdData read() throws IOException {
+  public EtcdData read(boolean dropV3Data) throws IOException {
     String before = "";
     for (int attempt = 1; ; attempt++) {
       try {
-        EtcdData data = isOfFirstEtcd() ? FirstEtcd.read(snapshots, log) : readLatest();
+        EtcdData data = isOfFirstEtcd() ? FirstEtcd.read(snapshots, log) : readLatest(dropV3Data);
         if (data.counts().keys() == 0 && !data.tree().auth().hasBegun()) {
           throw new IOException(
               root + " has no keys of the v2 API; those of the v3 API can't be taken over");
         }
         return data;
+      } catch (V3Check.Refusal refusal) {
+        throw refusal;
       } catch (IOException | MalformedData failure) {
         String problem = String.valueOf(failure.getMessage());
         if (attempt == ATTEMPTS || problem.equals(before)) { // nothing has changed: it is so
@@ -79,18 +84,22 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   }
 
   /** From the newest snapshot that is whole; a damaged one only costs more of the log. */
-  private EtcdData readLatest() throws IOException {
+  private EtcdData readLatest(boolean dropV3Data) throws IOException {
     IOException problem = null;
     for (Path file : snapshotFiles().reversed()) {
       try {
         EtcdSnapshot snapshot = EtcdSnapshot.check(file);
-        return read(Optional.of(snapshot), snapshot.position());
+        return read(Optional.of(snapshot), snapshot.position(), dropV3Data);
+      } catch (V3Check.Refusal refusal) {
+        throw refusal;
       } catch (IOException damaged) {
         problem = problem == null ? damaged : problem;
       }
     }
     try {
-      return read(Optional.empty(), LogPosition.ORIGIN);
+      return read(Optional.empty(), LogPosition.ORIGIN, dropV3Data);
+    } catch (V3Check.Refusal refusal) {
+      throw refusal;
     } catch (IOException incomplete) {
       throw problem == null ? incomplete : problem;
     }
@@ -106,7 +115,8 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     }
   }
 
-  private EtcdData read(Optional<EtcdSnapshot> snapshot, LogPosition position) throws IOException {
+  private EtcdData read(Optional<EtcdSnapshot> snapshot, LogPosition position, boolean dropV3Data)
+      throws IOException {
     try (EtcdLog entries = EtcdLog.read(log, position)) {
       requireMembers(entries);
       EtcdStore store = new EtcdStore("0", "1");
@@ -116,7 +126,10 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
       EtcdStore.Node settled = store.find(EtcdEntries.VERSION);
       String before = settled == null ? "2.0.0" : settled.value.utf8();
       String version = EtcdEntries.version(entries.entries(), before);
-      store.follow(rules(version));
+      if (!dropV3Data) {
+        new V3Check(this, entries, number(version) >= HAS_V3).refuseV3Data();
+      }
+      store.follow(rules(number(version)));
       var requests = new EtcdEntries(store);
       for (EtcdLog.Entry entry : entries.entries()) {
         requests.apply(entry);
@@ -145,12 +158,17 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     }
   }
 
-  private static EtcdStore.Rules rules(String version) {
+  /** 3,004 for version 3.4.0; 0 if the text is not a version. */
+  private static int number(String version) {
     String[] parts = version.split("\\.");
     int number = 0;
     if (parts.length > 1 && parts[0].matches("\\d{1,3}") && parts[1].matches("\\d{1,3}")) {
       number = 1000 * Integer.parseInt(parts[0]) + Integer.parseInt(parts[1]);
     }
+    return number;
+  }
+
+  private static EtcdStore.Rules rules(int number) {
     return new EtcdStore.Rules(
         number >= PADS_NAMES, number >= SAVES_TIMES, number >= KEEPS_TTL_OF_DIRECTORIES);
   }

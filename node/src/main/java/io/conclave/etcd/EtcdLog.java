@@ -255,6 +255,11 @@ final class EtcdLog implements Closeable {
     return entries;
   }
 
+  /** The position before the first entry. */
+  LogPosition start() {
+    return snapshot;
+  }
+
   boolean beginsWithSnapshot() {
     return snapshot.index() > 0;
   }

@@ -200,9 +200,10 @@ public final class EtcdWriter {
     for (int number = 0; number < 2; number++) {
       int meta = number * PAGE_BYTES + 16;
       pages.putLong(meta - 16, number).putShort(meta - 8, (short) 4);
-      pages.putInt(meta, 0xED0CDAED).putInt(meta + 4, 2).putInt(meta + 8, PAGE_BYTES);
+      pages.putInt(meta, BoltFile.MAGIC).putInt(meta + 4, BoltFile.VERSION);
+      pages.putInt(meta + 8, PAGE_BYTES);
       pages.putLong(meta + 16, 3).putLong(meta + 32, 2).putLong(meta + 40, 4);
-      pages.putLong(meta + 48, number).putLong(meta + 56, fnv(pages.array(), meta, meta + 56));
+      pages.putLong(meta + 48, number).putLong(meta + 56, BoltFile.checksum(pages, meta));
     }
     pages.putLong(2 * PAGE_BYTES, 2).putShort(2 * PAGE_BYTES + 8, (short) 16); // free pages
     byte[] number = ByteBuffer.allocate(Long.BYTES).putLong(index).array();
@@ -227,13 +228,5 @@ public final class EtcdWriter {
         .put(key.getBytes(US_ASCII))
         .put(value)
         .array();
-  }
-
-  private static long fnv(byte[] bytes, int from, int to) {
-    long hash = 0xcbf29ce484222325L;
-    for (int i = from; i < to; i++) {
-      hash = (hash ^ bytes[i] & 0xFF) * 0x100000001b3L;
-    }
-    return hash;
   }
 }

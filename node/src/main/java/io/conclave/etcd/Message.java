@@ -57,6 +57,19 @@ record Message(List<Field> fields) {
     return last(number).bytes;
   }
 
+  /** The message in a field; it has no fields if the field is absent. */
+  Message message(int number) {
+    return of(bytes(number));
+  }
+
+  /** All messages of a repeated field. */
+  List<Message> messages(int number) {
+    return fields.stream()
+        .filter(field -> field.number == number)
+        .map(field -> of(field.bytes))
+        .toList();
+  }
+
   /** All texts of a repeated field. */
   List<String> texts(int number) {
     return fields.stream()

@@ -55,9 +55,9 @@ class EtcdDirectoryTest {
         JsonNode own = expected.has("of") ? expected.path("of").path(name) : expected;
         EtcdDirectory directory = EtcdDirectory.at(member, Optional.empty()).orElseThrow();
         if (own.has("refused") || sample.equals("v3.4-etcdctl-backup")) {
-          assertThrows(IOException.class, directory::read, name);
+          assertThrows(IOException.class, () -> directory.read(false), name);
         } else {
-          EtcdData data = directory.read();
+          EtcdData data = directory.read(sample.equals("v3.4-with-v3-keys"));
           compare(name, own, data);
           if (sample.startsWith("v2.3")) { // others count some refusals in another way
             compareCounts(own.path("store-stats"), data.tree());

@@ -25,7 +25,7 @@ class EtcdEndTest {
   @BeforeEach
   void read() throws Exception {
     Samples.unpack("v2.3-log", scratch);
-    data = EtcdDirectory.at(scratch.resolve("m1"), Optional.empty()).orElseThrow().read();
+    data = EtcdDirectory.at(scratch.resolve("m1"), Optional.empty()).orElseThrow().read(false);
   }
 
   @Test

@@ -89,6 +89,6 @@ class EtcdWriterTest {
   }
 
   private static EtcdData read(Path directory) throws Exception {
-    return EtcdDirectory.at(directory, Optional.empty()).orElseThrow().read();
+    return EtcdDirectory.at(directory, Optional.empty()).orElseThrow().read(false);
   }
 }

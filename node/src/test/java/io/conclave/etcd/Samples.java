@@ -14,7 +14,16 @@ final class Samples {
 
   /** Writes the members' directories and {@code expected.json} into {@code target}. */
   static void unpack(String sample, Path target) throws IOException {
-    try (var in = new ZipInputStream(Files.newInputStream(DIRECTORY.resolve(sample + ".zip")))) {
+    unzip(DIRECTORY.resolve(sample + ".zip"), target);
+  }
+
+  /** Writes the cases that the script {@code etcd-v3/record} describes into {@code target}. */
+  static void unpackV3(Path target) throws IOException {
+    unzip(DIRECTORY.resolveSibling("etcd-v3").resolve("samples.zip"), target);
+  }
+
+  private static void unzip(Path archive, Path target) throws IOException {
+    try (var in = new ZipInputStream(Files.newInputStream(archive))) {
       for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
         Path file = target.resolve(entry.getName());
         Files.createDirectories(file.getParent());

@@ -2,6 +2,7 @@ package io.conclave.node.bootstrap;
 
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdEnd;
+import io.conclave.etcd.V3Check;
 import io.conclave.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
@@ -72,11 +73,18 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
     }
     Path file = Files.isDirectory(place) ? place.resolve("member").resolve(Backup.FILE) : place;
     try {
+      V3Check.refuseSnapshotFile(place);
       Optional<EtcdDirectory> etcd =
           Files.exists(file) ? Optional.empty() : EtcdDirectory.at(place, Optional.empty());
       if (etcd.isEmpty() && Files.isDirectory(place) && Files.notExists(file)) {
         throw new IOException(
             place + " holds neither a backup (conclavectl backup makes one) nor keys of an etcd");
+      }
+      if (etcd.isEmpty() && settings.dropV3Data()) {
+        throw StartRefused.because(
+            "--drop-v3-data applies only to a data directory of etcd, which %s is not: leave the"
+                + " flag out",
+            place);
       }
       Backup given =
           etcd.isPresent() ? TakingOver.from(etcd.get(), settings, log) : Backup.read(file);

@@ -4,6 +4,7 @@ import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdEnd;
 import io.conclave.etcd.EtcdUse;
+import io.conclave.etcd.V3Check;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
@@ -32,13 +33,14 @@ final class TakingOver {
       throws IOException, StartRefused {
     EtcdUse use = new EtcdUse(directory);
     if (use.isUsed()) {
-      directory.read(); // what can't be taken over is refused now, not when etcd has stopped
+      // What can't be taken over is refused now, not when etcd has stopped.
+      directory.read(settings.dropV3Data());
       log.info("etcd still runs on " + directory.root() + ": this start goes on when it stops");
       while (use.isUsed()) {
         pause();
       }
     }
-    EtcdData data = directory.read();
+    EtcdData data = directory.read(settings.dropV3Data());
     refuseSurvivors(data, settings);
     Backup backup = EtcdEnd.backup(data, true);
     log.info(
@@ -49,6 +51,9 @@ final class TakingOver {
                 data.tree().index(),
                 data.position().term(),
                 data.position().index()));
+    if (settings.dropV3Data()) {
+      log.warn("--drop-v3-data: " + V3Check.dropped(data));
+    }
     log.info(
         EtcdEnd.isRecent(backup)
             ? "clients go on where they were; the etcd of %s must not be started again"

@@ -29,12 +29,14 @@ import org.junit.jupiter.api.io.TempDir;
 class MoveFromEtcdTest {
   private static final Path SAMPLE =
       Path.of("..", "node", "src", "test", "resources", "etcd", "v2.3-snapshots.zip");
+  private static final Path V3_SAMPLES =
+      Path.of("..", "node", "src", "test", "resources", "etcd-v3", "samples.zip");
 
   @TempDir private Path home;
 
   @Test
   void thereAndBack() throws Exception {
-    unpack();
+    unpack(SAMPLE);
     Path moved = home.resolve("moved");
     String taken = command("backup", "--data-dir", home.resolve("m1").toString(), to(moved));
     assertTrue(taken.contains("28 keys, 5 with a TTL"), taken);
@@ -59,11 +61,31 @@ class MoveFromEtcdTest {
     }
   }
 
+  @Test
+  void aBackupLeavesV3DataOutOnlyOnRequest() throws Exception {
+    unpack(V3_SAMPLES);
+    Path moved = home.resolve("moved");
+    String etcd = "--data-dir=" + home.resolve("auth");
+    String refused = command(1, "backup", etcd, to(moved));
+    assertTrue(refused.contains("(1 user, authentication enabled)"), refused);
+    assertTrue(Files.notExists(moved));
+    String file = command(1, "backup", "--data-dir=" + home.resolve("snapshot.db"), to(moved));
+    assertTrue(file.contains("etcdctl snapshot save"), file);
+    String taken = command("backup", "--drop-v3-data", etcd, to(moved));
+    assertTrue(taken.contains("every client may read and write"), taken);
+    String misplaced = command(1, "backup", "--drop-v3-data", home.resolve("file").toString());
+    assertTrue(misplaced.contains("applies only to the --data-dir of an etcd"), misplaced);
+  }
+
   private static String to(Path directory) {
     return "--backup-dir=" + directory;
   }
 
   private static String command(String... words) {
+    return command(0, words);
+  }
+
+  private static String command(int status, String... words) {
     var out = new ByteArrayOutputStream();
     var console =
         new Console(
@@ -71,12 +93,12 @@ class MoveFromEtcdTest {
             new PrintStream(out, true, UTF_8),
             new PrintStream(out, true, UTF_8),
             Map.of());
-    assertEquals(0, Conclavectl.run(List.of(words), console), () -> out.toString(UTF_8));
+    assertEquals(status, Conclavectl.run(List.of(words), console), () -> out.toString(UTF_8));
     return out.toString(UTF_8);
   }
 
-  private void unpack() throws IOException {
-    try (var in = new ZipInputStream(Files.newInputStream(SAMPLE))) {
+  private void unpack(Path archive) throws IOException {
+    try (var in = new ZipInputStream(Files.newInputStream(archive))) {
       for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
         Path file = home.resolve(entry.getName());
         Files.createDirectories(file.getParent());

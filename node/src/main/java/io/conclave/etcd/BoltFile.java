@@ -1,0 +1,306 @@
+package io.conclave.etcd;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+import static java.nio.file.StandardOpenOption.READ;
+
+import io.conclave.raft.core.Bytes;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reads a bbolt database, in which etcd 3 stores its v3 data. The file is neither changed nor
+ * locked. An instance is for one thread.
+ *
+ * <p>The file consists of pages of equal size, with little-endian numbers. Each bucket is a B+
+ * tree, and the root bucket lists the others.
+ *
+ * <pre>
+ * page            id:8 type:2 count:2 overflow:4, then a meta record or count elements;
+ *                 it continues through the next overflow pages
+ * meta record     magic:4 version:4 pageBytes:4 flags:4 root bucket:16 freelist:8 pageCount:8
+ *                 transaction:8 checksum:8; on pages 0 and 1, the newer valid one counts
+ * branch element  offset:4 keyBytes:4 child page:8
+ * leaf element    flags:4 offset:4 keyBytes:4 valueBytes:4; offsets start at the element
+ * bucket          root page:8 sequence:8; if the root page is 0, a leaf page follows inline
+ * </pre>
+ *
+ * <p>Only meta records have a checksum. Damage elsewhere is detected if it breaks the structure. A
+ * scan takes time linear in the size of the file and holds only the pages from the root to one
+ * leaf.
+ */
+final class BoltFile implements Closeable {
+  static final int MAGIC = 0xED0CDAED;
+  static final int VERSION = 2;
+
+  private static final int PAGE_BYTES_MIN = 1 << 10;
+  private static final int PAGE_BYTES_MAX = 64 << 10;
+  private static final int HEADER_BYTES = 16;
+  private static final int ELEMENT_BYTES = 16;
+  private static final int BUCKET_BYTES = 16;
+  private static final int CHECKED_META_BYTES = 56;
+  private static final int BRANCH = 1;
+  private static final int LEAF = 2;
+  private static final int BUCKET_FLAG = 1;
+
+  /** Every branch has at least two children, so no real tree comes near this depth. */
+  private static final int DEPTH_MAX = 64;
+
+  /** Limit on the pages from a root to a leaf. A leaf holds up to four values of any size. */
+  private static final int PATH_BYTES_MAX = 64 << 20;
+
+  private final Path path;
+  private final FileChannel file;
+  private final Meta meta;
+
+  /** Receives the entries of a bucket. */
+  interface Visitor {
+    void visit(Bytes key, Bytes value) throws IOException;
+  }
+
+  private record Meta(int pageBytes, long rootPage, long pageCount, long transaction) {}
+
+  private BoltFile(Path path, FileChannel file) throws IOException {
+    this.path = path;
+    this.file = file;
+    this.meta = newestMeta();
+    if (meta.pageCount < 0 || meta.pageCount > file.size() / meta.pageBytes) {
+      throw damage("it ends before the last of its " + meta.pageCount + " pages");
+    }
+  }
+
+  /** Whether {@code path} is a file that begins like a bbolt database. It may still be damaged. */
+  static boolean hasMagic(Path path) throws IOException {
+    if (!Files.isRegularFile(path)) {
+      return false;
+    }
+    try (FileChannel file = FileChannel.open(path, READ)) {
+      return file.size() >= HEADER_BYTES + Integer.BYTES
+          && read(file, HEADER_BYTES, Integer.BYTES).getInt(0) == MAGIC;
+    }
+  }
+
+  /**
+   * Opens the newest committed state. Bytes after the last page are ignored, such as the hash that
+   * {@code etcdctl snapshot save} appends.
+   *
+   * @throws IOException if the file is truncated or has no valid meta page
+   */
+  static BoltFile open(Path path) throws IOException {
+    FileChannel file = FileChannel.open(path, READ);
+    try {
+      return new BoltFile(path, file);
+    } catch (IOException | RuntimeException failed) {
+      file.close();
+      throw failed;
+    }
+  }
+
+  /**
+   * Visits the entries of a top-level bucket in the order of their keys. A missing bucket has no
+   * entries. Nested buckets, which etcd does not use, are skipped.
+   *
+   * @throws IOException if a page is damaged; the visitor may have received entries before that
+   */
+  void forEach(String bucket, Visitor visitor) throws IOException {
+    Bytes name = Bytes.utf8(bucket);
+    List<Bytes> found = new ArrayList<>();
+    Visitor search =
+        (key, value) -> {
+          if (key.equals(name)) {
+            found.add(value);
+          }
+        };
+    new Scan(true, search).storedPage(meta.rootPage, 0, PATH_BYTES_MAX);
+    for (Bytes header : found) {
+      ByteBuffer bytes = header.asBuffer().order(LITTLE_ENDIAN);
+      if (bytes.limit() < BUCKET_BYTES) {
+        throw damage("the header of bucket " + bucket + " is incomplete");
+      }
+      Scan scan = new Scan(false, visitor);
+      long root = bytes.getLong(0);
+      if (root == 0) {
+        ByteBuffer inline = bytes.slice(BUCKET_BYTES, bytes.limit() - BUCKET_BYTES);
+        scan.elements(inline.order(LITTLE_ENDIAN), "bucket " + bucket, 0, PATH_BYTES_MAX);
+      } else {
+        scan.storedPage(root, 0, PATH_BYTES_MAX);
+      }
+    }
+  }
+
+  /** The value of one key. It takes a scan, so it is meant for small buckets. */
+  Optional<Bytes> get(String bucket, String key) throws IOException {
+    Bytes wanted = Bytes.utf8(key);
+    List<Bytes> found = new ArrayList<>();
+    forEach(
+        bucket,
+        (name, value) -> {
+          if (name.equals(wanted)) {
+            found.add(value);
+          }
+        });
+    return found.stream().findFirst();
+  }
+
+  /**
+   * Whether another process has committed since the file was opened. It may then have reused pages,
+   * so that neither the results nor the errors of earlier scans are reliable.
+   */
+  boolean hasChanged() throws IOException {
+    return !newestMeta().equals(meta);
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+
+  /** The checksum of a meta record: 64-bit FNV-1a of the fields before it. */
+  static long checksum(ByteBuffer bytes, int metaOffset) {
+    long hash = 0xcbf29ce484222325L;
+    for (int i = 0; i < CHECKED_META_BYTES; i++) {
+      hash = (hash ^ bytes.get(metaOffset + i) & 0xFF) * 0x100000001b3L;
+    }
+    return hash;
+  }
+
+  /** If the first meta page is torn, the page size is unknown, and all sizes are tried. */
+  private Meta newestMeta() throws IOException {
+    Optional<Meta> first = metaAt(0);
+    for (int size = PAGE_BYTES_MIN; size <= PAGE_BYTES_MAX; size *= 2) {
+      if (first.isEmpty() || first.get().pageBytes == size) {
+        Optional<Meta> second = metaAt(size);
+        if (second.isPresent()
+            && second.get().pageBytes == size
+            && (first.isEmpty() || second.get().transaction > first.get().transaction)) {
+          return second.get();
+        }
+      }
+    }
+    return first.orElseThrow(() -> damage("it has no valid meta page of bbolt format 2"));
+  }
+
+  private Optional<Meta> metaAt(long offset) throws IOException {
+    int length = CHECKED_META_BYTES + Long.BYTES;
+    if (file.size() < offset + HEADER_BYTES + length) {
+      return Optional.empty();
+    }
+    ByteBuffer bytes = read(file, offset + HEADER_BYTES, length);
+    int pageBytes = bytes.getInt(8);
+    boolean valid =
+        bytes.getInt(0) == MAGIC
+            && bytes.getInt(4) == VERSION
+            && bytes.getLong(CHECKED_META_BYTES) == checksum(bytes, 0)
+            && Integer.bitCount(pageBytes) == 1
+            && pageBytes >= PAGE_BYTES_MIN
+            && pageBytes <= PAGE_BYTES_MAX;
+    return valid
+        ? Optional.of(new Meta(pageBytes, bytes.getLong(16), bytes.getLong(40), bytes.getLong(48)))
+        : Optional.empty();
+  }
+
+  private static ByteBuffer read(FileChannel file, long offset, int length) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(length).order(LITTLE_ENDIAN);
+    while (bytes.hasRemaining()) {
+      if (file.read(bytes, offset + bytes.position()) < 0) {
+        throw new IOException("the database became shorter while it was read");
+      }
+    }
+    return bytes.flip();
+  }
+
+  private IOException damage(String finding) {
+    return new IOException(path + " is damaged: " + finding);
+  }
+
+  /** One depth-first traversal of a bucket. */
+  private final class Scan {
+    /** Whether the visitor receives the entries that are buckets, or the others. */
+    private final boolean visitsBuckets;
+
+    private final Visitor visitor;
+
+    /** A tree contains each page at most once, so a cycle exhausts this budget. */
+    private long pagesLeft = meta.pageCount;
+
+    private Bytes previousKey = Bytes.EMPTY;
+
+    Scan(boolean visitsBuckets, Visitor visitor) {
+      this.visitsBuckets = visitsBuckets;
+      this.visitor = visitor;
+    }
+
+    void storedPage(long id, int depth, long bytesLeft) throws IOException {
+      String name = "page " + Long.toUnsignedString(id);
+      if (id < 2 || id >= meta.pageCount) {
+        throw damage(name + " is referenced but is not a data page");
+      }
+      ByteBuffer page = read(file, id * meta.pageBytes, meta.pageBytes);
+      long pages = 1 + unsigned(page, 12);
+      if (page.getLong(0) != id || pages > meta.pageCount - id) {
+        throw damage(name + " has a wrong header");
+      }
+      pagesLeft -= pages;
+      if (pagesLeft < 0 || depth > DEPTH_MAX) {
+        throw damage("its pages do not form a tree at " + name);
+      }
+      long length = pages * meta.pageBytes;
+      if (length > bytesLeft) {
+        throw new IOException(
+            "%s of %s exceeds the limit of %d MiB".formatted(name, path, PATH_BYTES_MAX >> 20));
+      }
+      if (pages > 1) {
+        page = read(file, id * meta.pageBytes, (int) length);
+      }
+      elements(page, name, depth, bytesLeft - length);
+    }
+
+    void elements(ByteBuffer page, String name, int depth, long bytesLeft) throws IOException {
+      int type = page.limit() < HEADER_BYTES ? 0 : page.getShort(8);
+      if (type != BRANCH && type != LEAF) {
+        throw damage(name + " is neither a branch nor a leaf");
+      }
+      int count = Short.toUnsignedInt(page.getShort(10));
+      int elementsEnd = HEADER_BYTES + count * ELEMENT_BYTES;
+      if (elementsEnd > page.limit() || type == BRANCH && count == 0) {
+        throw damage(name + " has a wrong number of elements");
+      }
+      long dataEnd = elementsEnd;
+      for (int at = HEADER_BYTES; at < elementsEnd; at += ELEMENT_BYTES) {
+        if (type == BRANCH) {
+          storedPage(page.getLong(at + 8), depth + 1, bytesLeft);
+          continue;
+        }
+        long keyStart = at + unsigned(page, at + 4);
+        long valueStart = keyStart + unsigned(page, at + 8);
+        long valueEnd = valueStart + unsigned(page, at + 12);
+        if (keyStart < dataEnd || valueEnd > page.limit()) {
+          throw damage(name + " has an entry outside its bounds");
+        }
+        dataEnd = valueEnd;
+        Bytes key = copy(page, keyStart, valueStart);
+        if (key.compareTo(previousKey) <= 0) {
+          throw damage(name + " has keys that are out of order");
+        }
+        previousKey = key;
+        if (visitsBuckets == ((page.getInt(at) & BUCKET_FLAG) != 0)) {
+          visitor.visit(key, copy(page, valueStart, valueEnd));
+        }
+      }
+    }
+  }
+
+  private static long unsigned(ByteBuffer page, int offset) {
+    return Integer.toUnsignedLong(page.getInt(offset));
+  }
+
+  private static Bytes copy(ByteBuffer page, long from, long to) {
+    return Bytes.copyOf(page.slice((int) from, (int) (to - from)));
+  }
+}
