@@ -175,6 +175,8 @@ public final class AccessRule {
           "/v1/leader",
           "/leader" ->
           Need.NOTHING;
+      case String check when check.startsWith("/livez/") || check.startsWith("/readyz/") ->
+          Need.NOTHING;
       case String stats when stats.startsWith("/v2/stats/") || stats.startsWith("/v1/stats/") ->
           Need.NOTHING;
       case "/v2/auth/enable" -> reads ? Need.NOTHING : Need.ROOT;

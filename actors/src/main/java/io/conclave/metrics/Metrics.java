@@ -31,6 +31,12 @@ public final class Metrics implements Extension {
 
   final PrometheusRegistry registry = new PrometheusRegistry();
 
+  // The versions of /version.
+  public final Value serverVersion =
+      gauge("etcd_server_version", "1 for the etcd version of this member.", "server_version");
+  public final Value clusterVersion =
+      gauge("etcd_cluster_version", "1 for the etcd version of the cluster.", "cluster_version");
+
   // The keys API, watches excepted.
   public final Counter httpReceived =
       counter(

@@ -15,14 +15,10 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * are, but a tree that lacks what was acknowledged before the start must not be served.
  *
  * <p>They wait no longer than any request may take, or than their clients do: who has given up has
- * asked another member by then, and what he wrote may have been overwritten since.
+ * asked another member by then, and what he wrote may have been overwritten since. Liveness and
+ * readiness probes never wait.
  */
 public final class AfterRecovery implements RequestHandler {
-  /** Whoever asks for these wants to know that the member still starts. */
-  public static final String LIVE = "/livez";
-
-  public static final String READY = "/readyz";
-
   private static final String STOPPING = "the member stops before it has its data back\n";
   private static final String STARTING = "the member does not have its data back yet\n";
 
@@ -53,7 +49,8 @@ public final class AfterRecovery implements RequestHandler {
 
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    if (recovered.state() == CompletableFuture.State.SUCCESS || isAboutStarting(target)) {
+    if (recovered.state() == CompletableFuture.State.SUCCESS
+        || Probes.isLiveOrReady(target.pathText())) {
       return handler.handle(request, target);
     }
     CompletableFuture<Boolean> turn = new CompletableFuture<>();
@@ -75,10 +72,5 @@ public final class AfterRecovery implements RequestHandler {
                   : handler.handle(request, target);
         },
         executor);
-  }
-
-  private static boolean isAboutStarting(RequestTarget target) {
-    String path = target.pathText();
-    return path.equals(LIVE) || path.equals(READY);
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.MemberReport;
 import io.conclave.ctl.Cluster.Failures;
+import io.conclave.http.EtcdVersion;
 import io.conclave.node.flags.BuildVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -66,7 +67,7 @@ final class BugReport {
   }
 
   private static String here() {
-    return BuildVersion.text()
+    return BuildVersion.text(EtcdVersion.V3)
         + "Processors: %d\n".formatted(Runtime.getRuntime().availableProcessors());
   }
 

@@ -25,6 +25,8 @@ record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
 
   private static final int PEER_CONNECTIONS_MAX = 1024;
 
+  private static final int MONITORING_MAX = 1024;
+
   /** As many as a member takes by default. */
   private static final int PROXIED_MAX = 20_000;
 
@@ -62,6 +64,11 @@ record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
     int peers = Math.clamp(left / 3 / PER_PEER_CONNECTION, CONNECTIONS_MIN, PEER_CONNECTIONS_MAX);
     long clients = left - (long) peers * PER_PEER_CONNECTION;
     return new DescriptorBudget(Math.clamp(clients, CONNECTIONS_MIN, Integer.MAX_VALUE), peers);
+  }
+
+  /** The share of {@link #clientDescriptors} that the metrics URLs take, if there are any. */
+  int monitoringDescriptors() {
+    return Math.clamp(clientDescriptors / 8, 2, MONITORING_MAX);
   }
 
   /** The JVM has raised it as far as it may; without end where the system tells none. */

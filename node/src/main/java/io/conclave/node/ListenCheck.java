@@ -58,7 +58,7 @@ final class ListenCheck {
 
   /** What a member listens on, the peers' URLs first. */
   static List<MemberUrl> all(NodeSettings settings) {
-    return Stream.of(settings.listenPeerUrls(), settings.listenClientUrls())
+    return Stream.of(settings.listenPeerUrls(), settings.clientAndMetricsUrls())
         .flatMap(List::stream)
         .toList();
   }

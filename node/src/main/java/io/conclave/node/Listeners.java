@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All that a member listens on: the clients' URLs with HTTP, and the peers' with a {@link
+ * All that a member listens on: the client and metrics URLs with HTTP, and the peers' with a {@link
  * PeerPort}.
  */
 final class Listeners {
@@ -55,6 +55,7 @@ final class Listeners {
   private static final String FRAMES = "pekko.remote.artery.advanced.maximum-";
 
   private final HttpServer clients;
+  private final HttpServer monitoring;
   private final HttpServer peers;
   private final PeerPort peerPort;
 
@@ -62,11 +63,14 @@ final class Listeners {
   record Handlers(
       RequestHandler clients,
       RequestHandler peers,
+      RequestHandler monitoring,
       Optional<OtherProtocol> other,
       PeerPort.Messages messages) {}
 
-  private Listeners(HttpServer clients, HttpServer peers, PeerPort peerPort) {
+  private Listeners(
+      HttpServer clients, HttpServer monitoring, HttpServer peers, PeerPort peerPort) {
     this.clients = clients;
+    this.monitoring = monitoring;
     this.peers = peers;
     this.peerPort = peerPort;
   }
@@ -85,7 +89,9 @@ final class Listeners {
       PeerPort.Events events) {
     NodeSettings settings = member.settings();
     DescriptorBudget budget = DescriptorBudget.ofProcess();
-    HttpSettings http = within(budget, wanted);
+    int monitoringDescriptors =
+        settings.listenMetricsUrls().isEmpty() ? 0 : budget.monitoringDescriptors();
+    HttpSettings http = within(budget, monitoringDescriptors, wanted);
     Metrics metrics = Metrics.of(system);
     Certificates certificates;
     try {
@@ -105,26 +111,39 @@ final class Listeners {
               PeerPort port =
                   openPeerPort(system, member, certificates, budget, peers, handlers, events);
               show(port, metrics);
+              CompletableFuture<HttpServer> monitoring =
+                  HttpServer.start(
+                          system,
+                          wanted.within(monitoringDescriptors),
+                          MemberUrl.bindable(settings.listenMetricsUrls()),
+                          certificates.clients(),
+                          handlers.monitoring(),
+                          Optional.empty())
+                      .toCompletableFuture();
               List<URI> urls = MemberUrl.bindable(settings.listenClientUrls());
-              return HttpServer.start(
-                      system,
-                      http,
-                      urls,
-                      certificates.clients(),
-                      handlers.clients(),
-                      handlers.other())
+              return monitoring
+                  .thenCompose(
+                      _ ->
+                          HttpServer.start(
+                              system,
+                              http,
+                              urls,
+                              certificates.clients(),
+                              handlers.clients(),
+                              handlers.other()))
                   .whenCompleteAsync(
                       (clients, failure) -> {
                         if (failure != null) {
                           port.close(); // which waits for an event loop
                           peers.stop();
+                          monitoring.thenAccept(HttpServer::stop);
                         }
                       },
                       system.executionContext())
                   .thenApply(
                       clients -> {
                         metrics.headBytes.read(clients::headBytes);
-                        return new Listeners(clients, peers, port);
+                        return new Listeners(clients, monitoring.join(), peers, port);
                       });
             });
   }
@@ -133,7 +152,7 @@ final class Listeners {
   private record Certificates(Optional<ServerTls> clients, Optional<ServerTls> peers) {
     static Certificates open(NodeSettings settings, Metrics metrics) throws UnusableFile {
       return new Certificates(
-          open(settings.clientTls(), settings.listenClientUrls(), metrics),
+          open(settings.clientTls(), settings.clientAndMetricsUrls(), metrics),
           open(settings.peerTls(), settings.listenPeerUrls(), metrics));
     }
 
@@ -155,9 +174,10 @@ final class Listeners {
     }
   }
 
-  /** As a label of metrics. */
-  private static HttpSettings within(DescriptorBudget budget, HttpSettings wanted) {
-    HttpSettings http = wanted.within(budget.clientDescriptors());
+  /** Limits the connections of clients to the descriptors that the metrics URLs leave. */
+  private static HttpSettings within(
+      DescriptorBudget budget, int monitoringDescriptors, HttpSettings wanted) {
+    HttpSettings http = wanted.within(budget.clientDescriptors() - monitoringDescriptors);
     if (http.connectionsMax() < Math.min(wanted.connectionsMax(), FEW_CLIENTS)) {
       LOG.atWarn()
           .addKeyValue("descriptors", DescriptorBudget.limit())
@@ -171,7 +191,10 @@ final class Listeners {
 
   /** Takes no more requests; ends when those in progress are answered, or took too long. */
   CompletionStage<Void> stopHttp() {
-    return clients.stop().thenCombine(peers.stop(), (one, other) -> null);
+    return clients
+        .stop()
+        .thenCombine(peers.stop(), (_, _) -> null)
+        .thenCombine(monitoring.stop(), (_, _) -> null);
   }
 
   /** Ends what the peers' connections rest on; the last thing that a member does. */

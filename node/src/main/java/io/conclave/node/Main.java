@@ -117,6 +117,9 @@ final class Main {
 
   private static Runnable proxy(FlagValues values, NodeSettings settings, StartupLog log)
       throws StartRefused {
+    if (!settings.listenMetricsUrls().isEmpty()) {
+      log.warn("--listen-metrics-urls has no effect: a proxy does not listen there");
+    }
     settings.clientTls().check(settings.listenClientUrls(), log);
     DescriptorBudget.check();
     ListenCheck.check(settings.listenClientUrls());

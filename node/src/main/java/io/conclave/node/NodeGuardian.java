@@ -159,6 +159,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
             new Listeners.Handlers(
                 afterRecovery(clientRoutes),
                 afterRecovery(peerRoutes),
+                clientRoutes.monitoring(),
                 clientRoutes.grpc(),
                 messages),
             new PeerPortEvents(actors.gateways().member())),
@@ -255,9 +256,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private Behavior<Command> onBound(Listeners bound) {
     listeners = Optional.of(bound);
     NettyLibraries.tell(
-        Stream.of(member.settings().listenClientUrls(), member.settings().listenPeerUrls())
-            .flatMap(List::stream)
-            .anyMatch(MemberUrl::isHttps),
+        ListenCheck.all(member.settings()).stream().anyMatch(MemberUrl::isHttps),
         member.settings().clientTls().demandsCertificate());
     member.peerTls().ifPresent(tls -> onBlocking(() -> tellOfRefusal(tls)));
     actors.linkCluster(getContext(), member.peers().address());

@@ -136,7 +136,7 @@ public final class RunningMember implements AutoCloseable {
     refuse(values, content);
     settings.peerTls().check(settings.listenPeerUrls(), log);
     TlsSettings.checkNames(settings.advertisePeerUrls());
-    settings.clientTls().check(settings.listenClientUrls(), log);
+    settings.clientTls().check(settings.clientAndMetricsUrls(), log);
     DescriptorBudget.check();
     boolean anew = content == DataDirectory.Content.MEMBER && values.startsAnew();
     if (anew) {

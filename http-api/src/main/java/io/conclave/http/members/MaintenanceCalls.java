@@ -1,7 +1,7 @@
 package io.conclave.http.members;
 
+import io.conclave.http.EtcdVersion;
 import io.conclave.http.MemberGateways;
-import io.conclave.http.StatusRoutes;
 import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
@@ -70,6 +70,11 @@ public final class MaintenanceCalls implements Calls {
         .orElseGet(() -> answerRoot(call, request, tree));
   }
 
+  /** Whether the alarm NOSPACE is raised: writes are refused for lack of memory or disk. */
+  public boolean hasSpaceAlarm() {
+    return !keys.hasRoomFor(SMALL_WRITE);
+  }
+
   private CompletionStage<Reply> answerRoot(EtcdApi.Call call, Message request, KeySpace tree) {
     return switch (call.name()) {
       case "Alarm" -> Reply.now(changeAlarm(request));
@@ -119,13 +124,13 @@ public final class MaintenanceCalls implements Calls {
     if (!view.hasLeader()) {
       errors.add("etcdserver: no leader");
     }
-    if (!keys.hasRoomFor(SMALL_WRITE)) {
+    if (hasSpaceAlarm()) {
       errors.add(
           "memberID:%s alarm:NOSPACE ".formatted(Long.toUnsignedString(view.self().value())));
     }
     return Message.of("StatusResponse")
         .set("header", header.at(tree.index()))
-        .set("version", StatusRoutes.V3_VERSION)
+        .set("version", EtcdVersion.V3.server())
         .set("dbSize", tree.treeBytes())
         .set("leader", view.leader().value())
         .set("raftIndex", view.commitIndex())
@@ -157,7 +162,7 @@ public final class MaintenanceCalls implements Calls {
   /** Whether this member has an alarm of the type that the request names. */
   private boolean isRaised(Message request) {
     long type = request.number("alarm");
-    return (type == ANY_ALARM || type == NO_SPACE) && !keys.hasRoomFor(SMALL_WRITE);
+    return (type == ANY_ALARM || type == NO_SPACE) && hasSpaceAlarm();
   }
 
   private Message alarms(Message request) {

@@ -156,7 +156,7 @@ final class StatusRoutesTest {
   @Test
   void versionAndHealthAreWhatClientsParse() throws IOException {
     Answer version = Wire.ask(port, "GET", "/version");
-    assertEquals("{\"etcdserver\":\"3.4.23\",\"etcdcluster\":\"3.4.0\"}", version.body());
+    assertEquals("{\"etcdserver\":\"3.5.26\",\"etcdcluster\":\"3.5.0\"}", version.body());
     assertEquals("application/json", version.header("Content-Type"));
     Answer health = Wire.ask(port, "GET", "/health");
     assertEquals("{\"health\": \"true\"}", health.body());

@@ -48,6 +48,7 @@ public final class TestServer implements AutoCloseable {
   private final ClientRoutes routes;
   private final HttpServer client;
   private final HttpServer peer;
+  private final HttpServer monitoring;
 
   private TestServer(String overrides, int clientPort, int peerPort, LongSupplier nanoTime) {
     var config =
@@ -90,6 +91,7 @@ public final class TestServer implements AutoCloseable {
             url -> new ClusterClient(List.of(url), Settings.plain(Duration.ofSeconds(1), 1 << 20)),
             nanoTime);
     client = start(settings, clientPort, routes, routes.grpc());
+    monitoring = start(settings, 0, routes.monitoring(), Optional.empty());
     var peerRoutes = new PeerRoutes(gateways, routes::metrics);
     peer = start(settings, peerPort, peerRoutes, Optional.empty());
     kit.spawn(
@@ -131,6 +133,10 @@ public final class TestServer implements AutoCloseable {
 
   public int clientPort() {
     return client.addresses().getFirst().getPort();
+  }
+
+  public int metricsPort() {
+    return monitoring.addresses().getFirst().getPort();
   }
 
   public int peerPort() {
@@ -179,6 +185,7 @@ public final class TestServer implements AutoCloseable {
   public void stop() {
     routes.endWatches();
     client.stop().toCompletableFuture().join();
+    monitoring.stop().toCompletableFuture().join();
     peer.stop().toCompletableFuture().join();
   }
 

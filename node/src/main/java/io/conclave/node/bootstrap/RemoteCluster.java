@@ -7,8 +7,8 @@ import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Unanswered;
 import io.conclave.client.Failover;
-import io.conclave.http.AfterRecovery;
 import io.conclave.http.MemberUrl;
+import io.conclave.http.Probes;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
 import io.conclave.raft.core.MemberId;
@@ -67,7 +67,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
 
     /** Whether a process listens at one of {@code peerUrls}, which may still be starting. */
     boolean isAnswered(List<MemberUrl> peerUrls) {
-      return first(peerUrls, AfterRecovery.LIVE, "an answer of ", Answer::status).isPresent();
+      return first(peerUrls, Probes.LIVE, "an answer of ", Answer::status).isPresent();
     }
 
     private <T> Optional<T> first(

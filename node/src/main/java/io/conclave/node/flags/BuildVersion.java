@@ -2,6 +2,7 @@ package io.conclave.node.flags;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.conclave.http.EtcdVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,8 +11,8 @@ import java.util.Optional;
 
 /** What this build is, and what it passes for. */
 public final class BuildVersion {
-  /** The version whose API we serve; clients parse it. */
-  public static final String ETCD = "2.3.8";
+  /** The version of the etcdctl that conclavectl replaces; scripts parse it. */
+  public static final String ETCD = EtcdVersion.V2.server();
 
   private BuildVersion() {}
 
@@ -47,10 +48,10 @@ public final class BuildVersion {
   }
 
   /** What {@code --version} prints. */
-  public static String text() {
+  public static String text(EtcdVersion etcd) {
     return String.join(
         "\n",
-        "etcd Version: " + ETCD,
+        "etcd Version: " + etcd.server(),
         "Conclave Version: " + conclave(),
         "Git SHA: " + commit(),
         "Java Version: " + Runtime.version(),

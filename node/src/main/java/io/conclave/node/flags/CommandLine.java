@@ -1,5 +1,6 @@
 package io.conclave.node.flags;
 
+import io.conclave.http.EtcdVersion;
 import io.conclave.node.log.StartupLog;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -78,10 +79,16 @@ public final class CommandLine {
       throw StartRefused.flags("'" + read.positional().get() + "' is not a valid flag");
     }
     if (new FlagValues(given).isOn(Flag.VERSION)) {
-      return new Request.Print(BuildVersion.text());
+      return version(given, environment);
     }
     addVariables(given, environment, log);
     return new Request.Start(new FlagValues(given));
+  }
+
+  /** Prints the version that a member with these flags and variables reports to its clients. */
+  private static Request version(Map<Flag, String> given, Map<String, String> environment) {
+    String v3 = given.getOrDefault(Flag.V3, environment.get(Flag.V3.variable()));
+    return new Request.Print(BuildVersion.text(EtcdVersion.of(!"off".equals(v3))));
   }
 
   /** Of a flag that is mistyped. */
@@ -97,7 +104,7 @@ public final class CommandLine {
   private static Request readFirst(
       FirstFlags first, Map<String, String> environment, StartupLog log) throws StartRefused {
     if (first.flags().containsKey(Flag.VERSION)) {
-      return new Request.Print(BuildVersion.text());
+      return version(first.flags(), environment);
     }
     log.info("flags of etcd 0.1, which stand for: " + first.today());
     addVariables(first.flags(), environment, log);
@@ -233,6 +240,7 @@ public final class CommandLine {
       case BOOLEAN -> "true|false";
       case NUMBER -> "N";
       case DURATION -> "TIME";
+      case GATES -> "NAME=true|false,...";
       case URLS -> "URL,...";
       case CHOICE -> String.join("|", flag.choices());
       case ADDRESS -> "IP:PORT";

@@ -4,6 +4,7 @@ import static io.conclave.node.flags.FlagKind.ADDRESS;
 import static io.conclave.node.flags.FlagKind.BOOLEAN;
 import static io.conclave.node.flags.FlagKind.CHOICE;
 import static io.conclave.node.flags.FlagKind.DURATION;
+import static io.conclave.node.flags.FlagKind.GATES;
 import static io.conclave.node.flags.FlagKind.IGNORED;
 import static io.conclave.node.flags.FlagKind.NUMBER;
 import static io.conclave.node.flags.FlagKind.REMOVED;
@@ -31,6 +32,8 @@ public enum Flag {
       Section.MEMBER, URLS, Defaults.PEER_URLS, "URLs on which to listen for other members."),
   LISTEN_CLIENT_URLS(
       Section.MEMBER, URLS, Defaults.CLIENT_URLS, "URLs on which to listen for clients."),
+  LISTEN_METRICS_URLS(
+      Section.MEMBER, URLS, "", "URLs that serve only /metrics, /health, /livez and /readyz."),
   MAX_SNAPSHOTS(
       Section.MEMBER, NUMBER, "5", "Snapshot files to keep, at least two; 0 keeps them all."),
   MAX_WALS(Section.MEMBER, NUMBER, "5", "No effect: the snapshots decide how much journal stays."),
@@ -112,6 +115,13 @@ public enum Flag {
   FORCE_NEW_CLUSTER(
       Section.UNSAFE, BOOLEAN, "false", "Form a cluster of one from this member's data."),
 
+  FEATURE_GATES(
+      Section.EXPERIMENTAL,
+      GATES,
+      "",
+      "The gates of etcd 3.6. The log says what applies in their place."),
+  EXPERIMENTAL_INITIAL_CORRUPT_CHECK(
+      Section.EXPERIMENTAL, BOOLEAN, "false", "No effect: every start verifies the checksums."),
   EXPERIMENTAL_V3DEMO(Section.EXPERIMENTAL, BOOLEAN, "false", "Refused: see --v3."),
   EXPERIMENTAL_GRPC_ADDR(
       Section.EXPERIMENTAL, TEXT, "127.0.0.1:2378", "No effect: v3 is served at the client URLs."),

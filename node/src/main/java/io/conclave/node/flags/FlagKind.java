@@ -16,7 +16,9 @@ enum FlagKind {
   DURATION,
   /** Given alone or with {@code =}; never takes the next argument. */
   BOOLEAN,
-  /** URLs separated by commas. */
+  /** {@linkplain FeatureGate Feature gates} with their values, separated by commas. */
+  GATES,
+  /** URLs separated by commas; none only if that is the default. */
   URLS,
   /** One word of a fixed set. */
   CHOICE,
@@ -43,7 +45,9 @@ enum FlagKind {
       case DURATION -> problemOfDuration(text);
       case BOOLEAN -> GoText.bool(text).isPresent() ? Optional.empty() : PARSE_ERROR;
       case CHOICE -> flag.choices().contains(text) ? Optional.empty() : INVALID;
-      case URLS -> MemberUrl.problemOfList(text);
+      case GATES -> FeatureGate.problemOf(text);
+      case URLS ->
+          text.equals(flag.defaultText()) ? Optional.empty() : MemberUrl.problemOfList(text);
       case ADDRESS -> problemOfAddress(text.strip());
       case REMOVED ->
           Optional.of("flag \"-%s\" is no longer supported.".formatted(flag.flagName()));

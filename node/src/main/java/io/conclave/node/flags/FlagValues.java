@@ -58,7 +58,7 @@ public final class FlagValues {
   }
 
   List<MemberUrl> urls(Flag flag) {
-    return MemberUrl.parseList(text(flag));
+    return text(flag).isEmpty() ? List.of() : MemberUrl.parseList(text(flag));
   }
 
   HostPort address(Flag flag) {

@@ -25,7 +25,7 @@ enum LaterFlags {
           + " metrics logger log-level log-outputs"
           + " enable-log-rotation! log-rotation-config-json self-signed-cert-validity"
           + " unsafe-no-fsync! raft-read-timeout raft-write-timeout"
-          + " experimental-initial-corrupt-check! experimental-corrupt-check-time"
+          + " experimental-corrupt-check-time"
           + " experimental-compact-hash-check-enabled! experimental-compact-hash-check-time"
           + " experimental-backend-bbolt-freelist-type experimental-enable-lease-checkpoint!"
           + " experimental-enable-lease-checkpoint-persist! experimental-compaction-batch-limit"
@@ -55,10 +55,7 @@ enum LaterFlags {
       "cipher-suites tls-min-version tls-max-version",
       "TLS 1.2 and 1.3 are spoken, with their usual ciphers"),
   HOSTS("*", "host-whitelist", "requests are taken whatever host they name"),
-  LISTENERS(
-      "",
-      "listen-metrics-urls listen-client-http-urls",
-      "/metrics and /health are served at --listen-client-urls"),
+  LISTENERS("", "listen-client-http-urls", "gRPC and HTTP share the ports of --listen-client-urls"),
   SRV_NAME("", "discovery-srv-name", "the records are those of _etcd-server._tcp"),
   CONFIG_FILE(
       "", "config-file", "give each setting as a flag, or as a variable such as ETCD_DATA_DIR");

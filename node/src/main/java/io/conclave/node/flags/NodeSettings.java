@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a member was told by flags and variables, validated: values that contradict each other never
@@ -21,6 +22,7 @@ import java.util.Optional;
  * @param heartbeatInterval at least 1 ms
  * @param electionTimeout at least five heartbeats, at most 50 s
  * @param listenPeerUrls sorted, not empty, like all lists of URLs here
+ * @param listenMetricsUrls sorted, may be empty
  * @param maxSnapshots snapshot files to keep, 0 for all
  * @param watchHistory events that watches can go back to, 1 to {@value #WATCH_HISTORY_MAX}
  * @param corsOrigins that browsers may come from, {@code *} for all
@@ -43,6 +45,7 @@ public record NodeSettings(
     Duration electionTimeout,
     List<MemberUrl> listenPeerUrls,
     List<MemberUrl> listenClientUrls,
+    List<MemberUrl> listenMetricsUrls,
     List<MemberUrl> advertisePeerUrls,
     boolean advertisePeerUrlsGiven,
     List<MemberUrl> advertiseClientUrls,
@@ -101,6 +104,7 @@ public record NodeSettings(
         urls(values, Flag.ADVERTISE_CLIENT_URLS, Flag.ADDR, clientTls);
     refuseMissingClientUrls(values);
     refuseBadTimes(values);
+    FeatureGate.explain(values, log);
     return new NodeSettings(
         values.text(Flag.NAME),
         dataDirectory(values, log),
@@ -112,6 +116,7 @@ public record NodeSettings(
         Duration.ofMillis(values.number(Flag.ELECTION_TIMEOUT)),
         listenPeerUrls,
         listenClientUrls,
+        values.urls(Flag.LISTEN_METRICS_URLS),
         advertisePeerUrls,
         values.isGiven(Flag.INITIAL_ADVERTISE_PEER_URLS) || values.isGiven(Flag.PEER_ADDR),
         advertiseClientUrls,
@@ -154,6 +159,7 @@ public record NodeSettings(
         electionTimeout,
         listenPeerUrls,
         listenClientUrls,
+        listenMetricsUrls,
         advertisePeerUrls,
         advertisePeerUrlsGiven,
         advertiseClientUrls,
@@ -173,6 +179,11 @@ public record NodeSettings(
         strictReconfigCheck,
         peerTls,
         clientTls);
+  }
+
+  /** The listen URLs to which the certificates of the client side apply, as in etcd. */
+  public List<MemberUrl> clientAndMetricsUrls() {
+    return Stream.concat(listenClientUrls.stream(), listenMetricsUrls.stream()).toList();
   }
 
   private static void refuseTwoWaysToBootstrap(FlagValues values) throws StartRefused {

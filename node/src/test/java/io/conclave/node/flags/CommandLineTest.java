@@ -229,10 +229,34 @@ final class CommandLineTest {
   void versionBeginsAsEtcdsAndIgnoresVariables() throws StartRefused {
     var version = (Request.Print) read(Map.of("ETCD_SNAPSHOT_COUNT", "abc"), "-version=true");
     List<String> lines = version.text().lines().toList();
-    assertEquals("etcd Version: 2.3.8", lines.get(0));
+    assertEquals("etcd Version: 3.5.26", lines.get(0));
     assertTrue(lines.get(1).startsWith("Conclave Version: "), lines.get(1));
     assertTrue(lines.get(2).matches("Git SHA: ([0-9a-f]{7,40}|unknown)"), lines.get(2));
     assertEquals(5, lines.size());
+  }
+
+  @Test
+  void withoutV3TheVersionIsThatOfEtcd2() throws StartRefused {
+    for (Request request :
+        List.of(
+            read(Map.of(), "--version", "--v3=off"), read(Map.of("ETCD_V3", "off"), "--version"))) {
+      assertTrue(((Request.Print) request).text().startsWith("etcd Version: 2.3.8\n"));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "InitialCorruptCheck=true,Other=true | unrecognized feature gate: Other",
+        "InitialCorruptCheck | missing bool value for InitialCorruptCheck",
+        "InitialCorruptCheck=yes | invalid value of InitialCorruptCheck=yes",
+        "SetMemberLocalAddr=true | SetMemberLocalAddr is not supported",
+        "AllAlpha=true | SetMemberLocalAddr is not supported"
+      })
+  void badFeatureGatesAreRefused(String gates, String problem) throws StartRefused {
+    String message = misused("--feature-gates=" + gates);
+    assertTrue(message.contains("for flag -feature-gates: " + problem), message);
   }
 
   @Test

@@ -39,6 +39,26 @@ final class NodeSettingsTest {
     assertEquals(Optional.empty(), settings.journalDirectory());
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--feature-gates=InitialCorruptCheck=true | 1",
+        "--experimental-initial-corrupt-check | 1",
+        "--feature-gates=InitialCorruptCheck=false | 0",
+        "--feature-gates= | 0",
+        "--feature-gates=SetMemberLocalAddr=false,AllAlpha=true, AllBeta = true | 6"
+      })
+  void theLogExplainsEachEnabledFeatureGate(String flag, int lines) throws StartRefused {
+    settings("--data-dir=d", flag);
+    assertEquals(lines, log.lines().size(), log.lines()::toString);
+  }
+
+  @Test
+  void theListOfMetricsUrlsMayBeEmpty() throws StartRefused {
+    assertEquals(List.of(), settings("--listen-metrics-urls=").listenMetricsUrls());
+  }
+
   @Test
   void theNameNamesTheDirectoryAndTheCluster() throws StartRefused {
     NodeSettings settings = settings("--name", "x");

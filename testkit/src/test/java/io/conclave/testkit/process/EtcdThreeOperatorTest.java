@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +46,12 @@ class EtcdThreeOperatorTest {
 
   private static void assertHas(String part, String printed) {
     assertTrue(printed.contains(part), printed);
+  }
+
+  private static String get(URI server, String target) throws IOException {
+    return WireConnection.exchange(server, WireRequest.get(target), ProcessCluster.PATIENCE)
+        .body()
+        .utf8();
   }
 
   private static String hash(MemberProcess at) {
@@ -83,7 +92,8 @@ class EtcdThreeOperatorTest {
   void theAlarmLastsWhileWritesAreRefused() throws Exception {
     var small = LaunchCommand.member(List.of("-Dconclave.keyspace.tree-bytes-max=1MiB"));
     try (var cluster = ProcessCluster.prepare(small, 1, home)) {
-      cluster.form();
+      URI probes = FreePorts.take().clientUrl();
+      cluster.form("--listen-metrics-urls=" + probes);
       MemberProcess member = cluster.member(1);
       assertEquals("", etcdctl(member, "alarm", "list"));
       int keys = 0;
@@ -95,6 +105,8 @@ class EtcdThreeOperatorTest {
       assertHas("database space exceeded", etcdctl(member, "put", "/full/last", "v"));
       assertHas("alarm:NOSPACE", etcdctl(member, "alarm", "list"));
       assertHas("alarm:NOSPACE", etcdctl(member, "endpoint", "status"));
+      assertHas("ALARM NOSPACE", get(probes, "/health"));
+      assertHas("\"true\"", get(probes, "/health?exclude=NOSPACE&serializable=true"));
       assertHas("there is still no space", etcdctl(member, "alarm", "disarm"));
       etcdctl(member, "del", "--prefix", "/full/");
       assertEquals("", etcdctl(member, "alarm", "list"));

@@ -171,7 +171,7 @@ class MembershipProcessTest {
       cluster.awaitFact(
           "a majority to answer in time",
           () -> ProcessCluster.ask(member, "/health").startsWith("{\"health\": \"true\"}"));
-      assertEquals("3.4.0", json("/version", member).path("etcdcluster").asText());
+      assertEquals("3.5.0", json("/version", member).path("etcdcluster").asText());
       statisticsAreThoseOf(member, leader);
     }
   }
