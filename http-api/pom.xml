@@ -25,6 +25,11 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
+    <!-- The frames of WebSockets. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-http</artifactId>
+    </dependency>
     <!-- gRPC comes over HTTP/2. -->
     <dependency>
       <groupId>io.netty</groupId>

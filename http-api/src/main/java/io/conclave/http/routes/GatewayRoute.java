@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -66,8 +67,16 @@ final class GatewayRoute implements RequestHandler {
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
     EtcdApi.Call call = call(target.pathText()).orElseThrow();
+    int bytesMax = JSON_GROWTH * requestBytesMax;
+    if (GatewaySocket.isHandshake(request)) {
+      GatewaySocket.Gateway gateway =
+          (body, sent, opened) -> room.counted(answer(call, Optional.of(body), sent, opened));
+      return Responses.now(GatewaySocket.open(call, request, gateway, bodies.room(), bytesMax));
+    }
+    // HTTP/1.1 has no response before the end of the request, so the body has all requests.
     return request.method().value().equals("POST")
-        ? bodies.read(request, JSON_GROWTH * requestBytesMax, body -> answer(call, body, request))
+        ? bodies.read(
+            request, bytesMax, body -> answer(call, body, request, StreamedCall::clientEnds))
         : Responses.now(Responses.methodNotAllowed("POST"));
   }
 
@@ -77,7 +86,10 @@ final class GatewayRoute implements RequestHandler {
   }
 
   private CompletionStage<HttpResponse> answer(
-      EtcdApi.Call call, Optional<RequestBody> body, HttpRequest request) {
+      EtcdApi.Call call,
+      Optional<RequestBody> body,
+      HttpRequest request,
+      Consumer<StreamedCall> opened) {
     if (body.isEmpty()) {
       return failed(Code.RESOURCE_EXHAUSTED, Status.TOO_MANY_REQUESTS.message());
     }
@@ -88,7 +100,7 @@ final class GatewayRoute implements RequestHandler {
     try {
       if (call.streams()) {
         return Responses.now(
-            stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from));
+            stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from, opened));
       }
       Message asked = MessageJson.read(call.request(), body.get().bytes());
       if (asked.encodedBytes() > requestBytesMax) {
@@ -114,12 +126,12 @@ final class GatewayRoute implements RequestHandler {
     return Responses.now(response(Reply.failed(code, message)));
   }
 
-  /** HTTP/1.1 has no answer before the end of the request, so the client says all at once. */
-  private HttpResponse stream(EtcdApi.Call call, List<Message> requests, Credentials from) {
+  private HttpResponse stream(
+      EtcdApi.Call call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
     GatewayStream stream = new GatewayStream(room, open::remove);
     StreamedCall streamed = calls.open(call, from, stream::wakeUp);
     requests.forEach(streamed::receive);
-    streamed.clientEnds();
+    opened.accept(streamed);
     Optional<Status> failure = stream.follow(streamed);
     if (failure.isPresent()) {
       streamed.close();

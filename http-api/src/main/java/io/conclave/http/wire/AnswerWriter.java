@@ -12,6 +12,7 @@ import java.util.Optional;
  * has taken the last. Used by the thread of the connection.
  */
 final class AnswerWriter {
+  private static final int SWITCHING_PROTOCOLS = 101;
   private static final int SMALL_PIECE_BYTES = 2 << 10;
 
   /** So that a client which takes a long answer slowly is seen to take it. */
@@ -62,7 +63,7 @@ final class AnswerWriter {
     stream = made.stream();
     rest = stream.isPresent() ? NO_BODY : made.body();
     long length = stream.map(StreamedBody::length).orElse((long) rest.remaining());
-    inChunks = length < 0 && !to.isOld();
+    inChunks = length < 0 && !to.isOld() && made.status() != SWITCHING_PROTOCOLS;
     HeadWriter text = head(made, to, length, isLast);
     if (to.method().equals("HEAD")) {
       rest = NO_BODY;
@@ -83,7 +84,9 @@ final class AnswerWriter {
     HeadWriter text = HeadWriter.begin(made.status(), made.reason());
     made.writeHeaders(text);
     text.date();
-    if (isLast) {
+    if (made.status() == SWITCHING_PROTOCOLS) {
+      text.text("Connection: Upgrade\r\n");
+    } else if (isLast) {
       text.text("Connection: close\r\n");
     } else if (to.isOld()) {
       text.text("Connection: keep-alive\r\n");

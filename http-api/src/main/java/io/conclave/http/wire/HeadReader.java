@@ -20,6 +20,7 @@ final class HeadReader {
   private static final int COPIES = 4;
 
   private static final int LENGTH_DIGITS_MAX = 18;
+  private static final int HOST_BYTES_MAX = 64;
 
   /** The only ASCII control character above the blank. */
   private static final byte DELETE = 0x7f;
@@ -58,6 +59,12 @@ final class HeadReader {
   private boolean isOld;
 
   private boolean namesHost;
+
+  /** Empty if it is longer than an address with a port. */
+  private String host = "";
+
+  private boolean upgrades;
+  private boolean namesWebSocket;
   private boolean closes;
   private boolean keepsAlive;
   private boolean expects;
@@ -269,12 +276,16 @@ final class HeadReader {
           refuse(HeadRefusal.MALFORMED);
         }
         namesHost = true;
+        host = end - from <= HOST_BYTES_MAX ? value(line, from, end) : "";
       }
       case CONNECTION -> {
         String options = value(line, from, end).toLowerCase(Locale.ROOT);
         closes |= options.contains("close");
         keepsAlive |= options.contains("keep-alive");
+        upgrades |= options.contains("upgrade");
       }
+      case UPGRADE -> namesWebSocket |= value(line, from, end).equalsIgnoreCase("websocket");
+      case WEBSOCKET_KEY, WEBSOCKET_VERSION, WEBSOCKET_PROTOCOL -> keep(header, line, from, end);
       case CONTENT_LENGTH -> {
         long told = number(value(line, from, end));
         if (told < 0 || contentLength >= 0 && told != contentLength) {
@@ -349,12 +360,19 @@ final class HeadReader {
     }
     long bodyBytes = chunked ? Head.IN_CHUNKS : Math.max(contentLength, 0);
     boolean isLast = closes || isOld && !keepsAlive;
+    if (upgrades && namesWebSocket && method.equals("GET") && !isOld) {
+      headers = headers.isEmpty() ? new EnumMap<>(Header.class) : headers;
+      headers.put(Header.UPGRADE, "websocket");
+      headers.put(Header.HOST, host);
+    }
     Head head = new Head(method, target, isOld, isLast, expects, bodyBytes, headers, takeLines());
     begun = NOTHING;
     length = 0;
     headBytes = 0;
     method = "";
     namesHost = false;
+    upgrades = false;
+    namesWebSocket = false;
     closes = false;
     keepsAlive = false;
     expects = false;

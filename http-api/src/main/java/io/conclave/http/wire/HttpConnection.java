@@ -86,6 +86,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   /** No request follows the one in progress. */
   private boolean closing;
 
+  /** The response in progress, or the last one, is a {@link WebSocket}. */
+  private boolean upgraded;
+
   /** {@link #run} is at work further down the stack. */
   private boolean running;
 
@@ -135,6 +138,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     later(
         () -> {
           closing = true;
+          if (upgraded) {
+            outgoing.readerGone();
+          }
           run();
         });
   }
@@ -454,10 +460,24 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     serversTurn();
     // HTTP/1.0 knows no other end of a body whose length is not told.
     closing |= head.isOld() && made.stream().filter(body -> body.length() < 0).isPresent();
+    boolean isEnding = peerClosed;
+    if (made.stream().orElse(null) instanceof WebSocket socket) {
+      // A client must wait for the end of the handshake before it sends frames (RFC 6455 §4.1).
+      isEnding |= closing || incoming.isPending();
+      upgrade(socket);
+    }
     outgoing.send(made, head, closing);
-    if (peerClosed) {
+    if (isEnding) {
       outgoing.readerGone();
     }
+  }
+
+  private void upgrade(WebSocket socket) {
+    upgraded = true;
+    closing = true;
+    String name = channel.pipeline().context(this).name();
+    channel.pipeline().addBefore(name, null, socket.reader(channel));
+    channel.config().setAutoRead(true);
   }
 
   /** Any thread: there is more to send, or more room for it. */
@@ -472,7 +492,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       state = State.READING;
       clientsTurn();
       run();
-    } else if (incoming.isWhole() || peerClosed) {
+    } else if (incoming.isWhole() && !upgraded || peerClosed) {
       close();
     } else {
       linger();

@@ -196,7 +196,7 @@ final class RequestBodiesTest {
     assertTrue(invalid.getMessage().contains("conclave.http.bodies-bytes-max must be 50001 to"));
   }
 
-  private static long taken(TestServer server) {
+  static long taken(TestServer server) {
     try {
       String metrics = Wire.ask(server.clientPort(), "GET", "/metrics").body();
       return metrics
