@@ -8,6 +8,7 @@ import io.conclave.keyspace.tree.KeyOperation;
 import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
+import io.conclave.keyspace.tree.LeaseClock;
 import io.conclave.keyspace.tree.Ttl;
 import io.conclave.raft.codec.BinaryReader;
 import io.conclave.raft.codec.BinaryWriter;
@@ -61,6 +62,7 @@ public final class CommandCodec {
   private static final int REVOKE = 16;
   private static final int KEEP_ALIVE = 17;
   private static final int COMPACT = 18;
+  private static final int EXPIRE_LEASES = 19;
 
   /** Flags of {@link #ASKED}. */
   private static final int SLASH = 1;
@@ -145,6 +147,11 @@ public final class CommandCodec {
             begin(KeySpaceBatch.LEASE_VERSION, KEEP_ALIVE, Long.BYTES * leases.size());
         out.writeVarint(leases.size());
         leases.forEach(out::writeLong);
+        yield out.finish();
+      }
+      case Command.ExpireLeases(LeaseClock clock) -> {
+        BinaryWriter out = begin(KeySpaceBatch.LEASE_CLOCK_VERSION, EXPIRE_LEASES, 0);
+        StoredParts.write(out, clock);
         yield out.finish();
       }
       case Command.Compact(long revision) ->
@@ -266,6 +273,7 @@ public final class CommandCodec {
       case GRANT -> new Command.Grant(in.readLong(), in.readNatural());
       case REVOKE -> new Command.Revoke(in.readLong());
       case KEEP_ALIVE -> new Command.KeepAlive(in.readList(Long.BYTES, BinaryReader::readLong));
+      case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));
       case COMPACT -> new Command.Compact(in.readNatural());
       default -> throw new MalformedData("unknown kind of command " + kind);
     };

@@ -5,6 +5,7 @@ import io.conclave.keyspace.tree.KeyEvent;
 import io.conclave.keyspace.tree.KeyEvent.Action;
 import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.keyspace.tree.Lease;
+import io.conclave.keyspace.tree.LeaseClock;
 import io.conclave.keyspace.tree.NodeView;
 import io.conclave.keyspace.tree.Revisions;
 import io.conclave.keyspace.tree.StoreStats;
@@ -83,7 +84,22 @@ final class StoredParts {
   }
 
   static void write(BinaryWriter out, Lease lease) {
-    out.writeLong(lease.id()).writeVarint(lease.seconds()).writeVarint(lease.deadline());
+    out.writeLong(lease.id())
+        .writeVarint(lease.seconds())
+        .writeVarint(lease.renewedAt() + lease.millis());
+  }
+
+  static void write(BinaryWriter out, LeaseClock clock) {
+    out.writeVarint(clock.confirmedAt())
+        .writeVarint(clock.pausedMillis())
+        .writeVarint(clock.resumedAt())
+        .writeVarint(clock.extendedAt())
+        .writeVarint(clock.electionMillis());
+  }
+
+  static LeaseClock readLeaseClock(BinaryReader in) {
+    return new LeaseClock(
+        in.readNatural(), in.readNatural(), in.readNatural(), in.readNatural(), in.readNatural());
   }
 
   static void write(BinaryWriter out, StoredNode node) {

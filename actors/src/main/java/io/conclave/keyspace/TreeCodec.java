@@ -8,6 +8,7 @@ import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.keyspace.tree.KeySpaceRestore;
 import io.conclave.keyspace.tree.Lease;
+import io.conclave.keyspace.tree.LeaseClock;
 import io.conclave.keyspace.tree.StoredChanges;
 import io.conclave.keyspace.tree.StoredHeader;
 import io.conclave.keyspace.tree.StoredNode;
@@ -78,6 +79,11 @@ public final class TreeCodec {
   private static final int REMOVED = 15;
   private static final int REVISION = 16;
 
+  /** These two only occur after a {@link Command.ExpireLeases}. */
+  private static final int LEASE_CLOCK = 17;
+
+  private static final int LEASE_SCHEDULE = 18;
+
   private static final int LENGTH_BYTES = 4;
 
   private TreeCodec() {}
@@ -97,11 +103,10 @@ public final class TreeCodec {
       AuthCodec.write(blocks.records, tree.auth());
       blocks.closeIfFull();
     }
-    for (Lease lease : tree.allLeases()) {
-      blocks.records.writeByte(LEASE);
-      StoredParts.write(blocks.records, lease);
-      blocks.closeIfFull();
+    if (!tree.leaseClock().equals(LeaseClock.ZERO)) {
+      StoredParts.write(blocks.records.writeByte(LEASE_CLOCK), tree.leaseClock());
     }
+    tree.allLeases().forEach(blocks::lease);
     tree.storedNodes().forEachRemaining(blocks::node);
     long newest = tree.history().newestIndex();
     for (long index = tree.history().oldestIndex(); index <= newest; index++) {
@@ -134,6 +139,15 @@ public final class TreeCodec {
 
     private Blocks(Consumer<Bytes> chunks) {
       this.chunks = chunks;
+    }
+
+    private void lease(Lease lease) {
+      StoredParts.write(records.writeByte(LEASE), lease);
+      if (lease.pausedBefore() != 0 || lease.checkAt() != lease.renewedAt() + lease.millis()) {
+        records.writeByte(LEASE_SCHEDULE).writeLong(lease.id());
+        records.writeVarint(lease.pausedBefore()).writeVarint(lease.checkAt());
+      }
+      closeIfFull();
     }
 
     @Override
@@ -293,6 +307,9 @@ public final class TreeCodec {
           case REVISION -> restore.revision(in.readNatural());
           case END -> readEnd(in);
           case LEASE -> restore.lease(in.readLong(), in.readNatural(), in.readNatural());
+          case LEASE_SCHEDULE ->
+              restore.leaseSchedule(in.readLong(), in.readNatural(), in.readNatural());
+          case LEASE_CLOCK -> restore.leaseClock(StoredParts.readLeaseClock(in));
           case KEY_LEASE -> keyLease = in.readLong();
           case AUTH -> restore.auth(AuthCodec.readState(in));
           default -> throw new MalformedData("unknown kind of record " + kind);

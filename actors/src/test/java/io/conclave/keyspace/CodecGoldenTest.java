@@ -17,6 +17,7 @@ import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.keyspace.tree.KeyRange;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
+import io.conclave.keyspace.tree.LeaseClock;
 import io.conclave.keyspace.tree.Ttl;
 import io.conclave.raft.codec.GoldenValues;
 import io.conclave.raft.codec.LaterVersion;
@@ -243,6 +244,15 @@ final class CodecGoldenTest {
   void changesHaveTheBytesOfTheGoldenFile() {
     requireGolden(
         "change-codec-v1.txt", Map.of("compact", new Command.Compact(300)), treeWithChanges());
+  }
+
+  @Test
+  void theLeaseClockHasTheBytesOfTheGoldenFile() {
+    Command expire = new Command.ExpireLeases(new LeaseClock(12_000, 4_000, 11_000, 11_000, 1_000));
+    KeySpaceBatch batch = KeySpace.initial(20).batch();
+    batch.apply(new Command.Grant(7, 2), new Stamp(6_000, 0));
+    batch.apply(expire, new Stamp(12_001, 0));
+    requireGolden("lease-clock-codec-v1.txt", Map.of("expire-leases", expire), batch.seal());
   }
 
   private static KeySpace treeWithUsers() {

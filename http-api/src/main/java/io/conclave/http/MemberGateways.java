@@ -26,6 +26,7 @@ import org.slf4j.event.Level;
  * @param watchers where watches are registered
  * @param watchStats published by the watcher hub
  * @param requestTimeout for a write or a linearizable read, 5 s + 2 election timeouts in etcd
+ * @param electionTimeout of this member
  * @param strictReconfigCheck refuse changes that leave too few members that have started
  * @param name of this member
  * @param startedAt when the process started
@@ -40,6 +41,7 @@ public record MemberGateways(
     ActorRef<WatchRequest> watchers,
     Published<WatchStats> watchStats,
     Duration requestTimeout,
+    Duration electionTimeout,
     boolean strictReconfigCheck,
     String name,
     Instant startedAt,

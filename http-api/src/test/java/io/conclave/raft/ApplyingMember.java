@@ -5,6 +5,7 @@ import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
+import io.conclave.keyspace.tree.Lease;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -15,6 +16,7 @@ import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stamp;
 import io.conclave.raft.member.ClusterNow;
 import io.conclave.raft.member.Request;
+import io.conclave.raft.peer.PeerMessage.LeaseResponse;
 import io.conclave.watch.WatchFeed;
 import java.time.Duration;
 import java.util.List;
@@ -109,8 +111,25 @@ public final class ApplyingMember {
           reader.failed(new Failure.NotTaken(false, false));
         }
       }
+      case Request.Leases asked -> asked.caller().responded(respond(asked));
       default -> {}
     }
+  }
+
+  private LeaseResponse respond(Request.Leases asked) {
+    if (asked.renews()) {
+      apply(new Command.KeepAlive(asked.leases()));
+    }
+    Function<Lease, Long> secondsLeft =
+        lease ->
+            asked.renews()
+                ? lease.seconds()
+                : Math.max(0, tree.leaseClock().deadline(lease) - now().clusterTime()) / 1000;
+    List<Long> seconds =
+        asked.leases().stream()
+            .map(id -> tree.lease(id).map(secondsLeft).orElse(LeaseResponse.NOT_FOUND))
+            .toList();
+    return new LeaseResponse(0, seconds, tree.index());
   }
 
   private void change(Membership.Change change, Proposer proposer) {
@@ -128,6 +147,10 @@ public final class ApplyingMember {
   private void expire() {
     if (tree.wantsSync(now().clusterTime())) {
       apply(new Command.Sync());
+    }
+    long now = now().clusterTime();
+    if (tree.nextLeaseCheck().orElse(Long.MAX_VALUE) <= now) {
+      apply(new Command.ExpireLeases(tree.leaseClock().runningUntil(now)));
     }
   }
 

@@ -59,8 +59,9 @@ public sealed interface Command {
 
   /**
    * Expires what is due at the entry's own stamp, at most {@link KeySpace#EXPIRE_MAX} nodes, in
-   * order of their deadline; fewer if their keys are very long. Then it ends leases that are due,
-   * as long as their keys are not more than that. Proposed by the leader only.
+   * order of their deadline; fewer if their keys are very long. Before {@link
+   * KeySpaceBatch#LEASE_CLOCK_VERSION} it also ends leases, as {@link ExpireLeases} does since.
+   * Proposed by the leader only.
    */
   record Sync() implements Command {}
 
@@ -103,10 +104,19 @@ public sealed interface Command {
 
   /** Renews leases: all that clients have asked for while another one was under way. */
   record KeepAlive(List<Long> leases) implements Command {
+    /** The most leases that members put into one entry: some milliseconds of work to apply. */
+    public static final int LEASES_MAX = 10_000;
+
     public KeepAlive {
       leases = List.copyOf(leases);
     }
   }
+
+  /**
+   * Sets the clock of leases, and ends those that were due when it was last confirmed. It stops
+   * after {@link KeySpace#EXPIRE_MAX} leases or keys. Appended by the leader only.
+   */
+  record ExpireLeases(LeaseClock clock) implements Command {}
 
   /** Forgets what v3 keys were before a revision; takes no index. */
   record Compact(long revision) implements Command {

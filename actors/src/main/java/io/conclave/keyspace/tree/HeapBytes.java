@@ -23,7 +23,7 @@ final class HeapBytes {
   static final int EXPIRY_INDEX_BYTES = 44;
 
   /** Of a lease without its keys: the object, its map of keys, and its entries by id and end. */
-  static final int LEASE_BYTES = 160;
+  static final int LEASE_BYTES = 176;
 
   private HeapBytes() {}
 

@@ -36,7 +36,7 @@ public final class KeySpace {
   static final long EXPIRE_BYTES_MAX = 1 << 20;
 
   /** While there are TTLs, the log tells how late it is at least so often. */
-  static final long STAMP_INTERVAL_MILLIS = 5000;
+  public static final long STAMP_INTERVAL_MILLIS = 5000;
 
   /** How many events etcd remembers. */
   public static final int HISTORY_MAX_DEFAULT = 1000;
@@ -367,19 +367,31 @@ public final class KeySpace {
   }
 
   /**
-   * Whether the leader has to propose a {@link Command.Sync}: because a TTL or a lease has run out,
-   * or because there are some and nothing has told for a while how late it is. Whoever leads next,
-   * or starts again, knows only what the log tells, and lets keys live longer by the rest.
+   * Whether the leader has to propose a {@link Command.Sync}: because a TTL has run out, or because
+   * there are some and nothing has told for a while how late it is. Whoever leads next, or starts
+   * again, knows only what the log tells, and lets keys live longer by the rest.
    */
   public boolean wantsSync(long clusterTime) {
-    OptionalLong next = nextExpiry();
-    return next.isPresent()
-        && clusterTime >= Math.min(next.getAsLong(), stamp.clusterTime() + STAMP_INTERVAL_MILLIS);
+    boolean endsLeases = commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION;
+    long next = endsLeases ? nextExpiry().orElse(Deadline.NEVER) : root.earliestDeadline();
+    return next != Deadline.NEVER
+        && clusterTime >= Math.min(next, stamp.clusterTime() + STAMP_INTERVAL_MILLIS);
   }
 
-  /** The earliest deadline of all TTLs and leases, in milliseconds of cluster time. */
+  /** The cluster time at which the first lease may expire; empty if there are no leases. */
+  public OptionalLong nextLeaseCheck() {
+    long earliest = leases.earliestCheck();
+    return earliest == Deadline.NEVER ? OptionalLong.empty() : OptionalLong.of(earliest);
+  }
+
+  /** Gives the deadlines of leases. */
+  public LeaseClock leaseClock() {
+    return leases.clock();
+  }
+
+  /** The cluster time at which the first TTL or lease may expire, in milliseconds. */
   public OptionalLong nextExpiry() {
-    long earliest = Math.min(root.earliestDeadline(), leases.earliestDeadline());
+    long earliest = Math.min(root.earliestDeadline(), leases.earliestCheck());
     return earliest == Deadline.NEVER ? OptionalLong.empty() : OptionalLong.of(earliest);
   }
 

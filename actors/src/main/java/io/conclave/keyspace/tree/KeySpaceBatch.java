@@ -30,6 +30,9 @@ public final class KeySpaceBatch {
    */
   public static final int LEASE_VERSION = 5;
 
+  /** The version from which leases expire by the {@link LeaseClock}, and no longer by a Sync. */
+  public static final int LEASE_CLOCK_VERSION = 6;
+
   private final KeyWrites writes;
   private ClusterState cluster;
   private AuthState auth;
@@ -109,6 +112,7 @@ public final class KeySpaceBatch {
       case Command.Grant grant -> writes.grant(grant);
       case Command.Revoke(long lease) -> writes.revoke(lease);
       case Command.KeepAlive(List<Long> leases) -> writes.renew(leases);
+      case Command.ExpireLeases(LeaseClock clock) -> writes.expireLeases(clock);
       case Command.Compact(long revision) -> writes.compact(revision);
       case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
       case Command.Publish publish -> publish(publish);

@@ -47,6 +47,18 @@ public final class KeySpaceRestore implements StoredChanges {
     leases = leases.with(Lease.of(id, seconds, deadline), this);
   }
 
+  /** Follows the {@link #lease} of this id if that has been paused or extended. */
+  public void leaseSchedule(long id, long pausedBefore, long checkAt) {
+    Lease lease = leases.findOrNull(id);
+    require(lease != null, "a schedule without its lease");
+    leases = leases.with(lease.scheduled(pausedBefore, checkAt), this);
+  }
+
+  /** Not called for {@link LeaseClock#ZERO}. */
+  public void leaseClock(LeaseClock clock) {
+    leases = leases.with(clock);
+  }
+
   /** The next node, depth first: of the tree, or of what was {@linkplain #removed removed}. */
   @Override
   public void node(StoredNode stored) {

@@ -32,6 +32,7 @@ final class KeyWrites {
 
   private boolean keepsRevisions;
   private boolean keepsChanges;
+  private boolean syncEndsLeases;
 
   private List<LiveEvent> events = List.of();
 
@@ -57,6 +58,7 @@ final class KeyWrites {
   void begin(Stamp stampOfEntry, int version) {
     now = stampOfEntry;
     keepsRevisions = version >= KeySpaceBatch.OPERATE_VERSION;
+    syncEndsLeases = version < KeySpaceBatch.LEASE_CLOCK_VERSION;
     if (!keepsChanges) {
       changes = ChangeHistory.notKept(history, tree.root());
       keepsChanges = version >= KeySpaceBatch.LEASE_VERSION;
@@ -286,18 +288,31 @@ final class KeyWrites {
         removed(Counter.EXPIRE_COUNT, Action.EXPIRE, key, due, false);
       }
     }
-    endDueLeases();
+    if (syncEndsLeases) {
+      endDueLeases(now.clusterTime());
+    }
     return new Outcome.Done(index);
   }
 
-  private void endDueLeases() {
+  Outcome expireLeases(LeaseClock clock) {
+    leases = leases.with(clock);
+    endDueLeases(clock.confirmedAt());
+    return new Outcome.Done(index);
+  }
+
+  /** A lease that was paused or extended is only rescheduled when its old deadline comes. */
+  private void endDueLeases(long until) {
     long most = index + KeySpace.EXPIRE_MAX;
     for (int i = 0; i < KeySpace.EXPIRE_MAX && index < most; i++) {
-      Lease due = leases.firstDueOrNull(now.clusterTime());
+      Lease due = leases.firstDueOrNull(until);
       if (due == null) {
         break;
       }
-      end(due);
+      if (leases.clock().deadline(due) <= until) {
+        end(due);
+      } else {
+        leases = leases.with(leases.clock().rescheduled(due), leasesOwner);
+      }
     }
   }
 
@@ -305,7 +320,8 @@ final class KeyWrites {
     if (leases.findOrNull(grant.lease()) != null) {
       return Outcome.Unfit.LEASE_EXISTS;
     }
-    Lease lease = Lease.of(grant.lease(), grant.seconds()).renewed(now.clusterTime());
+    Lease lease =
+        Lease.of(grant.lease(), grant.seconds()).renewed(now.clusterTime(), leases.clock());
     leases = leases.with(lease, leasesOwner);
     return new Outcome.Done(index);
   }
@@ -332,7 +348,7 @@ final class KeyWrites {
     for (long id : ids) {
       Lease lease = leases.findOrNull(id);
       if (lease != null) {
-        leases = leases.with(lease.renewed(now.clusterTime()), leasesOwner);
+        leases = leases.with(lease.renewed(now.clusterTime(), leases.clock()), leasesOwner);
       }
       seconds.add(lease == null ? 0 : lease.seconds());
     }

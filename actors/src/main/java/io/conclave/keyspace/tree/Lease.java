@@ -14,14 +14,25 @@ public final class Lease {
 
   private final long id;
   private final long seconds;
-  private final long deadline;
+  private final long renewedAt;
+  private final long pausedBefore;
+  private final long checkAt;
   private final OrderedMap<byte[]> keys;
   private final long keyBytes;
 
-  private Lease(long id, long seconds, long deadline, OrderedMap<byte[]> keys, long keyBytes) {
+  private Lease(
+      long id,
+      long seconds,
+      long renewedAt,
+      long pausedBefore,
+      long checkAt,
+      OrderedMap<byte[]> keys,
+      long keyBytes) {
     this.id = id;
     this.seconds = seconds;
-    this.deadline = deadline;
+    this.renewedAt = renewedAt;
+    this.pausedBefore = pausedBefore;
+    this.checkAt = checkAt;
     this.keys = keys;
     this.keyBytes = keyBytes;
   }
@@ -31,8 +42,16 @@ public final class Lease {
     return of(id, seconds, 0);
   }
 
+  /** One without keys that expires at {@code deadline}, and has not been paused or extended. */
   static Lease of(long id, long seconds, long deadline) {
-    return new Lease(id, seconds, deadline, OrderedMap.empty(OrderedMap.ITSELF), 0);
+    return new Lease(
+        id,
+        seconds,
+        deadline - seconds * 1000,
+        0,
+        deadline,
+        OrderedMap.empty(OrderedMap.ITSELF),
+        0);
   }
 
   /** Not 0, which means none. */
@@ -45,9 +64,27 @@ public final class Lease {
     return seconds;
   }
 
-  /** In milliseconds of cluster time. */
-  public long deadline() {
-    return deadline;
+  /** The TTL in milliseconds. */
+  public long millis() {
+    return seconds * 1000;
+  }
+
+  /** The cluster time of the grant or the latest renewal. {@link LeaseClock} gives the deadline. */
+  public long renewedAt() {
+    return renewedAt;
+  }
+
+  /** The part of {@link LeaseClock#pausedMillis} that came before {@link #renewedAt}. */
+  public long pausedBefore() {
+    return pausedBefore;
+  }
+
+  /**
+   * The cluster time at which the lease is next checked for expiry. This is its deadline, unless it
+   * has been paused or extended since it was scheduled.
+   */
+  public long checkAt() {
+    return checkAt;
   }
 
   /** In the order of their bytes. */
@@ -63,7 +100,9 @@ public final class Lease {
     return other instanceof Lease that
         && id == that.id
         && seconds == that.seconds
-        && deadline == that.deadline;
+        && renewedAt == that.renewedAt
+        && pausedBefore == that.pausedBefore
+        && checkAt == that.checkAt;
   }
 
   @Override
@@ -79,21 +118,28 @@ public final class Lease {
     return HeapBytes.LEASE_BYTES + keyBytes;
   }
 
-  Lease renewed(long clusterTime) {
-    return new Lease(id, seconds, clusterTime + seconds * 1000, keys, keyBytes);
+  Lease renewed(long clusterTime, LeaseClock clock) {
+    long deadline = clusterTime + millis();
+    return new Lease(id, seconds, clusterTime, clock.pausedMillis(), deadline, keys, keyBytes);
+  }
+
+  Lease scheduled(long paused, long nextCheck) {
+    return new Lease(id, seconds, renewedAt, paused, nextCheck, keys, keyBytes);
   }
 
   /** With a key that it does not have. */
   Lease with(Bytes key, Object owner) {
     byte[] name = key.unsafeArray();
     long bytes = keyBytes + HeapBytes.ofLeasedKey(name.length);
-    return new Lease(id, seconds, deadline, keys.with(name, name, owner), bytes);
+    return new Lease(
+        id, seconds, renewedAt, pausedBefore, checkAt, keys.with(name, name, owner), bytes);
   }
 
   /** Without a key that it has. */
   Lease without(Bytes key, Object owner) {
     byte[] name = key.unsafeArray();
     long bytes = keyBytes - HeapBytes.ofLeasedKey(name.length);
-    return new Lease(id, seconds, deadline, keys.without(name, owner), bytes);
+    return new Lease(
+        id, seconds, renewedAt, pausedBefore, checkAt, keys.without(name, owner), bytes);
   }
 }

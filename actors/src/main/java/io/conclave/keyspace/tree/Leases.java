@@ -27,15 +27,18 @@ final class Leases implements Iterable<Lease> {
         }
       };
 
-  static final Leases NONE = new Leases(OrderedMap.empty(BY_ID), ExpiryIndex.EMPTY, 0);
+  static final Leases NONE =
+      new Leases(OrderedMap.empty(BY_ID), ExpiryIndex.EMPTY, LeaseClock.ZERO, 0);
 
   private final OrderedMap<Lease> byId;
   private final ExpiryIndex expiry;
+  private final LeaseClock clock;
   private final long heapBytes;
 
-  private Leases(OrderedMap<Lease> byId, ExpiryIndex expiry, long heapBytes) {
+  private Leases(OrderedMap<Lease> byId, ExpiryIndex expiry, LeaseClock clock, long heapBytes) {
     this.byId = byId;
     this.expiry = expiry;
+    this.clock = clock;
     this.heapBytes = heapBytes;
   }
 
@@ -61,8 +64,16 @@ final class Leases implements Iterable<Lease> {
     return heapBytes;
   }
 
-  /** In milliseconds of cluster time, or {@link Deadline#NEVER}. */
-  long earliestDeadline() {
+  LeaseClock clock() {
+    return clock;
+  }
+
+  Leases with(LeaseClock changed) {
+    return new Leases(byId, expiry, changed, heapBytes);
+  }
+
+  /** The earliest {@link Lease#checkAt}, or {@link Deadline#NEVER}. */
+  long earliestCheck() {
     return expiry.earliest();
   }
 
@@ -84,11 +95,12 @@ final class Leases implements Iterable<Lease> {
 
   private Leases changed(
       OrderedMap<Lease> changed, byte[] name, Lease beforeOrNull, Lease afterOrNull, Object owner) {
-    long before = beforeOrNull == null ? Deadline.NEVER : beforeOrNull.deadline();
-    long after = afterOrNull == null ? Deadline.NEVER : afterOrNull.deadline();
+    long before = beforeOrNull == null ? Deadline.NEVER : beforeOrNull.checkAt();
+    long after = afterOrNull == null ? Deadline.NEVER : afterOrNull.checkAt();
     return new Leases(
         changed,
         before == after ? expiry : expiry.moved(name, before, after, owner),
+        clock,
         heapBytes
             + (afterOrNull == null ? 0 : afterOrNull.heapBytes())
             - (beforeOrNull == null ? 0 : beforeOrNull.heapBytes()));
@@ -125,7 +137,9 @@ final class Leases implements Iterable<Lease> {
   /** True if both hold the same leases; their keys are told by the tree. */
   @Override
   public boolean equals(Object other) {
-    if (!(other instanceof Leases that) || heapBytes != that.heapBytes) {
+    if (!(other instanceof Leases that)
+        || heapBytes != that.heapBytes
+        || !clock.equals(that.clock)) {
       return false;
     }
     Iterator<Lease> here = iterator();

@@ -84,7 +84,7 @@ abstract sealed class Node permits FileNode, Directory {
 
   final NodeView view(KeyPath key, Stamp now, Leases leases, List<NodeView> children) {
     long lease = this instanceof FileNode file ? file.lease() : 0;
-    long deadline = lease == 0 ? deadline() : leases.findOrNull(lease).deadline();
+    long deadline = lease == 0 ? deadline() : leases.clock().deadline(leases.findOrNull(lease));
     boolean expires = deadline != Deadline.NEVER;
     return new NodeView(
         key,

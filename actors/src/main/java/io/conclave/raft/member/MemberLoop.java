@@ -25,6 +25,8 @@ import io.conclave.raft.peer.PeerDirectory;
 import io.conclave.raft.peer.PeerEnvelope;
 import io.conclave.raft.peer.PeerLane;
 import io.conclave.raft.peer.PeerMessage;
+import io.conclave.raft.peer.PeerMessage.LeaseRequest;
+import io.conclave.raft.peer.PeerMessage.LeaseResponse;
 import io.conclave.raft.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.peer.Pins;
 import java.util.ArrayList;
@@ -50,6 +52,8 @@ public final class MemberLoop {
   private final RaftCore core;
   private final Requests requests;
   private final OwnProposals own;
+  private final LeaseTiming leaseTiming;
+  private final LeaseRequests leases;
   private final MemberSnapshots snapshots;
   private final HistoryLimits history;
   private final Acquaintances acquaintances;
@@ -59,6 +63,7 @@ public final class MemberLoop {
   private final Interval notes;
   private final List<Request.HandOver> handOvers = new ArrayList<>();
   private Applied applied;
+  private Optional<LeaderTerm> leaderTerm = Optional.empty();
   private Membership inForce = Membership.EMPTY;
   private Set<MemberId> removed = Set.of();
   private long notedCommit;
@@ -140,6 +145,8 @@ public final class MemberLoop {
     this.requests =
         new Requests(directory.origin(), settings.proposalBytesMax(), applied.position().index());
     this.own = new OwnProposals(settings.identity(), pace.patience());
+    this.leaseTiming = LeaseTiming.of(settings.core().timing(), pace.tick());
+    this.leases = new LeaseRequests(requests, this::askLeader, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.history = settings.history();
     Introduction introduction =
@@ -160,10 +167,37 @@ public final class MemberLoop {
     switch (request) {
       case Request.Propose propose -> requests.propose(propose, applied.tree());
       case Request.Read read -> requests.read(read);
+      case Request.Leases asked -> leases.take(asked, applied.tree(), clock.nanos());
       case Request.HandOver order -> handOver(order);
       case Request.PeerSilent(MemberId peer) -> lost(peer);
       case Request.ConnectionLost() -> connectionLost();
     }
+  }
+
+  private void askLeader(MemberId leader, LeaseRequest request) {
+    if (leader.equals(core.self())) {
+      leading().ifPresent(term -> term.leases().serve(request, leases::received));
+    } else {
+      send(leader, request);
+    }
+  }
+
+  private void send(MemberId to, PeerMessage message) {
+    directory.peer(to).ifPresent(peer -> peer.send(PeerLane.MEMBER, message));
+  }
+
+  /** The term that this member leads now, if any. */
+  private Optional<LeaderTerm> leading() {
+    leaderTerm = leaderTerm.filter(LeaderTerm::isCurrent);
+    if (leaderTerm.isEmpty() && leads()) {
+      leaderTerm = Optional.of(new LeaderTerm(core, this::give, this::readAsLeader, leaseTiming));
+    }
+    return leaderTerm;
+  }
+
+  private void readAsLeader(Request.Reader reader) {
+    long patience = leaseTiming.electionMillis() * LeaseTiming.NANOS_PER_MILLI;
+    requests.read(new Request.Read(clock.nanos() + patience, reader));
   }
 
   /** Begins, if there is something to hand over and somebody to take it. */
@@ -196,7 +230,16 @@ public final class MemberLoop {
 
   /** From another member; nothing of it is checked yet. What is not to be believed is dropped. */
   public void received(PeerEnvelope envelope) {
-    if (!(envelope.message() instanceof PeerMessage.Raft raft)) {
+    if (envelope.message() instanceof LeaseRequest request) {
+      if (directory.accept(PeerLane.MEMBER, envelope)) {
+        MemberId from = envelope.origin().member();
+        leading().ifPresent(term -> term.leases().serve(request, response -> send(from, response)));
+      }
+    } else if (envelope.message() instanceof LeaseResponse response) {
+      if (directory.accept(PeerLane.MEMBER, envelope)) {
+        leases.received(response);
+      }
+    } else if (!(envelope.message() instanceof PeerMessage.Raft raft)) {
       acquaintances.received(envelope, core.leader());
     } else if (directory.accept(PeerLane.MEMBER, envelope)) {
       if (!raft.knownPeers().isEmpty()) {
@@ -276,6 +319,7 @@ public final class MemberLoop {
     followCluster();
     introduce();
     expire(); // one Sync ends so many keys and no more: the rest follow at once
+    leading().ifPresent(term -> term.advance(applied));
   }
 
   private void introduce() {
@@ -309,6 +353,8 @@ public final class MemberLoop {
       requests.lackSpace(core.lastPosition().index());
     }
     requests.expire(now);
+    leases.tick(applied.tree(), now);
+    leading().ifPresent(term -> term.advance(applied));
     introduce();
     endHandOvers(order -> now - order.deadlineNanos() >= 0);
     note(now);
@@ -427,6 +473,7 @@ public final class MemberLoop {
 
   private void onRoleChanged(Effect.RoleChanged change) {
     requests.roleChanged(change);
+    leases.roleChanged(change);
     stepped = true; // what was held can be tried now
     if (change.role() != Role.LEADER) {
       endHandOvers(_ -> !change.leader().isNone());
@@ -436,6 +483,7 @@ public final class MemberLoop {
   /** However the member ends, nobody is left waiting for it. Nothing may be called afterwards. */
   public void stop() {
     requests.abandon();
+    leases.abandon();
     endHandOvers(_ -> true);
   }
 

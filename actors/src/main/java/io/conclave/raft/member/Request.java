@@ -1,12 +1,16 @@
 package io.conclave.raft.member;
 
 import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.peer.PeerMessage.LeaseResponse;
+import java.util.List;
 
 /** What a member is asked for within its own process. Deadlines are on its monotonic clock. */
 public sealed interface Request {
@@ -50,6 +54,28 @@ public sealed interface Request {
   interface Reader {
     /** {@code tree} has applied exactly up to {@code position}. */
     void applied(KeySpace tree, LogPosition position);
+
+    void failed(Failure why);
+  }
+
+  /**
+   * Renew leases, or ask the leader how long they last. Renewals also succeed while disks are full.
+   * Only a cluster at {@link KeySpaceBatch#LEASE_CLOCK_VERSION} responds to the question.
+   *
+   * @param renews true to renew them, false to ask
+   * @param leases at most {@link Command.KeepAlive#LEASES_MAX}
+   */
+  record Leases(boolean renews, List<Long> leases, long deadlineNanos, LeaseCaller caller)
+      implements Request {
+    @Override
+    public void failed(Failure why) {
+      caller.failed(why);
+    }
+  }
+
+  /** Receives exactly one result of {@link Leases}, on the member's or the key space's thread. */
+  interface LeaseCaller {
+    void responded(LeaseResponse response);
 
     void failed(Failure why);
   }

@@ -11,6 +11,8 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.peer.PeerMessage.Chunk;
 import io.conclave.raft.peer.PeerMessage.FetchChunk;
 import io.conclave.raft.peer.PeerMessage.Greeting;
+import io.conclave.raft.peer.PeerMessage.LeaseRequest;
+import io.conclave.raft.peer.PeerMessage.LeaseResponse;
 import io.conclave.raft.peer.PeerMessage.Piece;
 import io.conclave.raft.peer.PeerMessage.Raft;
 import io.conclave.raft.peer.PeerMessage.Refused;
@@ -38,6 +40,8 @@ public final class PeerEnvelopeCodec {
   private static final int FETCH_CHUNK = 7;
   private static final int CHUNK = 8;
   private static final int SNAPSHOT_GONE = 9;
+  private static final int LEASE_REQUEST = 10;
+  private static final int LEASE_RESPONSE = 11;
 
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
@@ -88,6 +92,8 @@ public final class PeerEnvelopeCodec {
       case FetchChunk _ -> FETCH_CHUNK;
       case Chunk _ -> CHUNK;
       case SnapshotGone _ -> SNAPSHOT_GONE;
+      case LeaseRequest _ -> LEASE_REQUEST;
+      case LeaseResponse _ -> LEASE_RESPONSE;
     };
   }
 
@@ -99,6 +105,8 @@ public final class PeerEnvelopeCodec {
               + raft.knownPeers().size() * KNOWN_PEER_BYTES_MAX;
       case Piece piece -> piece.bytes().length() + 32;
       case Chunk chunk -> chunk.bytes().length() + 40;
+      case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
+      case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
       case Greeting _, Welcome _, Refused _, SnapshotOffer _, FetchChunk _, SnapshotGone _ -> 128;
     };
   }
@@ -131,6 +139,17 @@ public final class PeerEnvelopeCodec {
       case Chunk(LogPosition snapshot, long offset, Bytes bytes) ->
           EntryCodec.write(out, snapshot).writeVarint(offset).writeBytes(bytes);
       case SnapshotGone(LogPosition snapshot) -> EntryCodec.write(out, snapshot);
+      case LeaseRequest request -> {
+        out.writeVarint(request.id())
+            .writeBoolean(request.renews())
+            .writeVarint(request.leases().size());
+        request.leases().forEach(out::writeLong);
+      }
+      case LeaseResponse response -> {
+        out.writeVarint(response.id()).writeVarint(response.seconds().size());
+        response.seconds().forEach(out::writeSignedVarint);
+        out.writeVarint(response.revision());
+      }
     }
   }
 
@@ -151,6 +170,12 @@ public final class PeerEnvelopeCodec {
       case FETCH_CHUNK -> new FetchChunk(EntryCodec.readPosition(in), in.readNatural());
       case CHUNK -> new Chunk(EntryCodec.readPosition(in), in.readNatural(), in.readBytes());
       case SNAPSHOT_GONE -> new SnapshotGone(EntryCodec.readPosition(in));
+      case LEASE_REQUEST ->
+          new LeaseRequest(
+              in.readNatural(), in.readBoolean(), in.readList(Long.BYTES, BinaryReader::readLong));
+      case LEASE_RESPONSE ->
+          new LeaseResponse(
+              in.readNatural(), in.readList(1, BinaryReader::readSignedVarint), in.readNatural());
       default -> throw new MalformedData("unknown kind of envelope " + kind);
     };
   }

@@ -68,4 +68,35 @@ public sealed interface PeerMessage {
 
   /** There is no such snapshot any more: wait for another offer. */
   record SnapshotGone(LogPosition snapshot) implements PeerMessage {}
+
+  /**
+   * Asks the leader about leases, without an entry in the log. Members send it only when all of
+   * them read command version 6.
+   *
+   * @param id unique within the sender's boot
+   * @param renews true to renew the leases, false to ask for their remaining time
+   */
+  record LeaseRequest(long id, boolean renews, List<Long> leases) implements PeerMessage {
+    public LeaseRequest {
+      leases = List.copyOf(leases);
+    }
+  }
+
+  /**
+   * The response to a {@link LeaseRequest}.
+   *
+   * @param seconds for each lease its remaining time, {@link #NOT_FOUND} or {@link #UNCONFIRMED}
+   * @param revision of the store
+   */
+  record LeaseResponse(long id, List<Long> seconds, long revision) implements PeerMessage {
+    /** The lease does not exist. */
+    public static final long NOT_FOUND = -1;
+
+    /** The lease may be expiring; only an entry in the log can decide whether it is renewed. */
+    public static final long UNCONFIRMED = -2;
+
+    public LeaseResponse {
+      seconds = List.copyOf(seconds);
+    }
+  }
 }

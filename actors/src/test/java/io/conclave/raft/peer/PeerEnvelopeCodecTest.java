@@ -54,6 +54,8 @@ final class PeerEnvelopeCodecTest {
     messages.put("fetch-chunk", new PeerMessage.FetchChunk(POSITION, 131_072));
     messages.put("chunk", new PeerMessage.Chunk(POSITION, 131_072, Bytes.utf8("bytes")));
     messages.put("snapshot-gone", new PeerMessage.SnapshotGone(POSITION));
+    messages.put("lease-request", new PeerMessage.LeaseRequest(300, true, List.of(7L, -1L)));
+    messages.put("lease-response", new PeerMessage.LeaseResponse(300, List.of(60L, -1L), 9));
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
     messages.forEach(

@@ -74,6 +74,7 @@ public final class TestServer implements AutoCloseable {
             hub.<WatchRequest>narrow(),
             stats,
             Duration.ofSeconds(7),
+            config.getDuration("conclave.raft.election-timeout"),
             config.getBoolean("conclave.raft.strict-reconfig-check"),
             "golden",
             Instant.now(),

@@ -1,5 +1,6 @@
 package io.conclave.http.keys.v3;
 
+import io.conclave.http.MemberGateways;
 import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
@@ -14,11 +15,13 @@ import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeyOperation;
 import io.conclave.keyspace.tree.KeyRange;
 import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.keyspace.tree.Lease;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.raft.MemberReply;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.peer.PeerMessage.LeaseResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -29,26 +32,30 @@ import java.util.function.Function;
 
 /** The service {@code Lease}. */
 public final class LeaseCalls implements Calls {
-  /** As etcd with its default election timeout, which a lease must outlive. */
-  private static final long SECONDS_MIN = 2;
-
   private static final long SECONDS_MAX = 9_000_000_000L;
 
   /** Who may begin a lease may list them. */
   private static final Command ANY_GRANT = new Command.Grant(0, 0);
 
+  private final MemberGateways gateways;
   private final KeyGateway keys;
   private final Writes writes;
   private final AccessControl access;
   private final ReplyHeader header;
   private final Renewals renewals;
 
-  public LeaseCalls(KeyGateway keys, AccessControl access, ReplyHeader header) {
+  /** One and a half election timeouts, rounded up, as in etcd: a lease must outlive an election. */
+  private final long secondsMin;
+
+  public LeaseCalls(
+      MemberGateways gateways, KeyGateway keys, AccessControl access, ReplyHeader header) {
+    this.gateways = gateways;
+    this.secondsMin = Math.ceilDiv(gateways.electionTimeout().toMillis() * 3 / 2, 1000);
     this.keys = keys;
     this.writes = new Writes(keys, access);
     this.access = access;
     this.header = header;
-    this.renewals = new Renewals(keys);
+    this.renewals = new Renewals(gateways);
   }
 
   /**
@@ -70,13 +77,14 @@ public final class LeaseCalls implements Calls {
               new Command.Revoke(request.number("ID")),
               outcome -> Reply.of(Message.of("LeaseRevokeResponse").set("header", at(outcome))));
       case "LeaseTimeToLive" ->
-          read(from, tree -> askedKeys(tree, request), tree -> timeToLive(tree, request));
+          read(from, tree -> askedKeys(tree, request), tree -> timeToLive(tree, request))
+              .thenCompose(this::withLeadersTime);
       default -> read(from, tree -> ANY_GRANT, this::all);
     };
   }
 
   private CompletionStage<Reply> grant(Message request, Credentials from) {
-    long seconds = Math.max(SECONDS_MIN, request.number("TTL"));
+    long seconds = Math.max(secondsMin, request.number("TTL"));
     if (seconds > SECONDS_MAX) {
       return Reply.now(Reply.failed(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"));
     }
@@ -144,16 +152,37 @@ public final class LeaseCalls implements Calls {
     }
     Lease lease = found.get();
     answer
-        .set("TTL", Math.max(0, lease.deadline() - keys.clusterTime()) / 1000)
+        .set("TTL", Math.max(0, tree.leaseClock().deadline(lease) - keys.clusterTime()) / 1000)
         .set("grantedTTL", lease.seconds());
     return request.flag("keys") ? answer.setAllBytes("keys", lease.keys()) : answer;
+  }
+
+  /** Only the leader knows the renewals and extensions that have not reached the log yet. */
+  private CompletionStage<Reply> withLeadersTime(Reply local) {
+    if (!(local instanceof Reply.Done done)
+        || done.message().number("TTL") < 0
+        || keys.newest().commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION) {
+      return Reply.now(local);
+    }
+    Message answer = done.message();
+    return gateways
+        .member()
+        .timeToLive(answer.number("ID"), gateways.deadlineNanos())
+        .thenApply(
+            reply ->
+                switch (reply) {
+                  case MemberReply.Done(LeaseResponse response, LogPosition _) ->
+                      Reply.of(answer.set("TTL", response.seconds().getFirst()));
+                  case MemberReply.Failed(Failure why) ->
+                      new Reply.Failed(Writes.unavailable(why.cause()));
+                });
   }
 
   /** As etcd, the one that ends next comes first. */
   private Message all(KeySpace tree) {
     List<Lease> all = new ArrayList<>();
     tree.allLeases().forEach(all::add);
-    all.sort(Comparator.comparingLong(Lease::deadline));
+    all.sort(Comparator.comparingLong(tree.leaseClock()::deadline));
     return Message.of("LeaseLeasesResponse")
         .setAll(
             "leases",

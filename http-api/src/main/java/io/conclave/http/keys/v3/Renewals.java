@@ -1,14 +1,15 @@
 package io.conclave.http.keys.v3;
 
+import io.conclave.http.MemberGateways;
 import io.conclave.http.grpc.Status;
-import io.conclave.http.keys.KeyGateway;
 import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.Outcome;
 import io.conclave.raft.MemberReply;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.peer.PeerMessage.LeaseResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -16,13 +17,18 @@ import java.util.concurrent.atomic.AtomicInteger;
  * together into the next one, so that many thousands a second cost few entries.
  */
 final class Renewals {
-  /** In one entry: some milliseconds of work for each member. */
-  private static final int TOGETHER_MAX = 10_000;
+  /** More responses than this are sent from a thread of their own, not from the member's. */
+  private static final int QUICK_RESPONSES_MAX = 64;
+
+  private static final Status UNCONFIRMED =
+      new Status(
+          Status.Code.UNAVAILABLE,
+          "the lease may be expiring, and the cluster cannot write to its log now; try again");
 
   /** Of all clients, until they take their answers; each takes some 50 bytes. */
   private static final int OPEN_MAX = 500_000;
 
-  private final KeyGateway keys;
+  private final MemberGateways gateways;
   private final AtomicInteger open = new AtomicInteger();
 
   /** In the order in which they came; guarded by this. */
@@ -32,8 +38,8 @@ final class Renewals {
 
   private record Renewal(long lease, KeepAlive asker) {}
 
-  Renewals(KeyGateway keys) {
-    this.keys = keys;
+  Renewals(MemberGateways gateways) {
+    this.gateways = gateways;
   }
 
   /**
@@ -64,15 +70,20 @@ final class Renewals {
     if (together.isEmpty()) {
       return;
     }
-    keys.write(new Command.KeepAlive(together.stream().map(Renewal::lease).toList()))
-        .thenAccept(
+    Executor thread =
+        together.size() <= QUICK_RESPONSES_MAX ? Runnable::run : Thread::startVirtualThread;
+    gateways
+        .member()
+        .renew(together.stream().map(Renewal::lease).toList(), gateways.deadlineNanos())
+        .thenAcceptAsync(
             reply -> {
               answer(together, reply); // before others are under way, which may overtake it
               synchronized (this) {
                 underWay = false;
               }
               propose();
-            });
+            },
+            thread);
   }
 
   /** Nothing while others are under way. */
@@ -82,20 +93,25 @@ final class Renewals {
     }
     underWay = true;
     List<Renewal> all = waiting;
-    int count = Math.min(TOGETHER_MAX, all.size());
+    int count = Math.min(Command.KeepAlive.LEASES_MAX, all.size());
     waiting = new ArrayList<>(all.subList(count, all.size()));
     return all.subList(0, count);
   }
 
-  private void answer(List<Renewal> together, MemberReply<Outcome> reply) {
+  private void answer(List<Renewal> together, MemberReply<LeaseResponse> reply) {
     switch (reply) {
-      case MemberReply.Done(Outcome.Renewed(List<Long> seconds, long index), LogPosition at) -> {
+      case MemberReply.Done(LeaseResponse response, LogPosition _) -> {
         for (int i = 0; i < together.size(); i++) {
           Renewal one = together.get(i);
-          one.asker.renewed(one.lease, seconds.get(i), index);
+          long seconds = response.seconds().get(i);
+          if (seconds == LeaseResponse.UNCONFIRMED) {
+            leave(1);
+            one.asker.failed(UNCONFIRMED);
+          } else {
+            one.asker.renewed(one.lease, Math.max(0, seconds), response.revision());
+          }
         }
       }
-      case MemberReply.Done<Outcome> other -> throw new IllegalStateException("renewals: " + other);
       case MemberReply.Failed(Failure why) -> {
         Status status = Writes.unavailable(why.cause());
         leave(together.size());
