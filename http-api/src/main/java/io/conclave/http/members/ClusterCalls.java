@@ -16,6 +16,7 @@ import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.raft.MemberReply;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -53,7 +54,7 @@ public final class ClusterCalls implements Calls {
           withUrls(
               request, urls -> change(call, new Change.UpdatePeerUrls(id(request), urls), from));
       case "MemberRemove" -> change(call, new Change.Remove(id(request)), from);
-      default -> Reply.now(promote(id(request)));
+      default -> asRoot(from, tree -> Reply.now(promote(call, id(request), tree.membership())));
     };
   }
 
@@ -91,15 +92,19 @@ public final class ClusterCalls implements Calls {
         : use.answer(MemberUrl.parse(given).stream().map(MemberUrl::toString).toList());
   }
 
-  /** Nobody judges it where it is applied, so this member must know the rights of now. */
   private CompletionStage<Reply> change(EtcdApi.Call call, Change change, Credentials from) {
+    return asRoot(from, _ -> changes.make(change).thenApply(result -> reply(call, change, result)));
+  }
+
+  /** Rights are not checked where a change is applied, so this member needs the current ones. */
+  private CompletionStage<Reply> asRoot(
+      Credentials from, Function<KeySpace, CompletionStage<Reply>> then) {
     return afterLinearizableRead(
         tree ->
             access
                 .rootRefusal(from, tree)
                 .map(why -> Reply.now(new Reply.Failed(why)))
-                .orElseGet(
-                    () -> changes.make(change).thenApply(result -> reply(call, change, result))));
+                .orElseGet(() -> then.apply(tree)));
   }
 
   /** Continues with a tree that contains everything that was committed before this call. */
@@ -154,16 +159,24 @@ public final class ClusterCalls implements Calls {
     };
   }
 
-  /** The leader does it by itself, as soon as a learner has caught up. */
-  private Reply promote(MemberId id) {
-    Membership membership = gateways.published().tree().get().membership();
+  /**
+   * The leader promotes a learner by itself as soon as it has caught up. Clients such as kubeadm
+   * repeat this call until it succeeds, so it succeeds for a voter that may have been a learner.
+   */
+  private Reply promote(EtcdApi.Call call, MemberId id, Membership membership) {
     if (membership.member(id).isEmpty()) {
       return Reply.failed(Code.NOT_FOUND, NOT_FOUND);
     }
-    return Reply.failed(
-        Code.FAILED_PRECONDITION,
-        membership.voters().contains(id)
-            ? "etcdserver: can only promote a learner member"
-            : "etcdserver: can only promote a learner member which is in sync with leader");
+    if (!membership.isVoter(id)) {
+      return Reply.failed(
+          Code.FAILED_PRECONDITION,
+          "etcdserver: can only promote a learner member which is in sync with leader");
+    }
+    // The cluster id is a hash of the ids of the founders, which never were learners.
+    boolean allAreFounders =
+        MemberIds.ofCluster(membership.voters()) == gateways.published().view().get().clusterId();
+    return allAreFounders
+        ? Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: can only promote a learner member")
+        : Reply.of(members(call));
   }
 }

@@ -74,17 +74,21 @@ class EtcdThreeOperatorTest {
       String id = added.split(" +")[1];
       String right = "--peer-urls=" + second.peerUrl();
       assertHas(" updated in cluster ", etcdctl(first, "member", "update", id, right));
+      assertHas("in sync with leader", etcdctl(first, "member", "promote", id));
       cluster.join(second, List.of(first));
       cluster.awaitReady(List.of(second));
       // The columns tell whether it leads, and whether it is a learner.
       cluster.awaitFact(
           "a voter", () -> etcdctl(second, "endpoint", "status").contains(", false, false, "));
+      assertHas(" promoted in cluster ", etcdctl(first, "member", "promote", id));
       assertHas(", true, false, ", etcdctl(first, "endpoint", "status"));
       assertEquals("/a\n1", etcdctl(second, "get", "/a"));
       assertEquals(hash(first), hash(second));
 
       assertHas(" removed from cluster ", etcdctl(first, "member", "remove", id));
       assertEquals(1, etcdctl(first, "member", "list").lines().count());
+      String founder = etcdctl(first, "member", "list").split(",")[0];
+      assertHas("can only promote a learner", etcdctl(first, "member", "promote", founder));
     }
   }
 
