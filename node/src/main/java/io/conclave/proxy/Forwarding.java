@@ -9,6 +9,7 @@ import static io.netty.handler.codec.http.HttpHeaderNames.TRANSFER_ENCODING;
 import static io.netty.handler.codec.http.HttpHeaderNames.VIA;
 
 import io.conclave.client.ClusterClient;
+import io.conclave.http.RequestTarget;
 import io.conclave.http.wire.Exchange;
 import io.conclave.http.wire.Exchanges;
 import io.conclave.http.wire.Head;
@@ -39,6 +40,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,6 +71,13 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
 
   private static final Pattern ABSOLUTE = Pattern.compile("^(?i:https?)://[^/?]*/?");
   private static final Pattern FROM_NOW = Pattern.compile("\\bwaitIndex=0*(?=&|$)");
+
+  /** The JSON calls of v3 that wait or stream until their client closes the connection. */
+  private static final Pattern OPEN_CALL =
+      Pattern.compile(
+          "/v3(?:beta|alpha)?/(?:(?<silent>lock/lock|election/campaign)"
+              + "|watch|election/observe|lease/keepalive)");
+
   private static final String INDEX = "X-Etcd-Index";
   private static final String FORWARDED_FOR = "X-Forwarded-For";
 
@@ -76,7 +85,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
    * Long enough for the beginning of any answer but that of a member whose process stands still;
    * clients of etcd give up after a second.
    */
-  private static final Duration USUAL = Duration.ofMillis(500);
+  static final Duration USUAL = Duration.ofMillis(500);
 
   /** A watch that ends sooner would end at the next member, too. */
   private static final Duration RESUMED_AFTER = Duration.ofMillis(100);
@@ -118,6 +127,9 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   private Optional<Long> watchedFrom = Optional.empty();
 
   private boolean informing;
+
+  /** Whether the client has closed at least its sending side. */
+  private boolean clientClosed;
 
   Forwarding(
       OwnAnswers answers, Endpoints endpoints, MemberConnection.Pool members, Channel client) {
@@ -168,6 +180,11 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   void onMember(MemberConnection connection) {
     if (!client.isActive()) {
       connection.giveBack();
+      return;
+    }
+    if (clientClosed && openCall().isPresent()) {
+      connection.giveBack();
+      exchange.cut();
       return;
     }
     member = Optional.of(connection);
@@ -448,9 +465,25 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     return request.target().startsWith("/v1/watch");
   }
 
+  /** Whether the request can stay open at the member for as long as its client waits. */
+  private boolean staysOpen() {
+    return isWatch() || openCall().isPresent();
+  }
+
+  /** Whether even a healthy member sends no response head while the request waits. */
+  private boolean waitsSilently() {
+    return isSilentWatch() || openCall().filter(call -> call.group("silent") != null).isPresent();
+  }
+
+  private Optional<Matcher> openCall() {
+    return RequestTarget.parse(request.target())
+        .map(target -> OPEN_CALL.matcher(target.pathText()))
+        .filter(Matcher::matches);
+  }
+
   /** In order if it has told something: clients can't parse an empty answer. */
   void endWatch() {
-    if (answer.isPresent() && isWatch()) {
+    if (answer.isPresent() && staysOpen()) {
       leaveMember();
       end(answer.get().hasTold());
     }
@@ -467,12 +500,13 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
    */
   @Override
   public void clientGone() {
+    clientClosed = true;
     if (member.isPresent() && answer.isEmpty()) {
       boolean isLate = System.nanoTime() - askedNanos > USUAL.toNanos();
-      if (bodyRead && isLate && !isSilentWatch()) {
+      if (bodyRead && isLate && !waitsSilently()) {
         endpoints.failed(member.get().endpoint());
       }
-      if (isWatch()) {
+      if (staysOpen()) {
         exchange.cut();
       }
     }

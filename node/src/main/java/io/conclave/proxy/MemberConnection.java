@@ -21,6 +21,7 @@ import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.handler.timeout.WriteTimeoutHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -187,8 +188,9 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
      *
      * @param reader of what the member sends
      * @param then gets the connection, which is of use only if this has not failed
+     * @return the channel that is being connected
      */
-    void open(Endpoint endpoint, ChannelHandler reader, BiConsumer<Channel, Future<?>> then) {
+    Channel open(Endpoint endpoint, ChannelHandler reader, BiConsumer<Channel, Future<?>> then) {
       ChannelInitializer<Channel> pipeline =
           new ChannelInitializer<>() {
             @Override
@@ -199,7 +201,14 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
               channel.pipeline().addLast(reader);
             }
           };
-      whenSecured(connecting.clone().handler(pipeline).connect(endpoint.address()), then);
+      ChannelFuture connected = connecting.clone().handler(pipeline).connect(endpoint.address());
+      whenSecured(connected, then);
+      return connected.channel();
+    }
+
+    /** Zero if there is no limit. */
+    Duration dialTimeout() {
+      return settings.dialTimeout();
     }
 
     private static void whenSecured(ChannelFuture connected, BiConsumer<Channel, Future<?>> then) {

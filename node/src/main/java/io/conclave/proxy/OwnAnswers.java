@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -30,6 +31,7 @@ final class OwnAnswers {
   private static final String TEXT = "text/plain; charset=utf-8";
   private static final String METRICS = "text/plain; version=0.0.4";
   private static final String ANY = "*";
+  private static final Pattern WEB_SOCKET = Pattern.compile("(?im)^upgrade:.*\\bwebsocket\\b");
 
   private static final HttpResponseStatus LOOP_DETECTED =
       new HttpResponseStatus(508, "Loop Detected");
@@ -74,6 +76,12 @@ final class OwnAnswers {
           methodNotAllowed()); // behind a member's 200 there would be no more answers
     }
     String target = request.target();
+    if (isGet && target.startsWith("/v3") && WEB_SOCKET.matcher(request.lines()).find()) {
+      return Optional.of(
+          error(
+              HttpResponseStatus.NOT_IMPLEMENTED,
+              "WebSocket connections are not forwarded: connect to a member, or use POST or gRPC"));
+    }
     int query = target.indexOf('?');
     switch (query < 0 ? target : target.substring(0, query)) {
       case "/v2/config/local/proxy" -> {

@@ -10,63 +10,93 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A connection of a gRPC client, which is passed on to one member byte by byte. When either side
  * ends it, so does the other; such clients connect again by themselves. On the event loop of both.
+ *
+ * <p>The client's calls are held back until a member has responded to the {@link Http2Handshake}. A
+ * frozen member can then be skipped without the risk that it executes a write later.
  */
 final class PassedConnection extends ChannelInboundHandlerAdapter {
+  /** A member that times out is tried again after the others, with twice the timeout. */
+  private static final int ATTEMPTS_PER_MEMBER = 4;
+
+  /** Up to this limit the proxy reads on during the handshake, to notice a client that closes. */
+  private static final int EARLY_BYTES_MAX = 4 << 10;
+
+  /** How long a member may take to read the last bytes of a client that has closed. */
+  private static final int LINGER_SECONDS = 5;
+
   private final Endpoints endpoints;
   private final MemberConnection.Pool members;
+  private final FrozenMembers frozen;
   private final Channel client;
-  private final Deque<Endpoint> untried;
+  private final Deque<Attempt> attempts = new ArrayDeque<>();
+  private Http2Handshake handshake;
+
+  /** The handshake has sent the preface, so the client's own is dropped. */
+  private int prefaceBytesLeft = Http2Handshake.PREFACE_BYTES;
 
   /** What has come while there was no member. */
   private ByteBuf early = Unpooled.EMPTY_BUFFER;
 
   private Channel memberOrNull;
 
-  private PassedConnection(Endpoints endpoints, MemberConnection.Pool members, Channel client) {
+  /**
+   * @param number of earlier attempts with this endpoint
+   */
+  private record Attempt(Endpoint endpoint, int number) {}
+
+  private PassedConnection(
+      Endpoints endpoints, MemberConnection.Pool members, FrozenMembers frozen, Channel client) {
     this.endpoints = endpoints;
     this.members = members;
+    this.frozen = frozen;
     this.client = client;
-    this.untried = new ArrayDeque<>(endpoints.inOrder());
+    endpoints.inOrder().forEach(endpoint -> attempts.add(new Attempt(endpoint, 0)));
   }
 
   /** Takes {@code client} over, from its first byte on. */
-  static void begin(Endpoints endpoints, MemberConnection.Pool members, Channel client) {
-    var passed = new PassedConnection(endpoints, members, client);
+  static void begin(
+      Endpoints endpoints, MemberConnection.Pool members, FrozenMembers frozen, Channel client) {
+    var passed = new PassedConnection(endpoints, members, frozen, client);
     client.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-    client.config().setAutoRead(false);
     client.pipeline().addLast(passed);
     passed.tryNext();
   }
 
   private void tryNext() {
-    Endpoint endpoint = untried.poll();
-    if (endpoint == null) {
+    Attempt attempt = attempts.poll();
+    if (attempt == null || !client.isActive()) {
       client.close();
       return;
     }
-    members.open(
-        endpoint,
-        new Back(),
-        (member, done) -> {
-          if (done.isSuccess()) {
-            reached(member);
-          } else {
-            endpoints.failed(endpoint);
-            tryNext();
-          }
-        });
+    handshake =
+        Http2Handshake.start(
+            members,
+            attempt.endpoint,
+            members.dialTimeout().multipliedBy(1L << attempt.number),
+            member -> reached(attempt.endpoint, member),
+            failure -> failed(attempt, failure));
   }
 
-  private void reached(Channel member) {
+  private void failed(Attempt attempt, Http2Handshake.Failure failure) {
+    endpoints.failed(attempt.endpoint);
+    if (failure == Http2Handshake.Failure.TIMED_OUT && attempt.number + 1 < ATTEMPTS_PER_MEMBER) {
+      attempts.add(new Attempt(attempt.endpoint, attempt.number + 1));
+    }
+    client.eventLoop().execute(this::tryNext);
+  }
+
+  private void reached(Endpoint endpoint, Channel member) {
     if (!client.isActive()) {
       member.close();
       return;
     }
     memberOrNull = member;
+    member.pipeline().addLast(new Back(frozen.monitor(endpoint, client)));
     member.writeAndFlush(early);
     early = Unpooled.EMPTY_BUFFER;
     client.config().setAutoRead(member.isWritable());
@@ -74,10 +104,18 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
+    ByteBuf bytes = (ByteBuf) message;
+    int skipped = Math.min(prefaceBytesLeft, bytes.readableBytes());
+    prefaceBytesLeft -= skipped;
+    bytes.skipBytes(skipped);
     if (memberOrNull == null) {
-      early = Unpooled.wrappedBuffer(early, (ByteBuf) message);
+      ByteBuf before = early;
+      early = Unpooled.copiedBuffer(before, bytes);
+      before.release();
+      bytes.release();
+      client.config().setAutoRead(early.readableBytes() < EARLY_BYTES_MAX);
     } else {
-      pass(message, client, memberOrNull);
+      pass(bytes, client, memberOrNull);
     }
   }
 
@@ -102,6 +140,11 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
     early = Unpooled.EMPTY_BUFFER;
     if (memberOrNull != null) {
       endBehindAll(memberOrNull);
+      memberOrNull
+          .eventLoop()
+          .schedule(() -> memberOrNull.close(), LINGER_SECONDS, TimeUnit.SECONDS);
+    } else if (handshake != null) {
+      handshake.failAfter(Forwarding.USUAL); // The next client should not wait for this member.
     }
   }
 
@@ -117,8 +160,15 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
 
   /** The other way: what the member sends. */
   private final class Back extends ChannelInboundHandlerAdapter {
+    private final Runnable onResponse;
+
+    Back(Runnable onResponse) {
+      this.onResponse = onResponse;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+      onResponse.run();
       pass(message, context.channel(), client);
     }
 
@@ -129,9 +179,7 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      if (context.channel() == memberOrNull) {
-        endBehindAll(client);
-      }
+      endBehindAll(client);
     }
 
     @Override
