@@ -63,6 +63,7 @@ public final class CommandCodec {
   private static final int KEEP_ALIVE = 17;
   private static final int COMPACT = 18;
   private static final int EXPIRE_LEASES = 19;
+  private static final int RAISE_VERSION = 20;
 
   /** Flags of {@link #ASKED}. */
   private static final int SLASH = 1;
@@ -149,6 +150,8 @@ public final class CommandCodec {
         leases.forEach(out::writeLong);
         yield out.finish();
       }
+      case Command.RaiseVersion(int version) ->
+          begin(version, RAISE_VERSION, 0).writeByte(version).finish();
       case Command.ExpireLeases(LeaseClock clock) -> {
         BinaryWriter out = begin(KeySpaceBatch.LEASE_CLOCK_VERSION, EXPIRE_LEASES, 0);
         StoredParts.write(out, clock);
@@ -213,11 +216,19 @@ public final class CommandCodec {
     if (command.length() > Sizes.COMMAND_MAX) { // no other member would take it
       return Optional.of("it takes more than %d bytes".formatted(Sizes.COMMAND_MAX));
     }
-    return Byte.toUnsignedInt(command.at(0)) <= tree.commandVersion()
+    int version = versionOf(command);
+    return version <= tree.commandVersion()
         ? Optional.empty()
-        : Optional.of(
-            "not possible yet: every member has to run a version of Conclave that knows this, and"
-                + " one or more have not started with it");
+        : Optional.of(tree.whyNotYet(version));
+  }
+
+  /** Whether a command is only too new because a quorum of founders has yet to start. */
+  public static boolean awaitsFounders(Bytes command, KeySpace tree) {
+    return versionOf(command) > tree.commandVersion() && tree.isFounding(VERSION);
+  }
+
+  private static int versionOf(Bytes command) {
+    return Byte.toUnsignedInt(command.at(0));
   }
 
   private static Command read(int kind, BinaryReader in) {
@@ -273,6 +284,7 @@ public final class CommandCodec {
       case GRANT -> new Command.Grant(in.readLong(), in.readNatural());
       case REVOKE -> new Command.Revoke(in.readLong());
       case KEEP_ALIVE -> new Command.KeepAlive(in.readList(Long.BYTES, BinaryReader::readLong));
+      case RAISE_VERSION -> new Command.RaiseVersion(in.readByte());
       case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));
       case COMPACT -> new Command.Compact(in.readNatural());
       default -> throw new MalformedData("unknown kind of command " + kind);

@@ -24,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
  * @param replication counts of what goes between members
  * @param caughtUp done once the tree holds all that was known to be committed when the member
  *     started, or was added if it joins; before that it lacks what clients were promised to find
+ * @param founded done once the member has caught up and, in a new cluster, a quorum of the founders
+ *     has started; before that the v3 API cannot be served
  */
 public record Publications(
     Published<KeySpace> tree,
@@ -32,7 +34,8 @@ public record Publications(
     Published<List<PeerProgress>> progress,
     Published<NavigableSet<MemberId>> reachable,
     ReplicationStats replication,
-    CompletableFuture<Void> caughtUp) {
+    CompletableFuture<Void> caughtUp,
+    CompletableFuture<Void> founded) {
 
   /** Of a member that has not started. */
   public static Publications ofStarting(MemberId self, long clusterId, KeySpace empty) {
@@ -45,6 +48,7 @@ public record Publications(
         new Published<>(List.of()),
         new Published<>(new TreeSet<>()),
         new ReplicationStats(),
+        new CompletableFuture<>(),
         new CompletableFuture<>());
   }
 }

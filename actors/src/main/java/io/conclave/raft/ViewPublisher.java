@@ -119,6 +119,9 @@ final class ViewPublisher {
     boolean ready = loop.isReady();
     if (joins ? ready : appliedIndex >= recoveredCommit) {
       setup.published().caughtUp().complete(null);
+      if (!loop.isFounding()) {
+        setup.published().founded().complete(null);
+      }
     }
     MemberView old = published.get();
     boolean news = !core.leader().equals(old.leader()) && !core.leader().isNone();

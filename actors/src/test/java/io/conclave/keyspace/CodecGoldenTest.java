@@ -255,6 +255,11 @@ final class CodecGoldenTest {
     requireGolden("lease-clock-codec-v1.txt", Map.of("expire-leases", expire), batch.seal());
   }
 
+  @Test
+  void raisingTheVersionHasTheBytesOfTheGoldenFile() {
+    requireGolden("founding-codec-v1.txt", Map.of("raise-version", new Command.RaiseVersion(6)));
+  }
+
   private static KeySpace treeWithUsers() {
     KeySpaceBatch batch = KeySpace.initial(20).batch();
     authCommands().values().forEach(command -> batch.apply(command, Stamp.ZERO));

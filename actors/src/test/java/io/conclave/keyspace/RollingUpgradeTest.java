@@ -1,6 +1,7 @@
 package io.conclave.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -173,6 +174,74 @@ final class RollingUpgradeTest {
     batch.applyBootstrap(Membership.of(List.of(member(one, false))), Stamp.ZERO);
     batch.apply(new Command.Publish(one, "", List.of(), version), Stamp.ZERO);
     return batch.seal();
+  }
+
+  private KeySpace treeAfterAll() {
+    Program program = empty();
+    log.forEach(_ -> program.apply(log));
+    return program.tree();
+  }
+
+  private void foundWith(int... versions) {
+    found();
+    log.subList(1, log.size()).clear();
+    for (int i = 0; i < versions.length; i++) {
+      starts(new MemberId(i + 1), empty(), versions[i]);
+    }
+  }
+
+  @Test
+  void aNewClusterNeedsOnlyAQuorumOfItsFounders() {
+    int version = CommandCodec.VERSION;
+    foundWith(version);
+    assertTrue(treeAfterAll().isFounding(version));
+    assertFalse(treeAfterAll().wantsVersion(version));
+    starts(new MemberId(2), empty(), version);
+    KeySpace before = treeAfterAll();
+    assertTrue(before.wantsVersion(version));
+    assertEquals(1, before.commandVersion(), "only an entry raises it, so old logs replay alike");
+    append(new Payload.Command(CommandCodec.encode(new Command.RaiseVersion(version))));
+    assertEquals(version, treeAfterAll().commandVersion());
+    assertEquals(before.index(), treeAfterAll().index());
+    assertFalse(treeAfterAll().isFounding(version));
+  }
+
+  @Test
+  void aRestoredClusterNeedsOnlyAQuorumOfItsFounders() {
+    int version = CommandCodec.VERSION;
+    found();
+    KeySpaceBatch restored = treeOf(version - 1).restoredFor(membership).batch();
+    for (int id = 1; id <= 2; id++) {
+      restored.apply(new Command.Publish(new MemberId(id), "", List.of(), version), Stamp.ZERO);
+    }
+    assertTrue(restored.seal().wantsVersion(version));
+  }
+
+  @Test
+  void aLateFounderWithAnOlderProgramStopsWhereTheVersionIsRaised() {
+    foundWith(NEXT, NEXT);
+    KeySpace before = treeAfterAll();
+    append(new Payload.Command(CommandCodec.encode(new Command.RaiseVersion(NEXT))));
+    append(new Payload.Command(CommandCodec.encode(MEANING)));
+    Program late = empty();
+    assertThrows(LaterVersion.class, () -> log.forEach(_ -> late.apply(log)));
+    assertEquals(before, late.tree());
+  }
+
+  @Test
+  void anUpgradeWaitsForAllMembersAndTheRefusalNamesThem() {
+    int version = CommandCodec.VERSION;
+    foundWith(version, version, version - 1);
+    add(new MemberId(4));
+    Bytes command = CommandCodec.encode(new Command.RaiseVersion(version));
+    assertFalse(treeAfterAll().isFounding(version));
+    String refusal = CommandCodec.refusal(command, treeAfterAll()).orElseThrow();
+    assertTrue(
+        refusal.contains("but m3 last started with an older version, 4 has never started;"),
+        refusal);
+    starts(new MemberId(3), empty(), version);
+    assertFalse(treeAfterAll().isFounding(version), "the learner is no founder");
+    assertEquals(version - 1, treeAfterAll().commandVersion());
   }
 
   /** Whoever runs the present program meets nothing that it does not know, and never ends. */

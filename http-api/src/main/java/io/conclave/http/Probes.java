@@ -188,6 +188,10 @@ public final class Probes implements RequestHandler {
           "no leader: %d of %d members have to reach each other"
               .formatted(membership().quorum(), membership().voters().size()));
     }
+    if (!published.founded().isDone()) {
+      return CompletableFuture.completedFuture(
+          "starting: a quorum of the new cluster has yet to start");
+    }
     String unconfirmed = "no majority has confirmed the leader within a second";
     return gateways
         .member()

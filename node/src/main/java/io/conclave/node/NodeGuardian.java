@@ -365,6 +365,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private void stopHttp() {
     clientRoutes.endWatches();
     published.caughtUp().completeExceptionally(new CancellationException("stopping"));
+    published.founded().completeExceptionally(new CancellationException("stopping"));
     if (refused) {
       getContext().getSelf().tell(Event.HTTP_STOPPED);
     }

@@ -2,6 +2,7 @@ package io.conclave.keyspace.tree;
 
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
@@ -14,7 +15,8 @@ import java.util.TreeMap;
  * @param published by member, what it told at its latest start; read-only
  * @param version "" until the first decision
  * @param commandVersion the latest version of commands that all members can read, once each has
- *     told. It never falls: such commands may be in the log from then on
+ *     told, or once the leader has raised it without founders that never started. It never falls:
+ *     such commands may be in the log from then on
  */
 public record ClusterState(
     Membership membership,
@@ -47,6 +49,42 @@ public record ClusterState(
    */
   boolean isOfFirstRelease() {
     return published.values().stream().anyMatch(told -> told.commandVersion() == FIRST_RELEASE);
+  }
+
+  /**
+   * Whether the cluster is new, and only members that have never started keep it below {@code
+   * wanted}. It is new if its version was never raised, or if a voter has not published itself:
+   * that voter is a founder, because later members begin as learners.
+   */
+  boolean isFounding(int wanted) {
+    return commandVersion < wanted
+        && published.values().stream().allMatch(told -> told.commandVersion() >= wanted)
+        && (commandVersion == NONE.commandVersion
+            || !published.keySet().containsAll(membership.voters()));
+  }
+
+  boolean hasQuorumPublished() {
+    return membership.voters().stream().filter(published::containsKey).count()
+        >= membership.quorum();
+  }
+
+  /** Describes each member that is not known to read commands of version {@code wanted}. */
+  List<String> membersBelow(int wanted) {
+    List<String> below = new ArrayList<>();
+    for (ClusterMember member : members()) {
+      Attributes told = published.get(member.id());
+      String name = member.name().isEmpty() ? member.id().toString() : member.name();
+      if (told == null) {
+        below.add(name + " has never started");
+      } else if (told.commandVersion() < wanted) {
+        below.add(name + " last started with an older version");
+      }
+    }
+    return below;
+  }
+
+  ClusterState withCommandVersion(int raised) {
+    return new ClusterState(membership, published, version, Math.max(commandVersion, raised));
   }
 
   ClusterState withMembership(Membership changed) {

@@ -128,6 +128,13 @@ public sealed interface Command {
   /** Changes users, roles or whether they count; no key. */
   record ChangeAuth(AuthChange change) implements Command {}
 
+  /**
+   * Lets a new cluster use commands up to {@code commandVersion} although some founders have never
+   * started; takes no index. It is itself a command of that version, so a founder that comes later
+   * with an older program stops here, before its tree could differ. Appended by the leader only.
+   */
+  record RaiseVersion(int commandVersion) implements Command {}
+
   /** The leader sets or raises the version that all members support, such as {@code 2.3.0}. */
   record SetClusterVersion(String version) implements Command {}
 }

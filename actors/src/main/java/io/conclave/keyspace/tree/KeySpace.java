@@ -415,6 +415,26 @@ public final class KeySpace {
     return cluster.commandVersion();
   }
 
+  /**
+   * Whether this is a new cluster that will reach command version {@code wanted} as soon as a
+   * quorum of its founders has started. False if any member has started with an older program.
+   */
+  public boolean isFounding(int wanted) {
+    return cluster.isFounding(wanted);
+  }
+
+  /** Whether the leader has to append a {@link Command.RaiseVersion} to {@code wanted}. */
+  public boolean wantsVersion(int wanted) {
+    return cluster.isFounding(wanted) && cluster.hasQuorumPublished();
+  }
+
+  /** Explains to a client which members keep {@link #commandVersion} below {@code wanted}. */
+  public String whyNotYet(int wanted) {
+    return "not possible yet: every member has to run a version of Conclave that knows this, but "
+        + String.join(", ", cluster.membersBelow(wanted))
+        + "; start, upgrade or remove these members";
+  }
+
   /** Users, roles, and whether they count; no key shows them. */
   public AuthState auth() {
     return auth;

@@ -116,6 +116,7 @@ public final class KeySpaceBatch {
       case Command.Compact(long revision) -> writes.compact(revision);
       case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
       case Command.Publish publish -> publish(publish);
+      case Command.RaiseVersion(int version) -> raiseVersion(version);
       case Command.SetClusterVersion(String version) -> setClusterVersion(version);
       case Command.ChangeAuth(AuthChange change) -> changeAuth(change);
       case Command.Asked twice -> new Outcome.Forbidden();
@@ -190,6 +191,11 @@ public final class KeySpaceBatch {
                   publish.name(), publish.clientUrls(), publish.commandVersion()));
       writes.internalChange(Counter.SETS_SUCCESS);
     }
+    return new Outcome.Done(writes.index());
+  }
+
+  private Outcome raiseVersion(int version) {
+    cluster = cluster.withCommandVersion(version);
     return new Outcome.Done(writes.index());
   }
 

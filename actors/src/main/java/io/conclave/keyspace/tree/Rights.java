@@ -32,6 +32,7 @@ record Rights(AuthState auth, Leases leases) {
           case Command.Compact compact -> AccessRule.allowsLeases(auth, caller);
           case Command.ChangeAuth change -> AccessRule.isRoot(auth, caller);
           case Command.Sync sync -> true;
+          case Command.RaiseVersion raise -> true;
           case Command.ExpireLeases expiry -> true;
           case Command.Publish publish -> true;
           case Command.SetClusterVersion version -> true;

@@ -51,6 +51,9 @@ final class LeaderTerm implements LeaseKeeper.Leader {
   /** Appends what is due. Call it at each tick and after entries were applied. */
   void advance(MemberLoop.Applied now) {
     applied = now.position();
+    if (hasAppliedOwnEntries() && now.tree().wantsVersion(CommandCodec.VERSION)) {
+      append(new Command.RaiseVersion(CommandCodec.VERSION));
+    }
     leases.advance(now.tree());
   }
 

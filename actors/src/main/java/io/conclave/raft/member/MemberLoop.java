@@ -1,5 +1,6 @@
 package io.conclave.raft.member;
 
+import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.tree.ClusterMember;
 import io.conclave.keyspace.tree.HistoryLimits;
 import io.conclave.keyspace.tree.KeySpace;
@@ -317,6 +318,7 @@ public final class MemberLoop {
     applied = new Applied(tree, position);
     step(new Input.Applied(position.index()));
     followCluster();
+    requests.applied(tree);
     introduce();
     expire(); // one Sync ends so many keys and no more: the rest follow at once
     leading().ifPresent(term -> term.advance(applied));
@@ -497,9 +499,14 @@ public final class MemberLoop {
     return applied;
   }
 
-  /** The member has introduced itself and the version of the cluster is decided. */
+  /** The member has introduced itself and the versions of the cluster are decided. */
   public boolean isReady() {
-    return own.isIntroduced(applied.tree());
+    return own.isIntroduced(applied.tree()) && !isFounding();
+  }
+
+  /** The cluster is new, and waits for a quorum of its founders before it takes v3 commands. */
+  public boolean isFounding() {
+    return applied.tree().isFounding(CommandCodec.VERSION);
   }
 
   /** Cluster time as far as this member knows. */

@@ -15,10 +15,12 @@ import io.conclave.raft.core.ReadBarrier;
 import io.conclave.raft.core.Refusal;
 import io.conclave.raft.peer.Origin;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Everybody who waits for this member, from the request to the one answer that each gets. */
 final class Requests {
@@ -29,6 +31,9 @@ final class Requests {
 
   /** Handed to the key space, which answers them unless it fails. */
   private final Deque<Applying> applying = new ArrayDeque<>();
+
+  /** Commands that a new cluster cannot take until a quorum of its founders has started. */
+  private final List<Request.Propose> early = new ArrayList<>();
 
   private record Applying(long lastIndex, List<Proposer> waiting) {}
 
@@ -47,6 +52,11 @@ final class Requests {
    * @param tree tells which commands every member knows
    */
   void propose(Request.Propose request, KeySpace tree) {
+    if (request.content() instanceof Proposal.Command(Bytes command)
+        && CommandCodec.awaitsFounders(command, tree)) {
+      early.add(request);
+      return;
+    }
     Optional<String> refusal =
         request.content() instanceof Proposal.Command(Bytes command)
             ? CommandCodec.refusal(command, tree)
@@ -56,6 +66,19 @@ final class Requests {
     } else if (!proposals.propose(request.content(), request.proposer(), request.deadlineNanos())) {
       request.failed(TOO_MANY);
     }
+  }
+
+  /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */
+  void applied(KeySpace tree) {
+    if (!early.isEmpty() && !tree.isFounding(CommandCodec.VERSION)) {
+      takeEarly(_ -> true).forEach(request -> propose(request, tree));
+    }
+  }
+
+  private List<Request.Propose> takeEarly(Predicate<Request.Propose> wanted) {
+    List<Request.Propose> taken = early.stream().filter(wanted).toList();
+    early.removeIf(wanted);
+    return taken;
   }
 
   void read(Request.Read request) {
@@ -118,6 +141,8 @@ final class Requests {
   /** Answers whoever has waited until his deadline. */
   void expire(long nowNanos) {
     proposals.expire(nowNanos).forEach(Requests::tell);
+    takeEarly(request -> nowNanos - request.deadlineNanos() >= 0)
+        .forEach(request -> request.failed(new Failure.NotTaken(false, false)));
     reads.expire(nowNanos).forEach(reader -> reader.failed(new Failure.NotTaken(false, false)));
   }
 
@@ -136,6 +161,7 @@ final class Requests {
     Failure stopped = new Failure.Stopped();
     applying.forEach(batch -> batch.waiting().forEach(each -> each.failed(stopped)));
     applying.clear();
+    takeEarly(_ -> true).forEach(request -> request.failed(stopped));
     proposals.abandon().forEach(each -> each.failed(stopped));
     reads.abandon().forEach(reader -> reader.failed(stopped));
   }

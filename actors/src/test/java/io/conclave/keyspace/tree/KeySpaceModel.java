@@ -44,6 +44,7 @@ final class KeySpaceModel {
       case Command.Grant c -> throw new AssertionError(c);
       case Command.Revoke c -> throw new AssertionError(c);
       case Command.ExpireLeases c -> throw new AssertionError(c);
+      case Command.RaiseVersion c -> throw new AssertionError(c);
       case Command.KeepAlive c -> throw new AssertionError(c);
       case Command.Compact c -> throw new AssertionError(c);
     };

@@ -105,6 +105,7 @@ public final class TestServer implements AutoCloseable {
             List.of(url())));
     await("member is ready", () -> published.view().get().ready());
     published.caughtUp().complete(null);
+    published.founded().complete(null);
   }
 
   /** On free ports. */

@@ -128,7 +128,7 @@ public final class WatchCalls {
   private StreamedCall open(Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
     if (tree.get().commandVersion() < KeySpaceBatch.LEASE_VERSION) {
       return StreamedCall.failed(
-          Code.UNAVAILABLE, "no watches yet: a member runs a version of Conclave without them");
+          Code.UNAVAILABLE, tree.get().whyNotYet(KeySpaceBatch.LEASE_VERSION));
     }
     return loops.stream()
         .filter(loop -> loop.thread.inEventLoop())
