@@ -104,7 +104,13 @@ final class Main {
         Founders.lookForPlace(values, settings, log);
         Relaunch.asMember(arguments);
       }
-      return RunningMember.start(values, settings, log, new ProcessExit(), Main::tellSupervisor)
+      return RunningMember.start(
+              values,
+              settings,
+              log,
+              RunningMember.SYSTEM_CLOCKS,
+              new ProcessExit(),
+              Main::tellSupervisor)
           ::close;
     } catch (ClusterIsFull full) {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {

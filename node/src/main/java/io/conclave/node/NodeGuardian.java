@@ -24,6 +24,7 @@ import io.conclave.raft.PeerSetup;
 import io.conclave.raft.Publications;
 import io.conclave.raft.RaftSupervisor;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.member.Clocks;
 import io.conclave.raft.member.ClusterNow;
 import io.conclave.raft.peer.PeerAddress;
 import java.io.IOException;
@@ -85,6 +86,9 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   /** Stop all in order; answered when nothing runs any more but what listens to the peers. */
   record Stop(ActorRef<Done> replyTo) implements Command {}
 
+  /** Asks for the state that the member publishes. */
+  record GetPublications(ActorRef<Publications> replyTo) implements Command {}
+
   private record Bound(Listeners listeners) implements Command {}
 
   private record NotBound(Throwable cause) implements Command {}
@@ -118,6 +122,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       Founding founding,
       PeerSetup peers,
       Optional<PeerTls> peerTls,
+      Clocks clocks,
       Exit exit,
       Runnable listening,
       Consumer<ArteryAddress> move) {}
@@ -179,6 +184,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       case Event.CHECK_READY -> onCheckReady();
       case Event.NOTE_PEER_URLS -> onNotePeerUrls();
       case Stop(ActorRef<Done> replyTo) -> onStop(replyTo);
+      case GetPublications(ActorRef<Publications> replyTo) -> {
+        replyTo.tell(published);
+        yield this;
+      }
       case Event.HANDED_OVER -> onHandedOver();
       case Event.HTTP_STOPPED -> onHttpStopped();
       case Event.RAFT_STOPPED -> onRaftStopped();

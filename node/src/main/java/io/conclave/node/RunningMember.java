@@ -23,6 +23,8 @@ import io.conclave.node.peerport.PeerTls;
 import io.conclave.raft.ExitCode;
 import io.conclave.raft.Founding;
 import io.conclave.raft.PeerSetup;
+import io.conclave.raft.Publications;
+import io.conclave.raft.member.Clocks;
 import io.conclave.raft.peer.Boot;
 import io.conclave.raft.peer.Incarnation;
 import io.conclave.raft.peer.PeerAddress;
@@ -64,10 +66,13 @@ public final class RunningMember implements AutoCloseable {
   private static final Duration TERMINATE_PATIENCE = Duration.ofMillis(200);
   private static final int PORT_ATTEMPTS = 3;
 
+  static final Clocks SYSTEM_CLOCKS = new Clocks(System::nanoTime, System::currentTimeMillis);
+
   private final NodeSettings settings;
   private final DataDirectory directory;
   private final Founding founding;
   private final Optional<PeerTls> peerTls;
+  private final Clocks clocks;
   private final NodeGuardian.Exit exit;
   private final Runnable listening;
   private final CompletableFuture<Done> ended = new CompletableFuture<>();
@@ -84,12 +89,14 @@ public final class RunningMember implements AutoCloseable {
       DataDirectory directory,
       Founding founding,
       Optional<PeerTls> peerTls,
+      Clocks clocks,
       NodeGuardian.Exit exit,
       Runnable listening) {
     this.settings = settings;
     this.directory = directory;
     this.founding = founding;
     this.peerTls = peerTls;
+    this.clocks = clocks;
     this.exit = exit;
     this.listening = listening;
   }
@@ -102,12 +109,18 @@ public final class RunningMember implements AutoCloseable {
    * @throws StartRefused if the flags or the machine don't allow it
    */
   public static RunningMember start(List<String> flags) throws StartRefused {
+    return start(flags, SYSTEM_CLOCKS);
+  }
+
+  /** The same with other clocks, for tests that decide when TTLs expire. */
+  static RunningMember start(List<String> flags, Clocks clocks) throws StartRefused {
     var log = new StartupLog(System.err, InstantSource.system());
     return switch (CommandLine.read(flags, Map.of(), log)) {
       case CommandLine.Request.Start(FlagValues values) -> {
         var exit = new EmbeddedExit();
         try {
-          RunningMember member = start(values, NodeSettings.from(values, log), log, exit, () -> {});
+          RunningMember member =
+              start(values, NodeSettings.from(values, log), log, clocks, exit, () -> {});
           exit.member.complete(member);
           yield member;
         } catch (ClusterIsFull full) {
@@ -129,6 +142,7 @@ public final class RunningMember implements AutoCloseable {
       FlagValues values,
       NodeSettings settings,
       StartupLog log,
+      Clocks clocks,
       NodeGuardian.Exit exit,
       Runnable listening)
       throws ClusterIsFull, StartRefused {
@@ -180,6 +194,7 @@ public final class RunningMember implements AutoCloseable {
               directory,
               Bootstrap.founding(directory, bootstrap, settings.forceNewCluster()),
               peerTls(settings, log),
+              clocks,
               exit,
               listening);
       member.begin(address);
@@ -272,6 +287,7 @@ public final class RunningMember implements AutoCloseable {
             founding,
             peerSetup(directory, at),
             peerTls,
+            clocks,
             exit,
             listening,
             to -> Thread.ofPlatform().name("move").start(() -> move(to)));
@@ -386,8 +402,13 @@ public final class RunningMember implements AutoCloseable {
     return ended;
   }
 
+  /** The tree and the cluster time of this member, for tests that wait for an expiry. */
+  CompletionStage<Publications> publications(Duration timeout) {
+    return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
+  }
+
   /** Ends without order, which is as safe as {@code kill -9}. */
-  private void abandon() {
+  void abandon() {
     closing = true;
     system.terminate();
   }

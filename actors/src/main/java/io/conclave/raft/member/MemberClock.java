@@ -20,7 +20,7 @@ final class MemberClock {
     this.clocks = clocks;
     this.tickNanos = tickNanos;
     this.lastTick = nanos();
-    this.toldNanos = lastTick;
+    this.toldNanos = clocks.clusterNanos().getAsLong();
   }
 
   /** On the scale of deadlines. */
@@ -30,7 +30,7 @@ final class MemberClock {
 
   /** What passed since this was asked last; empty if that is less than a millisecond. */
   Optional<Input.TimePassed> passed() {
-    long millis = (nanos() - toldNanos) / NANOS_PER_MILLI;
+    long millis = (clocks.clusterNanos().getAsLong() - toldNanos) / NANOS_PER_MILLI;
     if (millis == 0) {
       return Optional.empty();
     }
@@ -63,6 +63,6 @@ final class MemberClock {
    * @param led it goes on
    */
   ClusterNow now(Stamp known, boolean led) {
-    return new ClusterNow(known, toldNanos, led);
+    return new ClusterNow(known, toldNanos, led && clocks.isClusterTimeReal());
   }
 }

@@ -71,6 +71,18 @@ record Answer(
     return new Answer(facts, headers, body, summary);
   }
 
+  /** Whether the client gave up waiting. */
+  boolean isTimeout() {
+    return facts.containsKey("noAnswer") || "timeout".equals(facts.get("error"));
+  }
+
+  /** Whether this is the event of an expired key. The server of July 2013 called it a deletion. */
+  boolean isExpiry() {
+    String text = body.orElse("");
+    return text.startsWith("{\"action\":\"expire\"")
+        || text.startsWith("{\"action\":\"DELETE\"") && text.contains("\"expiration\"");
+  }
+
   /** Whether this is a response with that status or a higher one. */
   boolean isAtLeast(int status) {
     return Integer.parseInt(facts.getOrDefault("status", "0")) >= status;

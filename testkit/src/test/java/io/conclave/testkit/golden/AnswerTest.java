@@ -79,9 +79,9 @@ class AnswerTest {
     Instant now = Instant.parse("2026-01-01T00:00:00Z");
     String fits = "{\"node\":{\"expiration\":\"2026-01-01T00:00:05.5Z\",\"ttl\":6}}";
     String wrong = "{\"nodes\":[{\"expiration\":\"2026-01-01T01:00:05Z\",\"ttl\":5}]}";
-    assertEquals(List.of(), ExpirationCheck.complaints(fits, now));
-    assertEquals(1, ExpirationCheck.complaints(wrong, now).size());
-    assertTrue(ExpirationCheck.complaints("no JSON", now).isEmpty());
+    assertEquals(List.of(), ExpirationCheck.complaints(fits, now, now));
+    assertEquals(1, ExpirationCheck.complaints(wrong, now, now).size());
+    assertTrue(ExpirationCheck.complaints("no JSON", now, now).isEmpty());
   }
 
   private static List<String> bodies(String want, String got) {

@@ -17,36 +17,39 @@ final class ExpirationCheck {
 
   private ExpirationCheck() {}
 
-  static List<String> complaints(String body, Instant now) {
+  /** The server has read its clock between {@code sent} and {@code received}. */
+  static List<String> complaints(String body, Instant sent, Instant received) {
+    Duration half = Duration.between(sent, received).dividedBy(2);
     List<String> complaints = new ArrayList<>();
     try {
-      walk(complaints, JsonParser.parse(body), now);
+      walk(complaints, JsonParser.parse(body), sent.plus(half), SLACK.plus(half));
     } catch (IllegalArgumentException e) {
       return List.of();
     }
     return complaints;
   }
 
-  private static void walk(List<String> complaints, Json value, Instant now) {
+  private static void walk(List<String> complaints, Json value, Instant now, Duration slack) {
     switch (value) {
       case Json.Obj object -> {
-        check(complaints, object, now);
-        object.members().forEach(member -> walk(complaints, member.value(), now));
+        check(complaints, object, now, slack);
+        object.members().forEach(member -> walk(complaints, member.value(), now, slack));
       }
-      case Json.Arr array -> array.elements().forEach(element -> walk(complaints, element, now));
+      case Json.Arr array ->
+          array.elements().forEach(element -> walk(complaints, element, now, slack));
       case Json.Str string -> {}
       case Json.Literal literal -> {}
     }
   }
 
-  private static void check(List<String> complaints, Json.Obj object, Instant now) {
+  private static void check(List<String> complaints, Json.Obj object, Instant now, Duration slack) {
     if (object.find("expiration").orElse(null) instanceof Json.Str expiration
         && object.find("ttl").orElse(null) instanceof Json.Literal ttl
         && ttl.isInteger()
         && UTC.matcher(expiration.value()).matches()) {
       long seconds = Long.parseLong(ttl.text());
       Duration left = Duration.between(now, Instant.parse(expiration.value()));
-      if (seconds > 0 && left.minusSeconds(seconds).abs().compareTo(SLACK) > 0) {
+      if (seconds > 0 && left.minusSeconds(seconds).abs().compareTo(slack) > 0) {
         complaints.add(
             "expiration %s is %s away, ttl %d".formatted(expiration.value(), left, seconds));
       }

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,6 +36,18 @@ import java.util.stream.Collectors;
 final class GoldenPlayer implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int POLL_MILLIS = 5;
+
+  /**
+   * Each step takes this long, so that keys with equal TTLs expire in the order of their writes.
+   */
+  private static final Duration STEP = Duration.ofMillis(1);
+
+  /** The recorded TTLs have counted this much for a restart. */
+  private static final Duration RESTART = Duration.ofSeconds(1);
+
+  /** No recording waits longer at a watch for a key to expire. */
+  private static final Duration UNTIL_EXPIRY = Duration.ofSeconds(1);
+
   private static final Pattern METRIC_TYPE =
       Pattern.compile("^# TYPE (etcd_\\S+) (\\S+)", Pattern.MULTILINE);
 
@@ -59,6 +72,7 @@ final class GoldenPlayer implements AutoCloseable {
   private final Placeholders placeholders;
   private final Restarter restarter;
   private final Map<String, OpenBody> open = new HashMap<>();
+  private final Set<String> awaitedExpiries = new HashSet<>();
 
   /** Restarts the server and waits until it is ready. */
   interface Restarter {
@@ -78,32 +92,38 @@ final class GoldenPlayer implements AutoCloseable {
     }
   }
 
-  /** Does one step; nothing comes back from steps that only do something. */
-  Optional<Played> play(GoldenStep step) throws IOException, InterruptedException {
+  /**
+   * Does one step; nothing comes back from steps that only do something.
+   *
+   * @param differs whether the step is listed as different from the recording
+   */
+  Optional<Played> play(GoldenStep step, boolean differs) throws IOException, InterruptedException {
+    server.elapse(STEP);
     return switch (step) {
-      case GoldenStep.Exchange exchange -> Optional.of(exchange(exchange));
+      case GoldenStep.Exchange exchange -> Optional.of(exchange(exchange, differs));
       case GoldenStep.Open opening when opening.expected().isEmpty() -> {
         openWaiting(opening);
         yield Optional.empty();
       }
       case GoldenStep.Open opening -> Optional.of(Played.of(open(opening)));
-      case GoldenStep.Read read -> Optional.of(Played.of(read(read)));
+      case GoldenStep.Read read -> Optional.of(Played.of(read(read, differs)));
       case GoldenStep.Silent silent -> {
+        server.elapse(silent.patience());
         boolean isSilent = opened(silent.connection()).isSilent(silent.patience());
         yield Optional.of(Played.of(Answer.of("silent", Boolean.toString(isSilent))));
       }
       case GoldenStep.Close close -> {
         opened(close.connection()).close();
         open.remove(close.connection());
-        Thread.sleep(50);
         yield Optional.empty();
       }
       case GoldenStep.Sleep sleep -> {
-        Thread.sleep(sleep.pause());
+        server.sleep(sleep.pause());
         yield Optional.empty();
       }
       case GoldenStep.Restart restart -> {
         restarter.restart(restart.kill());
+        server.elapse(RESTART);
         yield Optional.empty();
       }
     };
@@ -114,14 +134,15 @@ final class GoldenPlayer implements AutoCloseable {
     open.values().forEach(OpenBody::close);
   }
 
-  private Played exchange(GoldenStep.Exchange step) throws IOException {
+  private Played exchange(GoldenStep.Exchange step, boolean differs) throws IOException {
     Request request = step.request();
+    Optional<Duration> limit = request.timeout().filter(_ -> step.answer().isTimeout() != differs);
+    Instant sent = server.now();
     WireResponse response;
     try {
-      Duration timeout = request.timeout().orElse(TIMEOUT);
-      response = WireConnection.exchange(base(request), wire(request), timeout);
+      response = WireConnection.exchange(base(request), wire(request), limit.orElse(TIMEOUT));
     } catch (SocketTimeoutException e) {
-      if (request.timeout().isEmpty()) {
+      if (limit.isEmpty()) {
         throw e;
       }
       return Played.of(Answer.of("noAnswer", "true"));
@@ -132,7 +153,7 @@ final class GoldenPlayer implements AutoCloseable {
     String body = decode(response.body());
     List<String> complaints =
         step.comparison() == Comparison.WHOLE && !request.path().contains("wait")
-            ? ExpirationCheck.complaints(body, Instant.now())
+            ? ExpirationCheck.complaints(body, sent, server.now())
             : List.of();
     boolean hasBody = !request.method().equals("HEAD") && step.comparison() == Comparison.WHOLE;
     Answer answer =
@@ -156,11 +177,16 @@ final class GoldenPlayer implements AutoCloseable {
 
   /** Returns when the server has the watch, or has answered. */
   private void openWaiting(GoldenStep.Open step) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    // A watch that has just ended may still be counted.
+    while (watchers() > open.values().stream().filter(body -> !body.hasHead()).count()
+        && System.nanoTime() < deadline) {
+      Thread.sleep(POLL_MILLIS);
+    }
     long before = watchers();
     WireConnection connection = WireConnection.open(base(step.request()), TIMEOUT);
     open.put(step.connection(), new OpenBody(connection, step.request(), false));
     connection.send(wire(step.request()));
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (watchers() == before && !connection.hasAnswer() && System.nanoTime() < deadline) {
       Thread.sleep(POLL_MILLIS);
     }
@@ -174,11 +200,16 @@ final class GoldenPlayer implements AutoCloseable {
         : 0;
   }
 
-  private Answer read(GoldenStep.Read step) throws IOException {
+  private Answer read(GoldenStep.Read step, boolean differs) throws IOException {
+    Answer recorded = step.answer();
+    if (recorded.isExpiry() && awaitedExpiries.add(recorded.body().orElseThrow())) {
+      server.elapse(UNTIL_EXPIRY);
+    }
+    Duration patience = recorded.isTimeout() != differs ? step.patience() : TIMEOUT;
     OpenBody body = opened(step.connection());
     try {
       if (!body.hasHead()) {
-        WireResponse response = body.readWhole(step.patience());
+        WireResponse response = body.readWhole(patience);
         BodyNormalizer normalizer = new BodyNormalizer(placeholders, body.request());
         return new Answer(
             facts(response.head()),
@@ -186,7 +217,8 @@ final class GoldenPlayer implements AutoCloseable {
             Optional.of(normalizer.normalize(decode(response.body()))),
             Optional.empty());
       }
-      OpenBody.Line line = body.readLine(step.patience());
+      OpenBody.Line line =
+          body.readLine(patience, !differs && "true".equals(recorded.facts().get("ended")));
       BodyNormalizer normalizer = new BodyNormalizer(placeholders, body.request());
       return Answer.line(normalizer.normalize(decode(line.bytes())), line.ended());
     } catch (SocketTimeoutException e) {

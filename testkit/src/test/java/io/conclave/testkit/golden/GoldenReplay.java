@@ -6,6 +6,7 @@ import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,10 +18,13 @@ import java.util.regex.Pattern;
 /**
  * Replays recordings over HTTP and compares byte for byte, apart from what may differ between two
  * servers: indexes are offsets from the start, identifiers and times are placeholders. Sleeps in a
- * recording are real time. Safe for several threads, each with a server of its own.
+ * recording pass on the clock of the server. Safe for several threads, each with a server of its
+ * own.
  */
 public final class GoldenReplay {
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration STATISTICS_TIMEOUT = Duration.ofSeconds(30);
+  private static final int POLL_MILLIS = 50;
   private static final Pattern OFFSET = Pattern.compile("<idx:\\+(\\d+)>");
 
   private final ExpectedDifferences expected;
@@ -55,9 +59,19 @@ public final class GoldenReplay {
     Placeholders placeholders = new Placeholders(server.clientUrl(), server.peerUrl(), indexes);
     try (GoldenPlayer player =
         new GoldenPlayer(server, placeholders, kill -> restart(server, kill))) {
-      Tally tally = new Tally(file.scenario(), placeholders);
+      Tally tally = new Tally(file.scenario(), placeholders, server);
       for (GoldenStep step : file.steps()) {
-        tally.add(step, play(player, step));
+        boolean differs = expected.reason(file.scenario(), step.number()).isPresent();
+        Optional<GoldenPlayer.Played> played = play(player, step, differs);
+        long deadline = System.nanoTime() + STATISTICS_TIMEOUT.toNanos();
+        while (!differs
+            && readsStatistics(step)
+            && !tally.differences(step, played).isEmpty()
+            && System.nanoTime() - deadline < 0) {
+          Thread.sleep(POLL_MILLIS);
+          played = play(player, step, false);
+        }
+        tally.add(step, played);
         tally.scheduled(step.length());
       }
       return new ReplayResult(
@@ -65,20 +79,33 @@ public final class GoldenReplay {
     }
   }
 
-  private static Optional<GoldenPlayer.Played> play(GoldenPlayer player, GoldenStep step)
-      throws InterruptedException {
+  /**
+   * A server counts a watch some time after it has begun or ended, so the replay waits for that.
+   */
+  private static boolean readsStatistics(GoldenStep step) {
+    return step.describe().equals("GET /v2/stats/store");
+  }
+
+  private static Optional<GoldenPlayer.Played> play(
+      GoldenPlayer player, GoldenStep step, boolean differs) throws InterruptedException {
     try {
-      return player.play(step);
+      return player.play(step, differs);
     } catch (IOException e) {
       return Optional.of(GoldenPlayer.Played.of(Answer.of("error", e.toString())));
     }
   }
 
+  /** Waits until the server has published its name again, which takes an index at each start. */
   private void restart(ServerUnderTest server, boolean kill)
       throws IOException, InterruptedException {
-    server.restart(kill);
     try {
-      awaitReady(server);
+      long before = awaitReady(server);
+      server.restart(kill);
+      long deadline = System.nanoTime() + READY_TIMEOUT.toNanos();
+      // The index is 0 where authentication hides it.
+      while (awaitReady(server) == before && before > 0 && System.nanoTime() - deadline < 0) {
+        Thread.sleep(POLL_MILLIS);
+      }
     } catch (TimeoutException e) {
       throw new IOException("not ready after a restart", e);
     }
@@ -109,7 +136,8 @@ public final class GoldenReplay {
     private final String scenario;
     private final Placeholders placeholders;
     private final List<Mismatch> mismatches = new ArrayList<>();
-    private final long startNanos = System.nanoTime();
+    private final ServerUnderTest server;
+    private final Instant start;
     private Duration scheduled = Duration.ZERO;
     private int matched;
     private int differAsListed;
@@ -117,7 +145,9 @@ public final class GoldenReplay {
     /** Offset of the newest write of a v1 recording. */
     private long newest;
 
-    Tally(String scenario, Placeholders placeholders) {
+    Tally(String scenario, Placeholders placeholders, ServerUnderTest server) {
+      this.server = server;
+      this.start = server.now();
       this.scenario = scenario;
       this.placeholders = placeholders;
     }
@@ -179,7 +209,7 @@ public final class GoldenReplay {
 
     /** How far this replay is behind the recording, which took hardly longer than its pauses. */
     private long lagSeconds() {
-      return Duration.ofNanos(System.nanoTime() - startNanos).minus(scheduled).toSeconds();
+      return Duration.between(start, server.now()).minus(scheduled).toSeconds();
     }
 
     /** A write that only one of the two has done on purpose has no index with the other. */

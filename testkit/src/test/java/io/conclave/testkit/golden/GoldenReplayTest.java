@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class GoldenReplayTest {
   private static final Path RECORDINGS = Path.of("src/test/resources/golden");
   private static final int AT_ONCE = 4;
-  private static final int ATTEMPTS_IN_TIME = 3;
+  private static final Pattern SHORT_TTL = Pattern.compile("ttl=\\d\\b");
 
   /**
    * A process may still be busy with itself when it begins to answer. Time that passes then is in
@@ -57,7 +57,7 @@ class GoldenReplayTest {
     for (Path path : files()) {
       String name = path.getFileName().toString().replace(".jsonl", "");
       if (only.matcher(name).matches()) {
-        Future<ReplayResult> result = threads.submit(() -> replayInTime(path, expected));
+        Future<ReplayResult> result = threads.submit(() -> replay(path, expected));
         tests.add(DynamicTest.dynamicTest(name, () -> assertMatches(result)));
       }
     }
@@ -69,36 +69,21 @@ class GoldenReplayTest {
   void overTlsTheSame(@TempDir Path home) throws Exception {
     Certificates certificates = Certificates.make(home);
     certificates.use();
-    LaunchCommand command = LaunchCommand.member().secured(certificates);
-    try (ServerUnderTest server = ReplayedMember.create(command)) {
+    try (ServerUnderTest server = new InProcessServer().secured(certificates)) {
       GoldenFile file = GoldenFile.read(RECORDINGS.resolve("e09-all-codes.jsonl"));
-      var replay = new GoldenReplay(expected(), ignored(), SETTLE_PROCESS);
+      var replay = new GoldenReplay(expected(), ignored(), Duration.ZERO);
       ReplayResult result = replay.replay(file, server);
       assertEquals(List.of(), result.mismatches(), result::describe);
     }
   }
 
   /**
-   * Where a TTL of a second must outlive the next step, or a pause is long enough for something to
-   * be noticed, a machine that stalls makes a difference. It counts if it is still there when the
-   * recording is replayed again.
+   * The member runs in this JVM, where its TTLs advance only with the steps of the recording. A
+   * recording that restarts the member gets a process, unless it waits for a key to expire.
    */
-  private ReplayResult replayInTime(Path path, ExpectedDifferences expected) throws Exception {
-    String recording = Files.readString(path);
-    boolean isTimed = recording.contains("ttl=") || recording.contains("\"sleepMs\"");
-    int attempts = isTimed ? ATTEMPTS_IN_TIME : 1;
-    ReplayResult result = replay(path, expected);
-    for (int i = 1; i < attempts && !result.mismatches().isEmpty(); i++) {
-      System.out.println("replayed again, it may have been late: " + result.describe());
-      result = replay(path, expected);
-    }
-    return result;
-  }
-
-  /** Against a process where one is asked for, or where it will be killed. */
   private ReplayResult replay(Path path, ExpectedDifferences expected) throws Exception {
     GoldenFile file = GoldenFile.read(path);
-    boolean process = other || file.restarts();
+    boolean process = other || file.restarts() && !SHORT_TTL.matcher(Files.readString(path)).find();
     Duration settle = process ? SETTLE_PROCESS : Duration.ZERO;
     try (ServerUnderTest server =
         process ? ReplayedMember.create(LaunchCommand.member()) : new InProcessServer()) {

@@ -1,32 +1,50 @@
 package io.conclave.testkit.golden;
 
+import io.conclave.node.ManualTime;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.DurableFiles;
+import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A member of this JVM, for recordings to be replayed against and others; it cannot be killed. */
+/** A member of this JVM, for recordings to be replayed against, and for other tests. */
 public final class InProcessServer implements ServerUnderTest {
   private final Path data = Files.createTempDirectory("in-process-member");
   private final FreePorts ports = FreePorts.take();
   private final String name;
   private List<String> arguments = List.of();
+  private final Optional<ManualTime> time;
   private Optional<RunningMember> member = Optional.empty();
+  private Optional<Certificates> certificates = Optional.empty();
 
-  /** By the name that the recordings of HTTP know. */
+  /** Has the name that the recordings of HTTP know, and its TTLs advance only with their steps. */
   InProcessServer() throws IOException {
-    this("golden");
+    this("golden", Optional.of(new ManualTime()));
   }
 
+  /** Runs on the clocks of the machine. */
   public InProcessServer(String name) throws IOException {
+    this(name, Optional.empty());
+  }
+
+  private InProcessServer(String name, Optional<ManualTime> time) throws IOException {
+    this.time = time;
     this.name = name;
+  }
+
+  /** Makes it serve TLS on both ports; call it before the start. */
+  InProcessServer secured(Certificates by) {
+    certificates = Optional.of(by);
+    return this;
   }
 
   @Override
@@ -40,9 +58,10 @@ public final class InProcessServer implements ServerUnderTest {
     flags.addAll(List.of("--listen-peer-urls", peerUrl().toString()));
     flags.addAll(List.of("--initial-advertise-peer-urls", peerUrl().toString()));
     flags.addAll(List.of("--initial-cluster", name + "=" + peerUrl()));
+    certificates.map(Certificates::flags).ifPresent(flags::addAll);
     flags.addAll(arguments);
     try {
-      member = Optional.of(RunningMember.start(flags));
+      member = Optional.of(time.isPresent() ? time.get().start(flags) : RunningMember.start(flags));
     } catch (StartRefused e) {
       throw new IOException("the member does not start", e);
     }
@@ -50,21 +69,37 @@ public final class InProcessServer implements ServerUnderTest {
 
   @Override
   public URI clientUrl() {
-    return ports.clientUrl();
+    return withScheme(ports.clientUrl());
   }
 
   @Override
   public URI peerUrl() {
-    return ports.peerUrl();
+    return withScheme(ports.peerUrl());
   }
 
   @Override
   public void restart(boolean kill) throws IOException {
-    if (kill) {
-      throw new UnsupportedOperationException("a member in this JVM cannot be killed");
-    }
-    member.orElseThrow().close();
+    stop(kill);
     start(arguments);
+  }
+
+  @Override
+  public Instant now() {
+    return time.map(ManualTime::now).orElseGet(Instant::now);
+  }
+
+  @Override
+  public void sleep(Duration length) throws InterruptedException {
+    if (time.isPresent()) {
+      time.get().advanceAndExpire(member.orElseThrow(), length);
+    } else {
+      Thread.sleep(length);
+    }
+  }
+
+  @Override
+  public void elapse(Duration length) {
+    time.ifPresent(manual -> manual.advance(length));
   }
 
   /** Shows in the requests that fail then. */
@@ -78,8 +113,16 @@ public final class InProcessServer implements ServerUnderTest {
 
   @Override
   public void close() throws IOException {
-    member.ifPresent(RunningMember::close);
-    member.ifPresent(running -> running.ended().toCompletableFuture().join()); // it may still write
+    stop(false);
     DurableFiles.deleteTree(data);
+  }
+
+  private void stop(boolean kill) {
+    member.ifPresent(kill ? ManualTime::kill : RunningMember::close);
+    member.ifPresent(running -> running.ended().toCompletableFuture().join()); // it may still write
+  }
+
+  private URI withScheme(URI plain) {
+    return certificates.isEmpty() ? plain : URI.create("https://" + plain.getAuthority());
   }
 }

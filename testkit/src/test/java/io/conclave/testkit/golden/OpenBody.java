@@ -38,9 +38,10 @@ final class OpenBody implements AutoCloseable {
   /**
    * Reads the next line, and looks for a moment whether the body ends behind it.
    *
+   * @param endExpected whether to wait for the end as long as for the line
    * @throws SocketTimeoutException when none comes in that time
    */
-  Line readLine(Duration wait) throws IOException {
+  Line readLine(Duration wait, boolean endExpected) throws IOException {
     connection.limit(wait);
     while (lineEnd() < 0) {
       if (!readSome()) {
@@ -48,7 +49,7 @@ final class OpenBody implements AutoCloseable {
       }
     }
     Bytes line = take(lineEnd() + 1);
-    return new Line(line, pending.size() == 0 && endsSoon());
+    return new Line(line, pending.size() == 0 && endsWithin(endExpected ? wait : END_WAIT));
   }
 
   boolean hasHead() {
@@ -88,8 +89,8 @@ final class OpenBody implements AutoCloseable {
     connection.close();
   }
 
-  private boolean endsSoon() throws IOException {
-    connection.limit(END_WAIT);
+  private boolean endsWithin(Duration wait) throws IOException {
+    connection.limit(wait);
     try {
       return !readSome();
     } catch (SocketTimeoutException | ProtocolException e) {

@@ -2,6 +2,8 @@ package io.conclave.testkit.golden;
 
 import java.io.IOException;
 import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 
 /** A server that a recording is replayed against; it owns its data and removes it at the end. */
@@ -25,6 +27,22 @@ public interface ServerUnderTest extends AutoCloseable {
    * @param kill whether it gets no chance to do anything before it ends
    */
   void restart(boolean kill) throws IOException, InterruptedException;
+
+  /** The time on its wall clock. */
+  default Instant now() {
+    return Instant.now();
+  }
+
+  /** Lets this much time pass on its clock, and keys expire. */
+  default void sleep(Duration time) throws InterruptedException {
+    Thread.sleep(time);
+  }
+
+  /**
+   * Accounts for time that passes by itself on a real clock while the client waits or works. Keys
+   * may expire after this returns.
+   */
+  default void elapse(Duration time) {}
 
   /**
    * Complains when it has ended by itself.

@@ -48,7 +48,20 @@ public final class ReplayedMember implements ServerUnderTest {
     } else {
       member.terminate();
     }
+    long startsBefore = completedStarts();
     member.start(arguments);
+    // Other programs do not log this line.
+    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    while (startsBefore > 0
+        && completedStarts() == startsBefore
+        && System.nanoTime() - deadline < 0) {
+      member.requireAlive();
+      Thread.sleep(20);
+    }
+  }
+
+  private long completedStarts() {
+    return member.log().lines().filter(line -> line.contains("ready to serve clients")).count();
   }
 
   @Override
