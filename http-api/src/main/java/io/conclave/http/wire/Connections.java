@@ -32,6 +32,11 @@ public final class Connections {
     return new HeadReader(headerBytesMax, passesOn);
   }
 
+  /** The clock that measures how long a connection is idle. */
+  long nanoTime() {
+    return heads.nanoTime();
+  }
+
   TransferRoom heads() {
     return heads;
   }
@@ -67,7 +72,7 @@ public final class Connections {
    * client has sent or taken nothing of what it should for as long.
    */
   public void sweep(Duration idleTimeout) {
-    long before = System.nanoTime() - idleTimeout.toNanos();
+    long before = nanoTime() - idleTimeout.toNanos();
     open.forEach(connection -> connection.giveUpIfIdleSince(before));
   }
 

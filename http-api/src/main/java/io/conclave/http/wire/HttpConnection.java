@@ -106,12 +106,13 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   private long lingeredBytes;
 
   /** Since when it is the client's turn to do something; 0 if it is ours. */
-  private volatile long clientsTurnNanos = System.nanoTime() | 1;
+  private volatile long clientsTurnNanos;
 
   public HttpConnection(Channel channel, Exchanges exchanges, Connections connections) {
     this.channel = channel;
     this.exchanges = exchanges;
     this.connections = connections;
+    this.clientsTurnNanos = connections.nanoTime() | 1;
     this.incoming = new RequestReader(connections, this::finish);
     this.outgoing = new AnswerWriter(channel, this);
     this.sending = outgoing::sendRest;
@@ -184,7 +185,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   }
 
   void clientsTurn() {
-    clientsTurnNanos = System.nanoTime() | 1;
+    clientsTurnNanos = connections.nanoTime() | 1;
   }
 
   void serversTurn() {

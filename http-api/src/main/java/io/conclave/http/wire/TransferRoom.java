@@ -46,6 +46,10 @@ public final class TransferRoom {
     this.counted = new Count(0, nanoTime.getAsLong() - COUNT_NANOS);
   }
 
+  long nanoTime() {
+    return nanoTime.getAsLong();
+  }
+
   /**
    * @param crowdedOut runs on another guest's thread when this one has lost its room: what it holds
    *     has to go at once

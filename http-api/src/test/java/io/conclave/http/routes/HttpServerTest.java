@@ -32,6 +32,8 @@ final class HttpServerTest {
   /** Where nobody else takes a port that this process holds on the usual loopback address. */
   private static final String ELSEWHERE = "127.0.0.2";
 
+  private final Stopwatch clock = new Stopwatch();
+
   @Test
   void aConnectionTooManyIsToldSo() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.connections-max = 2");
@@ -72,11 +74,13 @@ final class HttpServerTest {
 
   @Test
   void idleConnectionsAreClosedAndWatchesAreNotIdle() throws IOException {
-    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s");
+    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
         Wire watch = Wire.to(server.clientPort()).request("GET", "/v2/keys/a?wait=true")) {
       watch.head();
       try (Wire idle = Wire.to(server.clientPort())) {
+        clock.start();
         assertTrue(idle.isAtEnd());
+        clock.stop();
       }
       Answer put = Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
       assertEquals(put.body(), watch.chunk());
@@ -86,13 +90,16 @@ final class HttpServerTest {
   @Tag("slow")
   @Test
   void whoReadsNoAnswersLosesItsConnection() throws IOException {
-    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s")) {
+    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos)) {
       Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=" + "x".repeat(30_000));
       String get = "GET /v2/keys/a HTTP/1.1\r\nHost: a\r\n\r\n";
       try (Wire pipelining = Wire.small(server.clientPort());
           Wire closing = Wire.small(server.clientPort())) {
         pipelining.send(get.repeat(UNREAD));
         closing.send(get.repeat(UNREAD)).endOfRequests();
+        assertEquals(200, pipelining.answer("GET").status());
+        assertEquals(200, closing.answer("GET").status());
+        clock.start();
         server.await("both are cut", () -> server.client().connections() == 0);
       }
     }

@@ -16,6 +16,8 @@ final class LargeAnswersTest {
   private static final String FITS = "abc\"".repeat(24_000); // 120,000 bytes with its escapes
   private static final String IN_PARTS = "read parts of it, or raise -Xmx";
 
+  private final Stopwatch clock = new Stopwatch();
+
   @Test
   void aLargeAnswerIsWholeAndLeavesItsPlace() throws IOException {
     try (TestServer server = TestServer.start(SMALL)) {
@@ -60,13 +62,14 @@ final class LargeAnswersTest {
 
   @Test
   void whoTakesNothingOfAnAnswerLosesItsPlace() throws IOException {
-    String settings = "conclave.http { answers-bytes-max = 64 MiB, idle-timeout = 3s }";
-    try (TestServer server = TestServer.start(settings)) {
+    String settings = "conclave.http { answers-bytes-max = 64 MiB, idle-timeout = 1s }";
+    try (TestServer server = TestServer.start(settings, clock::nanos)) {
       for (int i = 0; i < 8; i++) { // more than the kernel holds for a connection
         put(server, "/v2/keys/d/" + i, "x".repeat(1 << 20));
       }
       try (Wire stalled = Wire.small(server.clientPort())) {
         assertEquals(200, stalled.request("GET", "/v2/keys/d").head().status());
+        clock.start();
         server.await("it is cut", () -> server.client().connections() == 0);
         server.await("its place is free", () -> taken(server) == 0);
       }

@@ -29,6 +29,8 @@ final class RequestBodiesTest {
       "{\"errorCode\":300,\"message\":\"Raft Internal Error\",\"cause\":\"too many requests\","
           + "\"index\":0}\n";
 
+  private final Stopwatch clock = new Stopwatch();
+
   @Test
   void aBodyThatFindsNoRoomIsRefusedAndTheOthersGoOn() throws IOException {
     try (TestServer server = TestServer.start(SMALL);
@@ -62,13 +64,15 @@ final class RequestBodiesTest {
 
   @Test
   void aBodyOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
-    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 4s");
+    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
         Wire stalled = Wire.to(server.clientPort())) {
-      stalled.request("PUT", "/v2/keys/a", "Content-Length: 10000", FORM).send("value=x");
+      sendPart(stalled, partialPut(10_000));
+      clock.start();
       Answer answer = stalled.answer("PUT");
       assertEquals(408, answer.status());
       assertEquals("408 Request Timeout: the rest of the body did not come", answer.body());
       assertTrue(stalled.isAtEnd());
+      clock.stop();
       assertEquals(404, Wire.ask(server.clientPort(), "GET", "/v2/keys/a").status());
     }
   }
@@ -76,11 +80,12 @@ final class RequestBodiesTest {
   @Tag("slow")
   @Test
   void aRequestOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
-    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 4s");
+    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
         Wire small = Wire.to(server.clientPort());
         Wire head = Wire.to(server.clientPort())) {
-      small.request("PUT", "/v2/keys/a", "Content-Length: 100", FORM).send("value=x");
-      head.send("GET /v2/keys/a HTTP/1.1\r\nHost: x\r\nX-A: ");
+      sendPart(small, partialPut(100));
+      sendPart(head, "GET /v2/keys/a HTTP/1.1\r\nHost: x\r\nX-A: ");
+      clock.start();
       for (Wire wire : List.of(small, head)) {
         Answer answer = wire.answer("PUT");
         String part = wire == small ? "body" : "request";
@@ -92,9 +97,21 @@ final class RequestBodiesTest {
     }
   }
 
+  /** Sends the part behind a whole request, whose response shows that the server has read both. */
+  private static void sendPart(Wire wire, String part) throws IOException {
+    wire.send("GET /version HTTP/1.1\r\nHost: x\r\n\r\n" + part);
+    assertEquals(200, wire.answer("GET").status());
+  }
+
+  private static String partialPut(int length) {
+    return "PUT /v2/keys/a HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n%s\r\n\r\nvalue=x"
+        .formatted(length, FORM);
+  }
+
   @Test
   void aBodyThatStandsStillMakesRoomForOthers() throws IOException {
-    try (TestServer server = TestServer.start(SMALL + "\nconclave.http.idle-timeout = 20s");
+    try (TestServer server =
+            TestServer.start(SMALL + "\nconclave.http.idle-timeout = 20s", clock::nanos);
         Wire slow = Wire.to(server.clientPort())) {
       slow.request("PUT", "/v2/keys/slow", "Content-Length: " + BODY, FORM);
       slow.send("value=" + "x".repeat(SENT - "value=".length()));

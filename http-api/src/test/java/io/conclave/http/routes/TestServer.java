@@ -40,8 +40,9 @@ import org.slf4j.event.Level;
  * ApplyingMember}).
  */
 public final class TestServer implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+  private final LongSupplier nanoTime;
   private final ActorTestKit kit;
   private final MemberGateways gateways;
   private final List<Level> levels = new ArrayList<>();
@@ -51,6 +52,7 @@ public final class TestServer implements AutoCloseable {
   private final HttpServer monitoring;
 
   private TestServer(String overrides, int clientPort, int peerPort, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
     var config =
         ConfigFactory.parseString(overrides).withFallback(ConfigFactory.load("test-server"));
     kit = ActorTestKit.create("test", config);
@@ -121,7 +123,8 @@ public final class TestServer implements AutoCloseable {
   }
 
   /**
-   * @param nanoTime a clock that the test advances, by which rights expire
+   * @param nanoTime a clock that the test advances, by which rights expire and connections become
+   *     idle
    */
   public static TestServer start(String overrides, LongSupplier nanoTime) {
     return new TestServer(overrides, 0, 0, nanoTime);
@@ -205,7 +208,8 @@ public final class TestServer implements AutoCloseable {
             List.of(URI.create("http://127.0.0.1:" + port)),
             Optional.empty(),
             handler,
-            other)
+            other,
+            nanoTime)
         .toCompletableFuture()
         .join();
   }
