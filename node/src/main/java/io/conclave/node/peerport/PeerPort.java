@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -131,18 +132,14 @@ public final class PeerPort implements AutoCloseable {
     void refused(InetSocketAddress remote, Refused why);
   }
 
-  private PeerPort(Targets targets, Limits limits, Events events) {
+  private PeerPort(Targets targets, Limits limits, Events events, LongSupplier nanoTime) {
     this.targets = targets;
     this.limits = limits;
     this.events = events;
     this.arteryPlaces =
         new Places<>(
-            limits.arteryConnectionsMax(),
-            limits.silence(),
-            limits.unfinishedBytesMax(),
-            System::nanoTime);
-    this.otherPlaces =
-        new Places<>(limits.httpConnectionsMax(), Duration.ZERO, 0, System::nanoTime);
+            limits.arteryConnectionsMax(), limits.silence(), limits.unfinishedBytesMax(), nanoTime);
+    this.otherPlaces = new Places<>(limits.httpConnectionsMax(), Duration.ZERO, 0, nanoTime);
   }
 
   /**
@@ -153,7 +150,19 @@ public final class PeerPort implements AutoCloseable {
   public static PeerPort open(
       EventLoops loops, List<Listen> urls, Targets targets, Limits limits, Events events)
       throws AddressUnavailable {
-    PeerPort port = new PeerPort(targets, limits, events);
+    return open(loops, urls, targets, limits, events, System::nanoTime);
+  }
+
+  /** The same with a clock for {@link Limits#silence} that may be ahead of the system's. */
+  static PeerPort open(
+      EventLoops loops,
+      List<Listen> urls,
+      Targets targets,
+      Limits limits,
+      Events events,
+      LongSupplier nanoTime)
+      throws AddressUnavailable {
+    PeerPort port = new PeerPort(targets, limits, events, nanoTime);
     try {
       for (Listen url : urls) {
         InetSocketAddress address = url.address();

@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -64,11 +65,13 @@ final class PeerPortTest {
   private static final byte[] FRAME = {1, 0, 0, 0, 5};
   private static final byte[] LARGE_STREAM = {1, 'c', 'v', '1', 3};
   private static final int LARGE = 2 << 20;
-  private static final Duration FIRST_BYTES = Duration.ofSeconds(2);
-  private static final int PATIENCE_MILLIS = 30_000;
 
-  /** Longer than a busy machine keeps a test waiting between two bytes. */
-  private static final Duration SILENCE = Duration.ofSeconds(5);
+  /** Only the tests of these two limits have them. All others have limits of an hour. */
+  private static final Duration FIRST_BYTES = Duration.ofMillis(500);
+
+  private static final Duration SILENCE = Duration.ofSeconds(1);
+
+  private static final int PATIENCE_MILLIS = 30_000;
 
   private final BlockingQueue<Refused> refused = new LinkedBlockingQueue<>();
   private final BlockingQueue<InetSocketAddress> closed = new LinkedBlockingQueue<>();
@@ -77,6 +80,9 @@ final class PeerPortTest {
   private final BlockingQueue<Map.Entry<PeerLane, PeerEnvelope>> messages =
       new LinkedBlockingQueue<>();
   private final List<AutoCloseable> resources = new ArrayList<>();
+  private final AtomicLong aheadNanos = new AtomicLong();
+  private Duration firstBytes = Duration.ofHours(1);
+  private Duration silence = Duration.ofHours(1);
   private ServerSocket artery;
   private EventLoops loops;
   private PeerPort port;
@@ -177,6 +183,7 @@ final class PeerPortTest {
 
   @Test
   void silenceIsReset() throws Exception {
+    useShortLimits();
     long start = System.nanoTime();
     Socket peer = connect(new byte[0]);
     assertReset(peer);
@@ -188,28 +195,36 @@ final class PeerPortTest {
 
   @Test
   void aMagicThatTricklesInIsReset() throws Exception {
-    Socket peer = connect(new byte[] {1, 'c'});
+    useShortLimits();
+    Socket peer = connectWithinLimit(new byte[] {1, 'c'});
     assertReset(peer);
     assertEquals(Refused.SILENT, await(refused));
   }
 
   @Test
   void anIdleArteryConnectionMayStay() throws Exception {
-    Socket peer = connect(ARTERY);
-    peer.getOutputStream().write(FRAME);
-    Socket accepted = keep(artery.accept());
-    accepted.getInputStream().readNBytes(10);
+    useShortLimits();
+    BlockingQueue<Socket> admitted = new LinkedBlockingQueue<>();
+    Thread.ofVirtual().start(() -> acceptFirstFrame(admitted));
+    Socket peer = connectWithinLimit(arteryWithFrame(FRAME.length));
+    await(() -> !admitted.isEmpty() || !refused.isEmpty(), "the port decides");
+    while (refused.poll() != null) { // this thread was too slow for the limit
+      peer = connectWithinLimit(arteryWithFrame(FRAME.length));
+      await(() -> !admitted.isEmpty() || !refused.isEmpty(), "the port decides");
+    }
+    Socket accepted = keep(await(admitted));
     accepted.setSoTimeout((int) SILENCE.plus(FIRST_BYTES).toMillis());
     assertThrows(SocketTimeoutException.class, () -> accepted.getInputStream().read());
+    accepted.setSoTimeout(PATIENCE_MILLIS);
     peer.getOutputStream().write(FRAME);
     assertArrayEquals(FRAME, accepted.getInputStream().readNBytes(5));
   }
 
   @Test
   void anArteryConnectionWithoutAWholeFrameIsReset() throws Exception {
-    Socket silent = connect(ARTERY);
-    Socket cutShort = connect(ARTERY);
-    cutShort.getOutputStream().write(FRAME, 0, FRAME.length - 1);
+    useShortLimits();
+    Socket silent = connectWithinLimit(ARTERY);
+    Socket cutShort = connectWithinLimit(arteryWithFrame(FRAME.length - 1));
     assertReset(silent);
     assertReset(cutShort);
     assertEquals(Refused.SILENT, await(refused));
@@ -226,10 +241,7 @@ final class PeerPortTest {
     keep(artery.accept()).getInputStream().readNBytes(10);
     assertReset(connect(ARTERY));
     assertEquals(Refused.TOO_MANY_CONNECTIONS, await(refused));
-    long silent = System.nanoTime() + SILENCE.toNanos();
-    while (System.nanoTime() - silent < 0) {
-      LockSupport.parkNanos(silent - System.nanoTime());
-    }
+    aheadNanos.set(silence.toNanos());
     connect(ARTERY);
     assertArrayEquals(ARTERY, keep(artery.accept()).getInputStream().readNBytes(ARTERY.length));
     assertReset(idle);
@@ -357,6 +369,23 @@ final class PeerPortTest {
     assertTrue(closed.isEmpty(), "nobody needs to be told of our own end");
   }
 
+  /** Accepts connections as Artery would, until one of them brings a whole frame. */
+  private void acceptFirstFrame(BlockingQueue<Socket> admitted) {
+    int length = ARTERY.length + FRAME.length;
+    while (admitted.isEmpty() && !artery.isClosed()) {
+      try {
+        Socket accepted = artery.accept();
+        if (accepted.getInputStream().readNBytes(length).length == length) {
+          admitted.add(accepted);
+        } else {
+          accepted.close();
+        }
+      } catch (IOException reset) {
+        // The test connects again.
+      }
+    }
+  }
+
   /** Notes for each connection how many bytes it brought. */
   private static void countEach(ServerSocket server, BlockingQueue<Long> received) {
     while (!server.isClosed()) {
@@ -402,7 +431,14 @@ final class PeerPortTest {
       int httpConnectionsMax, int arteryConnectionsMax, PeerPort.Events events) throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     PeerPort.Limits limits = limits(httpConnectionsMax, arteryConnectionsMax);
-    return keep(PeerPort.open(loops, plain(address), targets(), limits, events));
+    return keep(
+        PeerPort.open(
+            loops,
+            plain(address),
+            targets(),
+            limits,
+            events,
+            () -> System.nanoTime() + aheadNanos.get()));
   }
 
   private static List<PeerPort.Listen> plain(InetSocketAddress... addresses) {
@@ -441,16 +477,16 @@ final class PeerPortTest {
     http.add(client);
   }
 
-  private static PeerPort.Limits limits(int httpConnectionsMax) {
+  private PeerPort.Limits limits(int httpConnectionsMax) {
     return limits(httpConnectionsMax, 8);
   }
 
-  private static PeerPort.Limits limits(int httpConnectionsMax, int arteryConnectionsMax) {
+  private PeerPort.Limits limits(int httpConnectionsMax, int arteryConnectionsMax) {
     return new PeerPort.Limits(
         httpConnectionsMax,
         arteryConnectionsMax,
-        FIRST_BYTES,
-        SILENCE,
+        firstBytes,
+        silence,
         new FrameGuard.Limits(256 << 10, LARGE),
         2 * LARGE);
   }
@@ -470,6 +506,31 @@ final class PeerPortTest {
         }
       }
     };
+  }
+
+  private void useShortLimits() throws IOException {
+    port.close();
+    firstBytes = FIRST_BYTES;
+    silence = SILENCE;
+    port = openPort(8);
+  }
+
+  /** On a slow machine the port may reset the connection even before these bytes are sent. */
+  private Socket connectWithinLimit(byte[] first) throws IOException {
+    Socket socket = connect(new byte[0]);
+    try {
+      socket.getOutputStream().write(first);
+    } catch (SocketException reset) {
+      // The caller sees the reset when it reads.
+    }
+    return socket;
+  }
+
+  private static byte[] arteryWithFrame(int frameBytes) {
+    return ByteBuffer.allocate(ARTERY.length + frameBytes)
+        .put(ARTERY)
+        .put(FRAME, 0, frameBytes)
+        .array();
   }
 
   private Socket connect(byte[] first) throws IOException {
