@@ -13,28 +13,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Measures how long a client waits, so no other test runs meanwhile. */
+/** A siege takes all processors, so no other test runs meanwhile. */
 @Isolated
 class SiegeTest {
-  /** A small write may take three times as long here: the member has only its quick compiler. */
+  /** The member must survive, respond and keep its data. Only the campaign limits the latency. */
   @Test
   @Tag("slow")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void aMemberWithASmallHeapBearsHostileClients() throws Exception {
-    besiege(Duration.ofSeconds(20), Duration.ofSeconds(3));
+    besiege(Duration.ofSeconds(20), 1, Duration.ofDays(1));
   }
 
   @Test
   @Tag("campaign")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void aSmallWriteNeverTakesASecondMeanwhile() throws Exception {
-    besiege(Duration.ofSeconds(60), Duration.ofSeconds(1));
+    besiege(
+        Duration.ofSeconds(60),
+        ThreadLocalRandom.current().nextLong(1L << 32),
+        Duration.ofSeconds(1));
   }
 
   /** On failure everything stays below target. */
-  private static void besiege(Duration length, Duration waitMax) throws Exception {
+  private static void besiege(Duration length, long seed, Duration waitMax) throws Exception {
     Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "siege");
-    long seed = ThreadLocalRandom.current().nextLong(1L << 32);
     List<Mischief> all = Mischief.parse(List.of());
     List<String> findings = Siege.run(all, length, seed, "192m", waitMax, home);
     assertEquals(List.of(), findings, "seed " + seed);
