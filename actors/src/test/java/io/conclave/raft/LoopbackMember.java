@@ -56,6 +56,7 @@ final class LoopbackMember implements AutoCloseable {
   private final Optional<Membership> founders;
   private final String overrides;
   private final int ownPort;
+  private final SplittableRandom random;
   private Incarnation incarnation;
   private PinStore pins = noPins();
   private volatile boolean formed;
@@ -71,6 +72,7 @@ final class LoopbackMember implements AutoCloseable {
       MemberId id, int ownPort, FaultyPort port, Optional<Membership> founders, String overrides) {
     this.id = id;
     this.ownPort = ownPort;
+    this.random = new SplittableRandom(id.value());
     this.port = port;
     this.founders = founders;
     this.overrides = overrides;
@@ -123,7 +125,7 @@ final class LoopbackMember implements AutoCloseable {
             published,
             access,
             new Clocks(System::nanoTime, System::currentTimeMillis),
-            new SplittableRandom());
+            random.split());
     system =
         ActorSystem.create(
             Behaviors.setup(
@@ -153,7 +155,7 @@ final class LoopbackMember implements AutoCloseable {
   }
 
   private synchronized Boot boot() {
-    return new Boot(++boots, new SplittableRandom().nextLong());
+    return new Boot(++boots, random.nextLong());
   }
 
   /** All is gone at once, but for what the disk has confirmed. */

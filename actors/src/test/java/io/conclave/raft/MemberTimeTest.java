@@ -33,6 +33,7 @@ final class MemberTimeTest {
   void aKeyGoesWhenItsTimeHasComeAndNothingIsWrittenBefore() {
     MemberRig rig = MemberRig.start(kit, "");
     rig.confirmUntilReady();
+    rig.single.clock.stop();
     rig.single.propose(SingleMember.setFor("/a", 5));
     rig.confirm(rig.nextAppend());
     await("applied", () -> rig.single.published.tree().get().index() == 4);
@@ -51,6 +52,7 @@ final class MemberTimeTest {
   void theLogTellsTheTimeAsLongAsThereAreTtls() {
     MemberRig rig = MemberRig.start(kit, "");
     rig.confirmUntilReady();
+    rig.single.clock.stop();
     rig.single.clock.advance(Duration.ofSeconds(1_000));
     assertEquals(List.of(), rig.appendsWithin(QUIET));
     rig.single.propose(SingleMember.setFor("/a", 1_000));

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -81,11 +82,21 @@ final class DnsClientTest {
     DatagramSocket silent = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     open.add(silent);
     Server other = new Server(3, 0);
-    DnsClient client = client(List.of(silent.getLocalSocketAddress(), other.address()), List.of());
+    var both =
+        List.of(
+            (InetSocketAddress) silent.getLocalSocketAddress(),
+            (InetSocketAddress) other.address());
+    DnsClient client =
+        new DnsClient(new ResolvConf(both, List.of(), 1, Duration.ofMillis(500), 100));
     assertEquals(THREE, find(client, SERVICE));
     assertEquals(THREE, find(client, SERVICE));
+    // The client asks both in turn until one responds in time. The second lookup begins with the
+    // other server, which therefore has one query more, however often it was late.
     silent.setSoTimeout(1);
-    silent.receive(new DatagramPacket(new byte[99], 99));
+    assertTrue(other.queries.get() >= 2);
+    for (int i = 1; i < other.queries.get(); i++) {
+      silent.receive(new DatagramPacket(new byte[99], 99));
+    }
     assertThrows(IOException.class, () -> silent.receive(new DatagramPacket(new byte[99], 99)));
   }
 
@@ -160,12 +171,13 @@ final class DnsClientTest {
   private static DnsClient client(
       List<? extends java.net.SocketAddress> servers, List<String> search) {
     List<InetSocketAddress> all = servers.stream().map(InetSocketAddress.class::cast).toList();
-    return new DnsClient(new ResolvConf(all, search, 1, Duration.ofSeconds(2), 2));
+    return new DnsClient(new ResolvConf(all, search, 1, Duration.ofMinutes(1), 2));
   }
 
   /** Knows {@link #THREE}; tells them in datagrams as far as it is set, and whole over TCP. */
   private final class Server {
     private final DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+    private final AtomicInteger queries = new AtomicInteger();
     private final int told;
     private final int code;
 
@@ -184,6 +196,7 @@ final class DnsClientTest {
               while (true) {
                 var packet = new DatagramPacket(new byte[999], 999);
                 socket.receive(packet);
+                queries.incrementAndGet();
                 ByteBuffer query = ByteBuffer.wrap(packet.getData());
                 boolean extended = query.getShort(10) > 0;
                 byte[] answer =

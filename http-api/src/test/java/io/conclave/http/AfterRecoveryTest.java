@@ -12,12 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class AfterRecoveryTest {
   private final CompletableFuture<Void> recovered = new CompletableFuture<>();
-  private final RequestHandler handler =
-      new AfterRecovery(
-          (request, target) -> Responses.now(Responses.empty(200)),
-          recovered,
-          Duration.ofMillis(200),
-          Runnable::run);
+  private RequestHandler handler = waitingAtMost(Duration.ofHours(1));
 
   @Test
   void requestsWaitForTheDataAndAreAnsweredThen() throws Exception {
@@ -38,13 +33,20 @@ final class AfterRecoveryTest {
   /** What they asked for may have been done elsewhere, and undone. */
   @Test
   void whoHasWaitedTooLongOrGoneIsNotServed() throws Exception {
+    handler = waitingAtMost(Duration.ofMillis(1));
     assertEquals(503, ask().get(10, TimeUnit.SECONDS).status().intValue());
+    handler = waitingAtMost(Duration.ofHours(1));
     ClientGone client = new ClientGone();
     CompletableFuture<HttpResponse> gone =
         ask(HttpRequest.PUT("/v2/keys/a").addAttribute(ClientGone.KEY, client));
     client.happened();
     recovered.complete(null);
     assertEquals(503, gone.get(10, TimeUnit.SECONDS).status().intValue());
+  }
+
+  private RequestHandler waitingAtMost(Duration limit) {
+    return new AfterRecovery(
+        (request, target) -> Responses.now(Responses.empty(200)), recovered, limit, Runnable::run);
   }
 
   private CompletableFuture<HttpResponse> ask() {

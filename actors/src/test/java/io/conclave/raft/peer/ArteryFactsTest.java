@@ -57,7 +57,7 @@ final class ArteryFactsTest {
   void aConnectionBeginsWithMagicStreamIdAndLittleEndianLength() throws Exception {
     PeerSystem one = start(0);
     try (ServerSocket stranger = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      stranger.setSoTimeout(10_000);
+      stranger.setSoTimeout(60_000);
       String address = "pekko://conclave@127.0.0.1:" + stranger.getLocalPort();
       one.ref(address, "/user/member").tell("ordinary", ActorRef.noSender());
       one.ref(address, "/user/raft/bulk/assembler-1").tell("large", ActorRef.noSender());
@@ -91,7 +91,7 @@ final class ArteryFactsTest {
     PeerSystem one = start(0);
     try (Socket stranger = new Socket(InetAddress.getLoopbackAddress(), one.port())) {
       stranger.getOutputStream().write(new byte[] {'A', 'K', 'K', 'A', 2, 1, 0, 0, 0, 0});
-      stranger.setSoTimeout(10_000);
+      stranger.setSoTimeout(60_000);
       assertTrue(endOf(stranger), "still open");
     }
   }

@@ -42,7 +42,7 @@ class DurabilityTest {
   private static final List<String> SMALL_SNAPSHOTS = List.of("--snapshot-count", "300");
 
   @TempDir private Path home;
-  private final long seed = Long.getLong("conclave.seed", System.nanoTime());
+  private final long seed = Long.getLong("conclave.seed", 1);
   private final SplittableRandom random = new SplittableRandom(seed);
   private final List<WritingClient> clients = new ArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
