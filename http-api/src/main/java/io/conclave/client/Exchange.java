@@ -270,7 +270,7 @@ public final class Exchange implements AutoCloseable {
     if (isPassedOn) {
       showTo(proxy.get(), head);
     }
-    if (settings.credentials().isPresent()) {
+    if (settings.credentials().isPresent() && !request.headers().containsKey("Authorization")) {
       line(head, "Authorization", basic(settings.credentials().get()));
     }
     for (Map.Entry<String, String> header : request.headers().entrySet()) {

@@ -38,6 +38,8 @@ final class Cluster {
   /** Members send it with whatever they have done. */
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
+  private static final Pattern WITHOUT_CLUSTER_ID = Pattern.compile("/version|/v3/.*");
+
   private static final String NO_MEMBER = " is no member of a cluster";
   private static final String LATE = "context deadline exceeded";
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -178,7 +180,9 @@ final class Cluster {
             tries.reason = endpoint + " speaks https: the URL must begin with https://";
             throw Unanswered.unusable(tries.reason);
           }
-          if (answer.status() / 100 == 2 && !answer.headers().containsKey(CLUSTER_ID)) {
+          if (answer.status() / 100 == 2
+              && !answer.headers().containsKey(CLUSTER_ID)
+              && !WITHOUT_CLUSTER_ID.matcher(request.target()).matches()) {
             throw Unanswered.unusable(endpoint + NO_MEMBER);
           }
           if (answer.status() >= 500) {
@@ -200,6 +204,11 @@ final class Cluster {
     return client(Endpoint.parse(url), timeout).ask(request);
   }
 
+  /** Of {@code --username}. */
+  Optional<Credentials> credentials() {
+    return credentials;
+  }
+
   /** Made of the given files, if any. */
   Optional<SSLContext> tls() {
     return tls;
@@ -217,6 +226,7 @@ final class Cluster {
     var tries = new Tries(true);
     return tries.first(
         endpoint -> {
+          refuseV3SecretsWithoutTls(endpoint, request);
           Duration left = left();
           List<MemberUrl> url = List.of(endpoint.url());
           var settings =
@@ -315,6 +325,7 @@ final class Cluster {
     Endpoint at = endpoint;
     Request asked = at(endpoint, request, true);
     for (int redirects = 0; ; redirects++) {
+      refuseV3SecretsWithoutTls(at, request);
       Duration whole = Duration.ofNanos(deadlineNanos - System.nanoTime());
       Answer answer = client(at, left()).ask(asked, whole);
       String location = answer.headers().getOrDefault("location", "");
@@ -355,6 +366,14 @@ final class Cluster {
   /** Whoever was told to ask with TLS tells no password without. */
   private Optional<Credentials> credentialsFor(List<MemberUrl> urls) {
     return secured && !urls.stream().allMatch(MemberUrl::isHttps) ? Optional.empty() : credentials;
+  }
+
+  /** A v3 request contains the password or a token itself, so it is not sent there at all. */
+  private void refuseV3SecretsWithoutTls(Endpoint endpoint, Request request) throws Unanswered {
+    if (request.target().startsWith("/v3/")
+        && !credentialsFor(List.of(endpoint.url())).equals(credentials)) {
+      throw Unanswered.unusable(endpoint + " gets no credentials, because it has no TLS");
+    }
   }
 
   /** Asks all endpoints, for who has requests of its own. */

@@ -1,23 +1,28 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
-import io.conclave.client.ClusterClient.Request;
-import io.conclave.raft.core.Bytes;
+import io.conclave.ctl.LockEntry.Position;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code lock NAME COMMAND...}: runs a command while nobody else does under the same name. Who
- * waits stands in a queue: a key each in the directory NAME, in order, with a TTL that its owner
- * renews; the first has the lock. The command is ended before its key can go without it, and the
- * index of the key is a fencing token: what the command changes elsewhere can refuse a lower one
- * than it has seen.
+ * {@code lock NAME COMMAND...}: runs a command while no other process holds the lock NAME. Each
+ * process adds a key with a TTL to a queue and renews it; the oldest key holds the lock. The
+ * command is ended before its key can expire. The index of the key is a fencing token: a system
+ * that the command changes can refuse a lower one than it has seen.
+ *
+ * <p>Every release of {@code conclavectl} queues in the v2 directory NAME. {@code etcdctl lock}
+ * queues below the v3 prefix {@code NAME/}. For {@code /jobs/a} these are the same keys. For {@code
+ * mylock} they are {@code /mylock/} and {@code mylock/}, so this process joins both queues and has
+ * to be first in both.
  */
 final class Lock {
   private static final long TTL_SECONDS = 30;
@@ -28,8 +33,6 @@ final class Lock {
 
   private static final int TERM_AT = 3;
   private static final int KILL_AT = 10;
-  private static final int NOT_FOUND = 404;
-  private static final int KEY_NOT_FOUND = 100;
   private static final String SETPRIV = "/usr/bin/setpriv";
   private static final Duration PAUSE = Duration.ofMillis(200);
 
@@ -43,8 +46,8 @@ final class Lock {
 
   private final Cluster cluster;
 
-  /** The own place in the queue. */
-  private volatile String key = "";
+  /** The keys of this process, the v2 one first. */
+  private final List<LockEntry> entries = new CopyOnWriteArrayList<>();
 
   private Optional<Process> child = Optional.empty();
 
@@ -80,12 +83,17 @@ final class Lock {
   void run() throws Failure {
     String name = arguments.positional().getFirst();
     Signals.ENDING.forEach((signal, number) -> Signals.on(signal, () -> end(signal, number)));
-    long token = enqueue(name);
-    Thread.ofPlatform().daemon().start(this::renewAlways);
     int status;
     try {
-      awaitTurn(name);
-      status = runCommand(token);
+      V2LockEntry own = enqueue(name);
+      Thread.ofPlatform().daemon().start(this::renewAlways);
+      for (LockEntry entry : entries) {
+        awaitTurn(entry);
+      }
+      if (entries.size() > 1) {
+        awaitTurn(own); // It may have been deleted during the wait in the v3 queue.
+      }
+      status = runCommand(own);
     } finally {
       leave(cluster);
     }
@@ -105,22 +113,31 @@ final class Lock {
     }
   }
 
-  /**
-   * @return the index at which this place in the queue was made
-   */
-  private long enqueue(String name) throws Failure {
+  /** Joins the queues, and starts over if concurrent processes got different orders in the two. */
+  private V2LockEntry enqueue(String name) throws Failure {
     String owner = "process %d on %s".formatted(ProcessHandle.current().pid(), host());
-    long now = System.nanoTime();
-    Request place =
-        new KeyRequests("POST", name)
-            .withForm("value", Bytes.utf8(owner))
-            .withForm("ttl", Bytes.utf8(Long.toString(ttlSeconds)))
-            .build();
-    // If an answer is lost, the key that it was about goes with its TTL.
-    KeyEvent made = KeyCommands.event(cluster.ask(place, true));
-    renewedNanos = now;
-    key = made.key();
-    return made.modifiedIndex();
+    Set<String> overtakers = new HashSet<>();
+    while (true) {
+      renewedNanos = System.nanoTime();
+      V2LockEntry v2 = V2LockEntry.create(cluster, name, owner, ttlSeconds);
+      entries.add(v2);
+      if (v2.prefix().equals(name + "/")) {
+        return v2;
+      }
+      var v3 = new V3LockEntry(name, v2.index());
+      entries.add(v3);
+      if (!v3.create(cluster, owner, ttlSeconds, console)) {
+        v3.delete(cluster);
+        entries.remove(v3);
+        return v2;
+      }
+      // A new v2 entry is behind all real overtakers, so a key that shows up again is not one.
+      if (!overtakers.addAll(v3.overtakers(cluster))) {
+        return v2;
+      }
+      leave(cluster);
+      entries.clear();
+    }
   }
 
   /** As this machine calls itself; what DNS says may take its time. */
@@ -132,57 +149,33 @@ final class Lock {
     }
   }
 
-  /** Waits for whoever stands just before to leave, until nobody does. */
-  private void awaitTurn(String name) throws Failure {
-    while (true) {
-      Request read = new KeyRequests("GET", name).with("quorum", true).with("sorted", true).build();
-      KeyEvent queue;
+  /** Waits until no older entry is left in the queue of {@code entry}. */
+  private void awaitTurn(LockEntry entry) throws Failure {
+    Position position = Position.BEHIND;
+    while (position == Position.BEHIND) {
       try {
-        queue = KeyCommands.event(cluster.ask(read, true));
+        position = entry.awaitPredecessor(cluster);
       } catch (Failure notNow) {
         if (leftNanos(TERM_AT) < 0) {
           throw notNow;
         }
         Console.pause(PAUSE);
-        continue;
       }
-      String before = "";
-      boolean present = false;
-      for (Json place : queue.node().at("nodes").items()) {
-        String other = place.at("key").text();
-        present |= other.equals(key);
-        before = present ? before : other;
-      }
-      if (!present) {
-        throw lost();
-      }
-      if (before.isEmpty()) {
-        return;
-      }
-      try {
-        var watch = new Watch(cluster, before, false, Json.number(queue.index()) + 1);
-        while (isPresent(watch.next())) {
-          // Its owner renews it.
-        }
-      } catch (Failure missed) {
-        Console.pause(PAUSE); // such as events that nobody remembers any more: the queue tells
-      }
+    }
+    if (position == Position.LOST) {
+      throw lost();
     }
   }
 
-  private static boolean isPresent(KeyEvent event) {
-    return !List.of("delete", "expire", "compareAndDelete").contains(event.action());
-  }
-
-  private int runCommand(long token) throws Failure {
+  private int runCommand(V2LockEntry own) throws Failure {
     List<String> words = new ArrayList<>();
     if (endsWithParent()) {
       words.addAll(List.of(SETPRIV, "--pdeathsig", "KILL"));
     }
     words.addAll(command());
     var builder = new ProcessBuilder(words).inheritIO();
-    builder.environment().put("CONCLAVE_LOCK_KEY", key);
-    builder.environment().put("CONCLAVE_LOCK_INDEX", Long.toString(token));
+    builder.environment().put("CONCLAVE_LOCK_KEY", own.key());
+    builder.environment().put("CONCLAVE_LOCK_INDEX", Long.toString(own.index()));
     try {
       Process started = start(builder);
       while (!started.waitFor(PAUSE)) {
@@ -230,20 +223,14 @@ final class Lock {
     while (true) {
       Console.pause(Duration.ofNanos(ttlNanos / RENEWALS));
       try {
-        Request renewal =
-            new KeyRequests("PUT", key)
-                .with("prevExist", true)
-                .withForm("refresh", Bytes.utf8("true"))
-                .withForm("ttl", Bytes.utf8(Long.toString(ttlSeconds)))
-                .build();
         long now = System.nanoTime();
-        Answer answer = renewing.ask(renewal, true);
-        if (isGone(answer)) {
-          renewedNanos = now - ttlNanos; // somebody has removed it: the next one may be at work
-          endIfWaiting();
-          return;
+        for (LockEntry entry : entries) {
+          if (!entry.renew(renewing)) {
+            renewedNanos = now - ttlNanos; // The next process may already hold the lock.
+            endIfWaiting();
+            return;
+          }
         }
-        KeyCommands.event(answer);
         renewedNanos = now;
       } catch (Failure notNow) {
         // The next try may do; whoever runs the command looks at the time that is left.
@@ -265,20 +252,12 @@ final class Lock {
     return new Failure(Failure.SERVER, "the place in the queue for " + name + " is lost");
   }
 
-  /** In the words of a member: others may say 404, too. */
-  private static boolean isGone(Answer answer) {
-    try {
-      return answer.status() == NOT_FOUND
-          && Json.parse(answer.body()).at("errorCode").number() == KEY_NOT_FOUND;
-    } catch (IOException noMember) {
-      return false;
-    }
-  }
-
   /** Lets the next one in at once; if that fails, the TTL does it. */
   private void leave(Cluster from) {
     try {
-      from.ask(new KeyRequests("DELETE", key).build(), true);
+      for (LockEntry entry : List.copyOf(entries).reversed()) {
+        entry.delete(from);
+      }
     } catch (Failure unreachable) {
       console.err().println("the lock stays until its TTL of " + ttlSeconds + " s is over");
     }

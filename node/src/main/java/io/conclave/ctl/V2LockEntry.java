@@ -1,0 +1,100 @@
+package io.conclave.ctl;
+
+import io.conclave.client.ClusterClient.Answer;
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.raft.core.Bytes;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * An in-order key with a TTL in the v2 directory of a lock. For a name like {@code /jobs/a}, v3
+ * clients put their keys into the same directory, and both kinds are ordered by creation.
+ *
+ * @param index at which the key was created
+ */
+record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry {
+  private static final int NOT_FOUND = 404;
+  private static final int KEY_NOT_FOUND = 100;
+  private static final List<String> DELETIONS = List.of("delete", "expire", "compareAndDelete");
+
+  static V2LockEntry create(Cluster cluster, String lock, String owner, long ttlSeconds)
+      throws Failure {
+    Request create =
+        new KeyRequests("POST", lock)
+            .withForm("value", Bytes.utf8(owner))
+            .withForm("ttl", Bytes.utf8(Long.toString(ttlSeconds)))
+            .build();
+    // If a response is lost, the key that the request created expires with its TTL.
+    KeyEvent created = KeyCommands.event(cluster.ask(create, true));
+    return new V2LockEntry(created.key(), created.modifiedIndex(), ttlSeconds);
+  }
+
+  /** The directory of the lock, with a slash at its end. */
+  String prefix() {
+    return key.substring(0, key.lastIndexOf('/') + 1);
+  }
+
+  @Override
+  public Position awaitPredecessor(Cluster cluster) throws Failure {
+    Request read = new KeyRequests("GET", prefix()).with("quorum", true).build();
+    KeyEvent queue = KeyCommands.event(cluster.ask(read, true));
+    boolean present = false;
+    Json predecessor = Json.NONE;
+    for (Json node : queue.node().at("nodes").items()) {
+      String other = node.at("key").text();
+      long created = node.at("createdIndex").number();
+      present |= other.equals(key);
+      if (created < index
+          && created > predecessor.at("createdIndex").number()
+          && !node.at("dir").isTrue()
+          && LockEntry.isEntry(
+              other.substring(other.lastIndexOf('/') + 1),
+              !node.at("expiration").text().isEmpty())) {
+        predecessor = node;
+      }
+    }
+    if (!present) {
+      return Position.LOST;
+    }
+    if (!predecessor.isObject()) {
+      return Position.FIRST;
+    }
+    long from = Json.number(queue.index()) + 1;
+    var watch = new Watch(cluster, predecessor.at("key").text(), false, from);
+    while (!DELETIONS.contains(watch.next().action())) {
+      // Its owner has changed it.
+    }
+    return Position.BEHIND;
+  }
+
+  @Override
+  public boolean renew(Cluster cluster) throws Failure {
+    Request renewal =
+        new KeyRequests("PUT", key)
+            .with("prevExist", true)
+            .withForm("refresh", Bytes.utf8("true"))
+            .withForm("ttl", Bytes.utf8(Long.toString(ttlSeconds)))
+            .build();
+    Answer answer = cluster.ask(renewal, true);
+    if (isKeyNotFound(answer)) {
+      return false;
+    }
+    KeyCommands.event(answer);
+    return true;
+  }
+
+  /** Checks the body too, because a server that is not a member may also respond with 404. */
+  private static boolean isKeyNotFound(Answer answer) {
+    try {
+      return answer.status() == NOT_FOUND
+          && Json.parse(answer.body()).at("errorCode").number() == KEY_NOT_FOUND;
+    } catch (IOException noMember) {
+      return false;
+    }
+  }
+
+  @Override
+  public void delete(Cluster cluster) throws Failure {
+    cluster.ask(new KeyRequests("DELETE", key).build(), true);
+  }
+}

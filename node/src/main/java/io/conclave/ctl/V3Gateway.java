@@ -1,0 +1,99 @@
+package io.conclave.ctl;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.conclave.client.ClusterClient.Answer;
+import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.raft.core.Bytes;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Calls the JSON form of the v3 API as the user of {@code --username}. Safe for any thread that
+ * passes its own {@link Cluster}.
+ */
+final class V3Gateway {
+  private static final int OK = 200;
+  private static final int UNAUTHORIZED = 401;
+
+  private volatile String token = "";
+
+  /** Gets a token if there is a user. A refusal shows in later calls, if they need a token. */
+  void authenticate(Cluster cluster) throws Failure {
+    Optional<Credentials> user = cluster.credentials();
+    if (user.isPresent()) {
+      String body =
+          "{\"name\":%s,\"password\":%s}"
+              .formatted(Json.quote(user.get().user()), Json.quote(user.get().password()));
+      // Without a content type, --debug does not print the body.
+      var request = new Request("POST", "/v3/auth/authenticate", Map.of(), Bytes.utf8(body));
+      token = json(cluster.ask(request, true)).at("token").text();
+    }
+  }
+
+  /**
+   * Sends a call that may be repeated, and replaces the token if it has expired.
+   *
+   * @param path below {@code /v3/}
+   * @return a response with any status below 500
+   */
+  Answer send(Cluster cluster, String path, String body) throws Failure {
+    Answer answer = cluster.ask(request(path, body), true);
+    if (answer.status() == UNAUTHORIZED && cluster.credentials().isPresent()) {
+      authenticate(cluster);
+      return cluster.ask(request(path, body), true);
+    }
+    return answer;
+  }
+
+  Request request(String path, String body) {
+    String current = token;
+    Map<String, String> headers =
+        current.isEmpty()
+            ? Map.of("Content-Type", "application/json")
+            : Map.of("Content-Type", "application/json", "Authorization", current);
+    return new Request("POST", "/v3/" + path, headers, Bytes.utf8(body));
+  }
+
+  /**
+   * @throws Failure if the response is an error
+   */
+  static Json result(Answer answer) throws Failure {
+    Json json = json(answer);
+    if (answer.status() != OK || !json.isObject()) {
+      throw Failure.error(Failure.SERVER, problem(answer));
+    }
+    return json;
+  }
+
+  /** The message of an error response, or else its status. */
+  static String problem(Answer answer) {
+    String message = json(answer).at("message").text();
+    return message.isEmpty() ? "the v3 API responds with status " + answer.status() : message;
+  }
+
+  /** The body; {@link Json#NONE} if it is not JSON. */
+  static Json json(Answer answer) {
+    try {
+      return Json.parse(answer.body());
+    } catch (IOException notJson) {
+      return Json.NONE;
+    }
+  }
+
+  /** Keys and values are in base64. */
+  static String encode(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
+  }
+
+  static String decode(Json bytes) throws Failure {
+    try {
+      return new String(Base64.getDecoder().decode(bytes.text()), UTF_8);
+    } catch (IllegalArgumentException notBase64) {
+      throw Failure.error(Failure.SERVER, "a key in a v3 response is not in base64");
+    }
+  }
+}
