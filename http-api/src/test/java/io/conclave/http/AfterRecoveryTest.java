@@ -3,6 +3,7 @@ package io.conclave.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,15 @@ final class AfterRecoveryTest {
     recovered.complete(null);
     assertEquals(200, early.get(10, TimeUnit.SECONDS).status().intValue());
     assertEquals(200, ask().get(0, TimeUnit.SECONDS).status().intValue());
+  }
+
+  @Test
+  void probesDoNotWait() throws Exception {
+    for (String path : List.of("/livez", "/readyz?verbose", "/readyz/linearizable_read")) {
+      var response = handler.handle(HttpRequest.GET(path), RequestTarget.parse(path).orElseThrow());
+      assertEquals(
+          200, response.toCompletableFuture().get(0, TimeUnit.SECONDS).status().intValue());
+    }
   }
 
   @Test
