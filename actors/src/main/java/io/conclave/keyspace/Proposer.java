@@ -19,4 +19,12 @@ public interface Proposer {
 
   /** It got no outcome. Called on the member's thread. */
   void failed(ProposalTracker.Failure why);
+
+  /**
+   * Whether the client has given up. Its command is then not sent to a later leader, where it could
+   * overwrite what the client has written since.
+   */
+  default boolean isAbandoned() {
+    return false;
+  }
 }

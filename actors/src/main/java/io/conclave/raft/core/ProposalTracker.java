@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The proposals of this member's clients, from their arrival to the answer.
@@ -88,6 +89,9 @@ public final class ProposalTracker<R> {
     boolean leaderChanged;
     boolean leaderLost;
 
+    /** It was not attempted at once, or has to be attempted again. */
+    boolean waited;
+
     Pending(Proposal.Content content, R reply, long deadlineNanos) {
       this.content = content;
       this.reply = reply;
@@ -139,8 +143,23 @@ public final class ProposalTracker<R> {
       return false;
     }
     pendingBytes += pending.bytes();
+    pending.waited = leader.isNone();
     held.add(pending);
     return true;
+  }
+
+  /**
+   * Drops the proposals that have waited for a leader while their clients gave up. Call it before
+   * {@link #attempts}. A new proposal always gets its first attempt, because an HTTP client may
+   * close its sending side and still expect the response.
+   */
+  public List<Failed<R>> dropAbandoned(Predicate<R> isAbandoned) {
+    if (leader.isNone() || held.isEmpty()) {
+      return List.of();
+    }
+    List<Failed<R>> over = new ArrayList<>();
+    dropNotTaken(held, pending -> pending.waited && isAbandoned.test(pending.reply), over);
+    return over;
   }
 
   /** What to step the core with now; call it after each change and on each tick. */
@@ -153,6 +172,7 @@ public final class ProposalTracker<R> {
       RequestId id = new RequestId(self, bootNonce, nextCounter++);
       pending.attemptTerm = term;
       attempted.put(id, pending);
+      pending.waited = true;
       attempts.add(new Input.Propose(term, new Proposal(id, pending.content)));
     }
     held.clear();
@@ -249,8 +269,9 @@ public final class ProposalTracker<R> {
   /** Proposals that are over because their deadline has passed. */
   public List<Failed<R>> expire(long nowNanos) {
     List<Failed<R>> over = new ArrayList<>();
-    expireNotTaken(held, nowNanos, over);
-    expireNotTaken(parked, nowNanos, over);
+    Predicate<Pending<R>> isLate = pending -> nowNanos - pending.deadlineNanos >= 0;
+    dropNotTaken(held, isLate, over);
+    dropNotTaken(parked, isLate, over);
     for (Iterator<Pending<R>> each = attempted.values().iterator(); each.hasNext(); ) {
       Pending<R> pending = each.next();
       if (nowNanos - pending.deadlineNanos >= 0) {
@@ -263,14 +284,14 @@ public final class ProposalTracker<R> {
     return over;
   }
 
-  private void expireNotTaken(List<Pending<R>> waiting, long nowNanos, List<Failed<R>> over) {
-    for (Iterator<Pending<R>> each = waiting.iterator(); each.hasNext(); ) {
-      Pending<R> pending = each.next();
-      if (nowNanos - pending.deadlineNanos >= 0) {
-        each.remove();
-        over.add(fail(pending, new Failure.NotTaken(pending.leaderChanged, pending.leaderLost)));
-      }
-    }
+  private void dropNotTaken(
+      List<Pending<R>> waiting, Predicate<Pending<R>> isOver, List<Failed<R>> over) {
+    waiting.removeIf(
+        pending ->
+            isOver.test(pending)
+                && over.add(
+                    fail(
+                        pending, new Failure.NotTaken(pending.leaderChanged, pending.leaderLost))));
   }
 
   private Failed<R> fail(Pending<R> pending, Failure failure) {

@@ -87,6 +87,7 @@ final class Requests {
 
   /** Hands the core what can be tried now. */
   void attempt(Consumer<Input> core) {
+    proposals.dropAbandoned(Proposer::isAbandoned).forEach(Requests::tell);
     proposals.attempts().forEach(core);
     reads.question().ifPresent(core);
   }

@@ -216,4 +216,27 @@ final class ProposalTrackerTest {
     assertEquals(List.of("held", "parked"), tracker.abandon().stream().sorted().toList());
     assertEquals(0, tracker.size());
   }
+
+  @Test
+  void dropsAProposalWhoseClientLeftWhileThereWasNoLeader() {
+    tracker.propose(COMMAND, "gone", 100);
+    tracker.propose(COMMAND, "waiting", 100);
+    leads(3);
+    assertEquals(
+        List.of(new Failed<>("gone", new Failure.NotTaken(false, false))),
+        tracker.dropAbandoned("gone"::equals));
+    assertEquals(Optional.of("waiting"), apply(3, 9, onlyAttempt().proposal().id()));
+  }
+
+  @Test
+  void attemptsAnAbandonedProposalOnceButNotAtTheNextLeader() {
+    leads(3);
+    tracker.propose(COMMAND, "gone", 100);
+    assertEquals(List.of(), tracker.dropAbandoned("gone"::equals));
+    onlyAttempt();
+    leads(4);
+    apply(4, 9, new RequestId(LEADER, 1, 1));
+    assertEquals(1, tracker.dropAbandoned("gone"::equals).size());
+    assertEquals(List.of(), tracker.attempts());
+  }
 }
