@@ -33,8 +33,9 @@ public final class AppliedTree {
    *
    * @param outcomes one for each entry that was applied
    * @param events what watchers are told, in order
+   * @param omitsEvents see {@link KeySpaceBatch.Applied#omitsEvents}
    */
-  public record Applied(List<Outcome> outcomes, List<LiveEvent> events) {}
+  public record Applied(List<Outcome> outcomes, List<LiveEvent> events, boolean omitsEvents) {}
 
   /**
    * @param position of the last entry in {@code tree}
@@ -59,15 +60,17 @@ public final class AppliedTree {
     List<Outcome> outcomes = new ArrayList<>();
     List<LiveEvent> events = new ArrayList<>();
     long held = 0;
+    boolean omitsEvents = false;
     for (Iterator<LogEntry> rest = entries.iterator(); rest.hasNext() && held < HELD_BYTES_MAX; ) {
       KeySpaceBatch.Applied step = apply(batch, rest.next());
       outcomes.add(step.outcome());
       events.addAll(step.events());
       held += step.bytes();
+      omitsEvents |= step.omitsEvents();
     }
     tree = batch.seal();
     CommandCodec.requireReadable(tree.commandVersion());
-    return new Applied(outcomes, events);
+    return new Applied(outcomes, events, omitsEvents);
   }
 
   private KeySpaceBatch.Applied apply(KeySpaceBatch batch, LogEntry entry) {

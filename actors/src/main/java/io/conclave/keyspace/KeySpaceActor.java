@@ -94,7 +94,11 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
     for (int done = 0; done < entries.size(); ) {
       AppliedTree.Applied part = applied.apply(entries.subList(done, entries.size()));
       publish();
-      feed.publish(part.events());
+      if (part.omitsEvents()) {
+        feed.breakOff();
+      } else {
+        feed.publish(part.events());
+      }
       for (Outcome outcome : part.outcomes()) {
         Attached<Proposer> attached = apply.entries().get(done++);
         if (attached.reply().isPresent()) {

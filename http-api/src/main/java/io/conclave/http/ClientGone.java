@@ -1,6 +1,8 @@
 package io.conclave.http;
 
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
  * Tells whoever keeps a request waiting that its client has gone, as an attribute of the request.
@@ -14,7 +16,12 @@ public final class ClientGone {
   private static final Runnable NOTHING = () -> {};
 
   private Runnable wanted = NOTHING;
-  private boolean gone;
+  private volatile boolean gone;
+
+  /** Returns a check of whether the client of a request has closed its connection. */
+  public static BooleanSupplier of(HttpRequest request) {
+    return () -> request.getAttribute(KEY).filter(client -> client.gone).isPresent();
+  }
 
   /** Runs {@code then} when the client goes before it has an answer; now, if it has gone. */
   public void then(Runnable then) {

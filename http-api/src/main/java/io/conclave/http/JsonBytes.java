@@ -126,6 +126,18 @@ public final class JsonBytes {
     return pair ? 2 : size > 1 && !separator ? size : REPLACEMENT.length();
   }
 
+  /** The number of bytes written. */
+  public int length() {
+    return length;
+  }
+
+  /** Returns a copy of the written bytes, and empties the buffer. */
+  public Bytes drain() {
+    Bytes written = Bytes.adopt(Arrays.copyOf(buffer, length));
+    length = 0;
+    return written;
+  }
+
   /** The written bytes without a copy; the buffer must not be used afterwards. */
   public ByteString toByteString() {
     return ByteString.fromArrayUnsafe(buffer, 0, length);

@@ -49,6 +49,11 @@ public record MemberGateways(
     BooleanSupplier hasDiskSpace,
     Backups backups) {
 
+  /** Returns the latest command version that all members support. */
+  public int commandVersion() {
+    return published.tree().get().commandVersion();
+  }
+
   /** Of a request that comes now, for {@link MemberAccess}. */
   public long deadlineNanos() {
     return System.nanoTime() + requestTimeout.toNanos();

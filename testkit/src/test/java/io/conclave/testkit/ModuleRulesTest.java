@@ -110,6 +110,28 @@ final class ModuleRulesTest {
     assertEquals(List.of(), wrong);
   }
 
+  /** {@code Reads} checks the client's permission in each tree that it hands out. */
+  @Test
+  void v3ServicesGetTreesOnlyFromTheClassThatChecksPermissions() {
+    String v3 = ROOT + "http.keys.v3.";
+    Map<String, Set<String>> allowedCallers =
+        Map.of(
+            ROOT + "http.keys.KeyGateway.newest", Set.of("Reads", "Writes"),
+            ROOT + "http.keys.KeyGateway.linearizable", Set.of("Reads", "Writes"),
+            ROOT + "keyspace.Published.get", Set.of("WatchCalls"),
+            ROOT + "raft.MemberAccess.read", Set.of());
+    List<String> wrong = new ArrayList<>();
+    for (ClassReferences c : modules.get("http-api")) {
+      for (String called : c.name().startsWith(v3) ? c.methods() : Set.<String>of()) {
+        String caller = c.name().substring(v3.length()).split("\\$")[0];
+        if (!allowedCallers.getOrDefault(called, Set.of(caller)).contains(caller)) {
+          wrong.add(c.name() + " calls " + called);
+        }
+      }
+    }
+    assertEquals(List.of(), wrong);
+  }
+
   /** Pekko HTTP gives the routes their requests and answers, and nothing of how it serves them. */
   @Test
   void connectionsAreServedWithoutPekko() {

@@ -5,23 +5,47 @@ import static io.conclave.raft.core.Require.require;
 import java.util.Optional;
 
 /**
- * What the latest revisions did to the keys of v3: for watchers that start in the past, or are
- * slow, and for reads at older revisions. It reaches back as far as its bytes do, or to the last
- * {@link Command.Compact}. Members keep it from the moment when all can.
+ * The changes of v3 keys in the latest revisions, for watches and for reads at older revisions. It
+ * reaches back as far as its byte limit allows, or to the last {@link Command.Compact}. Members
+ * keep it from the moment when all can. It is an immutable value, like the tree that it belongs to.
  *
- * <p>An immutable value, like the tree that it belongs to.
+ * <p>Watches learn of a new tree with a delay, and may skip trees. A compaction, or one very large
+ * revision, would take changes away from watches that are up to date. So changes that have left the
+ * history are <em>retained</em> for some seconds, for watches that are running already. Retained
+ * changes are local to a member: they are not in snapshots, and not part of {@link #equals}.
  */
 public final class ChangeHistory {
-  /** Revisions that changed a key of v3, numbered without gaps. */
-  private final RecentRow<RevisionChanges> changes;
+  /** Cluster time for which changes are retained, unless newer ones need their memory. */
+  private static final long RETAINED_MILLIS = 10_000;
 
-  private final long first;
-  private final long compacted;
+  /** Retained and current changes, one for each revision that changed a key, without gaps. */
+  private final RecentRow<RevisionChanges> row;
 
-  private ChangeHistory(RecentRow<RevisionChanges> changes, long first, long compacted) {
-    this.changes = changes;
-    this.first = first;
-    this.compacted = compacted;
+  private final Extent extent;
+  private final Retention retention;
+
+  /**
+   * The part of the row that is replicated state.
+   *
+   * @param oldest the place of its oldest changes in the row
+   */
+  private record Extent(long oldest, long bytes, long first, long compacted) {
+    private Extent without(RevisionChanges dropped) {
+      return new Extent(oldest + 1, bytes - dropped.bytes(), dropped.revision() + 1, compacted);
+    }
+  }
+
+  /**
+   * @param first the oldest revision from which on all changes are in the row
+   * @param releasedBytes see {@link ChangeHistory#releasedBytes}
+   * @param duePlace the changes before this place in the row are released at {@code dueTime}
+   */
+  private record Retention(long first, long releasedBytes, long duePlace, long dueTime) {}
+
+  private ChangeHistory(RecentRow<RevisionChanges> row, Extent extent, Retention retention) {
+    this.row = row;
+    this.extent = extent;
+    this.retention = retention;
   }
 
   /**
@@ -36,49 +60,70 @@ public final class ChangeHistory {
   }
 
   static ChangeHistory restored(long first, long compacted, HistoryLimits limits) {
-    require(first >= 0 && compacted >= 0 && compacted <= first, "%d of %d", compacted, first);
+    require(first >= 0 && compacted >= 0, "from %d, compacted to %d", first, compacted);
+    // One very large revision fits into the row beside others, and two of them do not.
+    long weightMax = limits.bytesMax() / 2 + 1;
     return new ChangeHistory(
-        RecentRow.startingAfter(0, ofBytes(limits), RevisionChanges::bytes), first, compacted);
+        RecentRow.startingAfter(
+            0,
+            new HistoryLimits(Integer.MAX_VALUE, limits.bytesMax()),
+            changes -> Math.min(changes.bytes(), weightMax)),
+        new Extent(1, 0, first, compacted),
+        new Retention(first, 0, 0, 0));
   }
 
-  private static HistoryLimits ofBytes(HistoryLimits limits) {
-    return new HistoryLimits(Integer.MAX_VALUE, limits.bytesMax());
-  }
-
-  /** The oldest revision from which on everything is known. */
+  /** The oldest revision at which a new watch can start without missing a change. */
   public long first() {
-    return first;
+    return extent.first;
   }
 
-  /** To which clients have compacted; 0 if they have not. */
+  /** The oldest revision from which a running watch can continue. */
+  public long firstRetained() {
+    return retention.first;
+  }
+
+  /** The revision of the last compaction; 0 if there was none. */
   public long compacted() {
-    return compacted;
+    return extent.compacted;
   }
 
   public long bytes() {
-    return changes.bytes();
+    return extent.bytes;
+  }
+
+  /**
+   * The total size of the replaced and deleted keys that this history has let go of. The difference
+   * between two trees bounds what the older one keeps from being garbage collected.
+   */
+  public long releasedBytes() {
+    return retention.releasedBytes;
   }
 
   /** How many revisions are remembered. */
   public int size() {
-    return changes.size();
+    return (int) (row.newest() - extent.oldest + 1);
   }
 
-  /** The first remembered changes that were made at {@code revision} or later. */
+  /** Returns the first changes that were made at {@code revision} or later. */
   public Optional<RevisionChanges> from(long revision) {
+    return retainedFrom(Math.max(revision, extent.first));
+  }
+
+  /** Like {@link #from}, but includes the retained changes. */
+  public Optional<RevisionChanges> retainedFrom(long revision) {
     long place = placeOf(revision);
-    return place > changes.newest() ? Optional.empty() : Optional.of(changes.at(place));
+    return place > row.newest() ? Optional.empty() : Optional.of(row.at(place));
   }
 
   private long placeOf(long revision) {
-    long low = changes.oldest();
-    long high = changes.newest() + 1;
-    if (high - low > 2 && changes.at(high - 2).revision() < revision) {
+    long low = row.oldest();
+    long high = row.newest() + 1;
+    if (high - low > 2 && row.at(high - 2).revision() < revision) {
       low = high - 1; // watches that keep up ask for the newest, or for what follows it
     }
     while (low < high) {
       long middle = (low + high) >>> 1;
-      if (changes.at(middle).revision() < revision) {
+      if (row.at(middle).revision() < revision) {
         low = middle + 1;
       } else {
         high = middle;
@@ -87,63 +132,106 @@ public final class ChangeHistory {
     return low;
   }
 
+  /**
+   * Returns the revision of the last write if that write ended at {@code index}, else the index.
+   */
+  long revisionAt(long index) {
+    RevisionChanges last = size() == 0 ? null : row.at(row.newest());
+    return last != null && last.lastIndex() == index ? last.revision() : index;
+  }
+
   ChangeHistory append(RevisionChanges next) {
-    return with(changes.append(next));
+    Extent kept = extent;
+    while (kept.oldest <= row.newest() && kept.bytes + next.bytes() > row.limits().bytesMax()) {
+      kept = kept.without(row.at(kept.oldest));
+    }
+    return with(
+        row.append(next),
+        new Extent(kept.oldest, kept.bytes + next.bytes(), kept.first, kept.compacted));
   }
 
   ChangeHistory resized(HistoryLimits limits) {
-    return with(changes.resized(ofBytes(limits)));
-  }
-
-  /** With the same changes, but for those that had to go and those that came. */
-  private ChangeHistory with(RecentRow<RevisionChanges> changed) {
-    long lost = changed.oldest() - 1;
-    long from = lost < changes.oldest() ? first : changes.at(lost).revision() + 1;
-    return new ChangeHistory(changed, from, compacted);
+    ChangeHistory resized = restored(extent.first, extent.compacted, limits);
+    for (long place = extent.oldest; place <= row.newest(); place++) {
+      resized = resized.append(row.at(place));
+    }
+    return resized;
   }
 
   /**
-   * @param revision above the one to which it was compacted before
+   * Drops the changes before a revision that is above the last compaction.
+   *
+   * @param allowsGap revisions have gaps, and a client resumes its watch right after its last
+   *     event. If true, a watch can still start in the gap before {@code revision}.
    */
-  ChangeHistory compact(long revision) {
-    return revision <= first
-        ? new ChangeHistory(changes, first, revision)
-        : new ChangeHistory(changes.from(placeOf(revision)), revision, revision);
+  ChangeHistory compact(long revision, boolean allowsGap) {
+    Extent kept = extent;
+    while (kept.oldest <= row.newest() && row.at(kept.oldest).revision() < revision) {
+      kept = kept.without(row.at(kept.oldest));
+    }
+    long first = allowsGap && kept.first > 0 ? kept.first : Math.max(kept.first, revision);
+    return with(row, new Extent(kept.oldest, kept.bytes, first, revision));
+  }
+
+  /** Releases the retained changes that running watches have had enough time to read. */
+  ChangeHistory releasedAt(long clusterTime) {
+    if (row.oldest() == extent.oldest) {
+      return this;
+    }
+    if (retention.duePlace <= row.oldest()) {
+      long dueTime = clusterTime + RETAINED_MILLIS;
+      return new ChangeHistory(
+          row,
+          extent,
+          new Retention(retention.first, retention.releasedBytes, extent.oldest, dueTime));
+    }
+    return clusterTime < retention.dueTime ? this : with(row.from(retention.duePlace), extent);
+  }
+
+  /** Accounts for the changes that are in {@link #row} and not in {@code changed}. */
+  private ChangeHistory with(RecentRow<RevisionChanges> changed, Extent changedExtent) {
+    Retention left = retention;
+    for (long place = row.oldest(); place < changed.oldest(); place++) {
+      RevisionChanges released = row.at(place);
+      long releasedBytes = left.releasedBytes + released.replacedBytes();
+      left = new Retention(released.revision() + 1, releasedBytes, left.duePlace, left.dueTime);
+    }
+    return new ChangeHistory(changed, changedExtent, left);
   }
 
   /** Whether the tree of an older revision can be made. */
   boolean reaches(long revision) {
-    return revision >= compacted && revision >= first - 1;
+    return revision >= extent.compacted && revision >= extent.first - 1;
   }
 
-  /** Makes the tree of {@code revision} of that of a later one. */
+  /** Rolls {@code tree} back from revision {@code later} to {@code revision}. */
   void undo(long later, long revision, TreeEdit tree) {
     long last = placeOf(revision + 1);
     for (long place = placeOf(later + 1) - 1; place >= last; place--) {
-      changes.at(place).undo(tree);
+      row.at(place).undo(tree);
     }
   }
 
   /** For a snapshot. */
   public void tell(StoredChanges to) {
-    to.changesFrom(first, compacted);
-    for (long place = changes.oldest(); place <= changes.newest(); place++) {
-      changes.at(place).tell(to);
+    to.changesFrom(extent.first, extent.compacted);
+    for (long place = extent.oldest; place <= row.newest(); place++) {
+      row.at(place).tell(to);
     }
   }
 
-  /** True if both reach back as far, and tell the same. */
+  /** True if both reach back as far, and hold the same changes. */
   @Override
   public boolean equals(Object other) {
     if (!(other instanceof ChangeHistory that)
-        || first != that.first
-        || compacted != that.compacted
+        || first() != that.first()
+        || compacted() != that.compacted()
         || size() != that.size()) {
       return false;
     }
-    long apart = that.changes.newest() - changes.newest();
-    for (long place = changes.oldest(); place <= changes.newest(); place++) {
-      if (!changes.at(place).equals(that.changes.at(place + apart))) {
+    long apart = that.row.newest() - row.newest();
+    for (long place = extent.oldest; place <= row.newest(); place++) {
+      if (!row.at(place).equals(that.row.at(place + apart))) {
         return false;
       }
     }
@@ -152,6 +240,6 @@ public final class ChangeHistory {
 
   @Override
   public int hashCode() {
-    return Long.hashCode(first);
+    return Long.hashCode(first());
   }
 }

@@ -7,8 +7,10 @@ import static java.util.Arrays.mismatch;
 
 import io.conclave.raft.core.Bytes;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.List;
 
 /**
  * Goes through the keys of a tree as v3 sees them: in the order of their bytes, whatever directory
@@ -23,7 +25,12 @@ final class FlatWalk {
   private static final byte[] NONE = {};
 
   private final Deque<Level> open = new ArrayDeque<>();
-  private byte[] key;
+
+  /** The current key is this prefix followed by {@link #name}. */
+  private byte[] prefix = NONE;
+
+  private byte[] name;
+  private Location locationOrNull;
   private FileNode file;
   private long counted;
 
@@ -32,7 +39,7 @@ final class FlatWalk {
 
   FlatWalk(Directory root, KeyRange keys) {
     if (keys.isOneKey()) {
-      key = keys.key().unsafeArray();
+      name = keys.key().unsafeArray();
       oneOrNull = FlatKey.fileOrNull(root, keys.key());
       return;
     }
@@ -40,20 +47,39 @@ final class FlatWalk {
     byte[] to = keys.hasEnd() ? keys.end().unsafeArray() : null;
     byte[] slash = {SLASH};
     byte[] behindSlash = {SLASH + 1};
+    Level top = new Level(root, null, NONE, from, to);
     if (root.childOrNull(FlatKey.BARE) instanceof Directory bare) {
-      open.push(
-          new Level(bare, NONE, compareUnsigned(from, behindSlash) < 0 ? behindSlash : from, to));
-      enter(new Level(root, NONE, from, to), root, slash);
-      open.push(
-          new Level(bare, NONE, from, to == null || compareUnsigned(slash, to) < 0 ? slash : to));
+      Location at = new Location(null, FlatKey.BARE);
+      byte[] laterFrom = compareUnsigned(from, behindSlash) < 0 ? behindSlash : from;
+      open.push(new Level(bare, at, NONE, laterFrom, to));
+      enter(top, root, slash);
+      byte[] earlierTo = to == null || compareUnsigned(slash, to) < 0 ? slash : to;
+      open.push(new Level(bare, at, NONE, from, earlierTo));
     } else {
-      enter(new Level(root, NONE, from, to), root, slash);
+      enter(top, root, slash);
+    }
+  }
+
+  /**
+   * The path of a directory. It shares all names with the tree, so that remembering the paths of
+   * many keys takes little memory, however long they are.
+   */
+  record Location(Location parentOrNull, byte[] name) {
+    /** Returns the key of {@code file} in a directory; null stands for the root. */
+    static Bytes key(Location directoryOrNull, FileNode file) {
+      List<byte[]> names = new ArrayList<>();
+      names.add(file.name());
+      for (Location at = directoryOrNull; at != null; at = at.parentOrNull) {
+        names.add(at.name);
+      }
+      return FlatKey.of(names.reversed());
     }
   }
 
   /** A directory, some of whose keys may be meant. */
   private static final class Level {
     private final Directory directory;
+    private final Location locationOrNull;
 
     /** What all keys in here begin with. */
     private final byte[] prefix;
@@ -70,8 +96,10 @@ final class FlatWalk {
     /** Directories whose names have passed and whose keys have not; the first one on top. */
     private final Deque<Directory> later = new ArrayDeque<>();
 
-    private Level(Directory directory, byte[] prefix, byte[] from, byte[] toOrNull) {
+    private Level(
+        Directory directory, Location locationOrNull, byte[] prefix, byte[] from, byte[] toOrNull) {
       this.directory = directory;
+      this.locationOrNull = locationOrNull;
       this.prefix = prefix;
       this.from = from;
       this.toOrNull = toOrNull;
@@ -170,7 +198,9 @@ final class FlatWalk {
         return;
       }
     }
-    open.push(new Level(below, joined(above.prefix, slashed), from, to));
+    Location at =
+        below == above.directory ? null : new Location(above.locationOrNull, below.name());
+    open.push(new Level(below, at, joined(above.prefix, slashed), from, to));
   }
 
   /** What comes behind {@code prefix}, or null if {@code key} does not begin with it. */
@@ -187,7 +217,12 @@ final class FlatWalk {
   }
 
   Bytes key() {
-    return Bytes.adopt(key);
+    return Bytes.adopt(prefix.length == 0 ? name : joined(prefix, name));
+  }
+
+  /** The directory of the current key, or null for the root. Not set for a range of one key. */
+  Location locationOrNull() {
+    return locationOrNull;
   }
 
   FileNode file() {
@@ -226,14 +261,15 @@ final class FlatWalk {
         continue;
       }
       level.step();
-      byte[] name = child.name();
+      name = child.name();
       if (name.length == 1 && name[0] == SLASH) {
         continue;
       }
       level.keep(child);
       file = child.fileOrNull();
       if (file != null && compareUnsigned(name, level.from) >= 0) {
-        key = counting ? NONE : joined(level.prefix, name);
+        prefix = level.prefix;
+        locationOrNull = level.locationOrNull;
         return true;
       }
     }

@@ -17,11 +17,6 @@ public record KeyChange(
     return new KeyChange(key, revision, told(key, afterOrNull), told(key, beforeOrNull));
   }
 
-  /** It would keep the old value from being forgotten. */
-  public KeyChange withoutPrevious() {
-    return new KeyChange(key, revision, now, Optional.empty());
-  }
-
   private static Optional<KeyValue> told(Bytes key, FileNode fileOrNull) {
     return Optional.ofNullable(fileOrNull).map(file -> KeyValue.of(key, file));
   }

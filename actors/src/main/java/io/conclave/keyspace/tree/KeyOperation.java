@@ -82,6 +82,17 @@ public sealed interface KeyOperation {
     public static Range of(KeyRange keys) {
       return new Range(keys, 0, Order.NONE, SortTarget.KEY, false, false, Bounds.NONE, Bounds.NONE);
     }
+
+    boolean isFiltered() {
+      return !modified.equals(Bounds.NONE) || !created.equals(Bounds.NONE);
+    }
+
+    /** Whether the revisions of a key are within the bounds. */
+    boolean matches(FileNode file) {
+      return !isFiltered()
+          || modified.allow(file.revisions().modified())
+              && created.allow(file.revisions().created());
+    }
   }
 
   /**

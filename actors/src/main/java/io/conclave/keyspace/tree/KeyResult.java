@@ -3,9 +3,14 @@ package io.conclave.keyspace.tree;
 import io.conclave.raft.core.Bytes;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
-/** What a {@link KeyOperation} has found or done. */
+/** The result of a {@link KeyOperation}. */
 public sealed interface KeyResult {
+  /** The weight in {@link #bytes} of a part that is lazy or deferred, and so of unknown size. */
+  long UNREAD_BYTES = 1 << 20;
+
   /**
    * A key as v3 shows it.
    *
@@ -13,15 +18,32 @@ public sealed interface KeyResult {
    */
   record KeyValue(Bytes key, Bytes value, Revisions revisions, long lease) {
     static KeyValue of(Bytes key, FileNode file) {
-      return new KeyValue(key, file.value(), file.revisions(), file.lease());
+      return of(key, file, true);
+    }
+
+    static KeyValue of(Bytes key, FileNode file, boolean withValue) {
+      Bytes value = withValue ? file.value() : Bytes.EMPTY;
+      return new KeyValue(key, value, file.revisions(), file.lease());
     }
 
     private long bytes() {
       return HistoryLimits.EVENT_BYTES + key.length() + (long) value.length();
     }
+
+    long copiedBytes() {
+      return copiedBytes(key.length(), value.length());
+    }
+
+    /** Returns the heap that one takes beside the tree, with which it shares a long value. */
+    static long copiedBytes(int keyLength, int valueLength) {
+      return HistoryLimits.EVENT_BYTES
+          + keyLength
+          + (valueLength < FileNode.SHARED_BYTES_MIN ? valueLength : 0L);
+    }
   }
 
   /**
+   * @param keys a {@link LazyList} if there are many
    * @param more the limit has cut some off
    * @param count of all keys in the range, whatever the limits are
    */
@@ -30,7 +52,7 @@ public sealed interface KeyResult {
   record Written(Optional<KeyValue> previous) implements KeyResult {}
 
   /**
-   * @param previous empty unless asked for
+   * @param previous empty unless requested; a {@link LazyList} if there are many
    */
   record Deleted(long count, List<KeyValue> previous) implements KeyResult {}
 
@@ -39,14 +61,45 @@ public sealed interface KeyResult {
    */
   record Decided(boolean succeeded, List<KeyResult> results) implements KeyResult {}
 
-  /** What it keeps from being freed, at most: others may hold the same values. */
+  /**
+   * A large range within a write. Every member applies the write, but only the one that responds
+   * needs the keys. It reads them later, outside the apply loop, from the tree of that moment.
+   */
+  record Deferred(Supplier<KeyResult> read) implements KeyResult {}
+
+  /** Returns this result with all {@link Deferred} parts read, which may take long. */
+  default KeyResult resolved() {
+    return switch (this) {
+      case Deferred deferred -> deferred.read.get();
+      case Decided(boolean succeeded, List<KeyResult> results) ->
+          new Decided(succeeded, results.stream().map(KeyResult::resolved).toList());
+      default -> this;
+    };
+  }
+
+  /** Returns the size of the keys and values in it, which it may share with the tree. */
   default long bytes() {
+    return sum(KeyValue::bytes, UNREAD_BYTES);
+  }
+
+  /** Returns the heap that it takes beside the tree. */
+  default long copiedBytes() {
+    return sum(KeyValue::copiedBytes, 0);
+  }
+
+  private long sum(ToLongFunction<KeyValue> each, long unread) {
     return HistoryLimits.EVENT_BYTES
         + switch (this) {
-          case Found found -> found.keys.stream().mapToLong(KeyValue::bytes).sum();
-          case Written written -> written.previous.map(KeyValue::bytes).orElse(0L);
-          case Deleted deleted -> deleted.previous.stream().mapToLong(KeyValue::bytes).sum();
-          case Decided decided -> decided.results.stream().mapToLong(KeyResult::bytes).sum();
+          case Found found -> sum(found.keys, each, unread);
+          case Written written -> written.previous.map(each::applyAsLong).orElse(0L);
+          case Deleted deleted -> sum(deleted.previous, each, unread);
+          case Decided decided ->
+              decided.results.stream().mapToLong(result -> result.sum(each, unread)).sum();
+          case Deferred deferred -> unread;
         };
+  }
+
+  private static long sum(List<KeyValue> keys, ToLongFunction<KeyValue> each, long unread) {
+    return keys instanceof LazyList ? unread : keys.stream().mapToLong(each).sum();
   }
 }

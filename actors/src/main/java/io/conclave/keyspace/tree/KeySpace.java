@@ -44,6 +44,9 @@ public final class KeySpace {
   /** Three hours of 10,000 writes a second; twenty of them fit into a number of 32 bits. */
   public static final long RESTORED_INDEX_JUMP = 100_000_000;
 
+  /** The result of a range is copied up to this size, and lazy above it. */
+  private static final long COPIED_BYTES_MAX = 64 << 10;
+
   private final long index;
   private final Stamp stamp;
   private final Directory root;
@@ -189,48 +192,21 @@ public final class KeySpace {
   }
 
   /**
-   * Answers what v3 reads, alone or in a transaction without changes.
+   * Carries out a v3 range, or a transaction without changes. The result has no deferred parts.
    *
    * @param operation one that {@link KeyOperation#isRead}
    */
   public Outcome read(KeyOperation operation) {
     require(operation.isRead(), "a read that writes");
-    return operation instanceof KeyOperation.Range range
-        ? new Outcome.Operated(RangeReader.read(root, range), index)
-        : new Transaction(new KeyWrites(this)).apply(operation);
-  }
-
-  /**
-   * What the answer to {@link #read} takes of the heap, estimated by looking at each key; it stops
-   * where that is more than {@code bytesMax}.
-   */
-  public long readBytes(KeyOperation operation, long bytesMax) {
-    return readBytes(operation, false, bytesMax);
-  }
-
-  /** The same of all keys that are looked at or counted, told or not. */
-  public long lookedAtBytes(KeyOperation operation, long bytesMax) {
-    return readBytes(operation, true, bytesMax);
-  }
-
-  private long readBytes(KeyOperation operation, boolean all, long bytesMax) {
-    return switch (operation) {
-      case KeyOperation.Range range when range.countOnly() && !all -> 0;
-      case KeyOperation.Range range ->
-          RangeReader.bytes(root, range.keys(), all ? 0 : range.limit(), bytesMax);
-      case KeyOperation.Txn txn -> {
-        long bytes = 0;
-        for (KeyOperation each : txn.success()) {
-          bytes += bytes > bytesMax ? 0 : readBytes(each, all, bytesMax);
-        }
-        for (KeyOperation each : txn.failure()) {
-          bytes += bytes > bytesMax ? 0 : readBytes(each, all, bytesMax);
-        }
-        yield bytes;
-      }
-      case KeyOperation.Put put -> 0;
-      case KeyOperation.DeleteRange delete -> 0;
-    };
+    long revision = revision();
+    if (operation instanceof KeyOperation.Range range) {
+      KeyResult found = RangeReader.read(root, range, COPIED_BYTES_MAX);
+      return new Outcome.Operated(found, revision, revision);
+    }
+    Outcome outcome = new Transaction(new KeyWrites(this), false).apply(operation);
+    return outcome instanceof Outcome.Operated operated
+        ? new Outcome.Operated(operated.result().resolved(), revision, revision)
+        : outcome;
   }
 
   /** Of all keys with their values and revisions as v3 shows them; equal for equal ones. */
@@ -252,6 +228,14 @@ public final class KeySpace {
   /** The store index: one for each change that ever took effect, of keys or of the cluster. */
   public long index() {
     return index;
+  }
+
+  /**
+   * The current revision of v3. It equals the {@link #index}, except after a write of several keys:
+   * that write takes one index for each key, and its revision is the first of them.
+   */
+  public long revision() {
+    return commandVersion() >= KeySpaceBatch.REVISION_VERSION ? changes.revisionAt(index) : index;
   }
 
   /** The highest cluster time that was applied, with the newest wall offset. */
@@ -354,7 +338,7 @@ public final class KeySpace {
 
   /** Whether the keys of an older revision can be told. */
   public boolean knows(long revision) {
-    return revision == index || changes.reaches(revision);
+    return revision == revision() || changes.reaches(revision);
   }
 
   /** The same with the keys of a tree that was made {@linkplain #at of an older revision}. */
@@ -442,7 +426,17 @@ public final class KeySpace {
 
   /** Whether {@code caller} may have a command of v3 carried out; reads are an operation, too. */
   public boolean allows(Caller caller, Command command) {
-    return new Rights(auth, leases).allow(new Command.Asked(caller, false, false, command));
+    return rights().allow(new Command.Asked(caller, false, false, command));
+  }
+
+  /** Whether {@code caller} may read all keys of a lease; true if there is no such lease. */
+  public boolean allowsKeysOf(Caller caller, long lease) {
+    return !auth.isEnabled() || rights().allowKeysOfLease(caller, lease, false);
+  }
+
+  /** Requests are checked by the latest rules, also while other members are not upgraded yet. */
+  private Rights rights() {
+    return new Rights(auth, leases, Rights.STRICT_VERSION);
   }
 
   /** All nodes but the root, depth first, children by name, for a snapshot. */

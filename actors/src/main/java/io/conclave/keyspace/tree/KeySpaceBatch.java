@@ -33,6 +33,15 @@ public final class KeySpaceBatch {
   /** The version from which leases expire by the {@link LeaseClock}, and no longer by a Sync. */
   public static final int LEASE_CLOCK_VERSION = 6;
 
+  /** From this command version on, deletes, transactions and leases have no size limit. */
+  public static final int UNLIMITED_VERSION = 6;
+
+  /**
+   * From this command version on, {@link KeySpace#revision} stays at the last write, and a
+   * compaction rejects only those watches that would miss a change.
+   */
+  public static final int REVISION_VERSION = 6;
+
   private final KeyWrites writes;
   private ClusterState cluster;
   private AuthState auth;
@@ -51,10 +60,15 @@ public final class KeySpaceBatch {
    *
    * @param events what watchers are told, in order; many for a {@link Command.Sync}, none for a
    *     refusal, a refresh or an internal change
+   * @param omitsEvents keys were deleted in bulk, without events: all v1 and v2 watches must end
    */
-  public record Applied(Outcome outcome, List<LiveEvent> events) {
+  public record Applied(Outcome outcome, List<LiveEvent> events, boolean omitsEvents) {
     public Applied {
       events = List.copyOf(events);
+    }
+
+    public Applied(Outcome outcome, List<LiveEvent> events) {
+      this(outcome, events, false);
     }
 
     /** What it keeps from being freed, at most: others may hold the same values. */
@@ -95,7 +109,7 @@ public final class KeySpaceBatch {
   }
 
   private boolean allows(Command.Asked asked) {
-    return new Rights(auth, writes.leases()).allow(asked);
+    return new Rights(auth, writes.leases(), cluster.commandVersion()).allow(asked);
   }
 
   private Outcome outcome(Command command) {
@@ -108,7 +122,8 @@ public final class KeySpaceBatch {
       case Command.CompareAndSwap swap -> writes.compareAndSwap(swap);
       case Command.Delete delete -> writes.delete(delete);
       case Command.CompareAndDelete delete -> writes.compareAndDelete(delete);
-      case Command.Operate(KeyOperation operation) -> new Transaction(writes).apply(operation);
+      case Command.Operate(KeyOperation operation) ->
+          new Transaction(writes, cluster.commandVersion() < UNLIMITED_VERSION).apply(operation);
       case Command.Grant grant -> writes.grant(grant);
       case Command.Revoke(long lease) -> writes.revoke(lease);
       case Command.KeepAlive(List<Long> leases) -> writes.renew(leases);
@@ -178,7 +193,7 @@ public final class KeySpaceBatch {
   }
 
   private Applied applied(Outcome outcome) {
-    return new Applied(outcome, writes.events());
+    return new Applied(outcome, writes.events(), writes.omitsEvents());
   }
 
   /** Without effect if the member was removed meanwhile. */

@@ -41,6 +41,12 @@ final class KeyWrites {
 
   private long revision;
 
+  /** The last of the indexes that the changes at {@link #revision} took. */
+  private long revisionEnd;
+
+  private int version;
+  private boolean omitsEvents;
+
   KeyWrites(KeySpace before) {
     this.tree = new TreeEdit(before.root());
     this.counts = before.stats().counts();
@@ -49,7 +55,10 @@ final class KeyWrites {
     this.changes = before.changes();
     this.keepsChanges = before.commandVersion() >= KeySpaceBatch.LEASE_VERSION;
     this.index = before.index();
+    this.revision = before.revision();
+    this.revisionEnd = index;
     this.now = before.stamp();
+    this.version = before.commandVersion();
   }
 
   /**
@@ -57,6 +66,8 @@ final class KeyWrites {
    */
   void begin(Stamp stampOfEntry, int version) {
     now = stampOfEntry;
+    this.version = version;
+    omitsEvents = false;
     keepsRevisions = version >= KeySpaceBatch.OPERATE_VERSION;
     syncEndsLeases = version < KeySpaceBatch.LEASE_CLOCK_VERSION;
     if (!keepsChanges) {
@@ -68,6 +79,21 @@ final class KeyWrites {
 
   long index() {
     return index;
+  }
+
+  /** See {@link KeySpace#revision}. */
+  long revision() {
+    return version >= KeySpaceBatch.REVISION_VERSION && index == revisionEnd ? revision : index;
+  }
+
+  /** See {@link TreeEdit#frozenRoot}. */
+  Directory frozenRoot() {
+    return tree.frozenRoot();
+  }
+
+  /** See {@link KeySpaceBatch.Applied#omitsEvents}. */
+  boolean omitsEvents() {
+    return omitsEvents;
   }
 
   Directory root() {
@@ -85,7 +111,10 @@ final class KeyWrites {
 
   KeySpace seal(Stamp stamp, ClusterState cluster, AuthState auth) {
     rememberChanges();
-    ChangeHistory known = keepsChanges ? changes : ChangeHistory.notKept(history, tree.root());
+    ChangeHistory known =
+        keepsChanges
+            ? changes.releasedAt(stamp.clusterTime())
+            : ChangeHistory.notKept(history, tree.root());
     return new KeySpace(
         index, stamp, tree.root(), leases, history, known, StoreStats.of(counts), cluster, auth);
   }
@@ -98,6 +127,7 @@ final class KeyWrites {
         revision = at;
       }
       changed.add(part);
+      revisionEnd = index;
     }
   }
 
@@ -113,15 +143,15 @@ final class KeyWrites {
   }
 
   Outcome compact(long to) {
-    if (to > index) {
+    if (to > revision()) {
       return Outcome.Unfit.FUTURE_REVISION;
     }
     if (to <= changes.compacted()) {
       return Outcome.Unfit.COMPACTED;
     }
     rememberChanges();
-    changes = changes.compact(to);
-    return new Outcome.Done(index);
+    changes = changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
+    return new Outcome.Done(revision());
   }
 
   Outcome set(Command.Set set) {
@@ -323,7 +353,7 @@ final class KeyWrites {
     Lease lease =
         Lease.of(grant.lease(), grant.seconds()).renewed(now.clusterTime(), leases.clock());
     leases = leases.with(lease, leasesOwner);
-    return new Outcome.Done(index);
+    return new Outcome.Done(revision());
   }
 
   Outcome revoke(long id) {
@@ -332,13 +362,17 @@ final class KeyWrites {
       return Outcome.Unfit.LEASE_NOT_FOUND;
     }
     end(lease);
-    return new Outcome.Done(index);
+    return new Outcome.Done(revision());
   }
 
   private void end(Lease lease) {
     long at = index + 1;
-    for (Bytes key : lease.keys()) {
-      remove(key, at);
+    if (lease.isLarge() && version >= KeySpaceBatch.UNLIMITED_VERSION) {
+      removeInBulk(BulkDelete.ofLease(tree.root(), lease.id()), at);
+    } else {
+      for (Bytes key : lease.keys()) {
+        remove(key, at);
+      }
     }
     leases = leases.without(leases.findOrNull(lease.id()), leasesOwner);
   }
@@ -352,7 +386,7 @@ final class KeyWrites {
       }
       seconds.add(lease == null ? 0 : lease.seconds());
     }
-    return new Outcome.Renewed(seconds, index);
+    return new Outcome.Renewed(seconds, revision());
   }
 
   /**
@@ -392,6 +426,29 @@ final class KeyWrites {
   /** As v3 deletes a key, which exists. */
   void remove(Bytes key, long at) {
     removeKey(key, Counter.DELETE_SUCCESS, Action.DELETE, at);
+  }
+
+  /** Deletes a range that is not empty in a single change, and returns the number of its keys. */
+  long removeInBulk(KeyRange keys, long at) {
+    BulkDelete.Split split = BulkDelete.ofRange(tree.root(), keys);
+    leases = leases.withoutKeys(split.deleted(), leasesOwner);
+    removeInBulk(split, at);
+    return split.deleted().keys();
+  }
+
+  /** There is no v2 event for each key, so v2 watches have to start again with a read. */
+  private void removeInBulk(BulkDelete.Split split, long at) {
+    count(Counter.DELETE_SUCCESS);
+    index++;
+    tree.replaceRoot(split.kept());
+    change(at, new RevisionChanges.Removed(split.deleted()));
+    Directory bare = (Directory) split.deleted().childOrNull(FlatKey.BARE);
+    if (bare != null && bare.keys() == split.deleted().keys()) {
+      history = history.append(null); // v2 sees no key without a leading slash
+    } else {
+      history = EventHistory.startingAfter(index, history.limits());
+      omitsEvents = true;
+    }
   }
 
   private void removeKey(Bytes key, Counter counter, Action action, long at) {

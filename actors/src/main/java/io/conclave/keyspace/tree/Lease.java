@@ -3,12 +3,13 @@ package io.conclave.keyspace.tree;
 import io.conclave.raft.core.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** What keeps keys of v3 alive: they go together when it ends. An immutable value. */
 public final class Lease {
   /**
-   * Most bytes of the keys of one lease, as they take them of the heap: some 40,000. They are
-   * deleted in one step, for which every member interrupts all else.
+   * A lease whose key names take more heap than this, some 40,000 keys, is large: its keys are
+   * deleted in bulk. Before command version 6 a large lease takes no further keys.
    */
   static final long KEY_BYTES_MAX = 2 << 20;
 
@@ -94,6 +95,25 @@ public final class Lease {
     return all;
   }
 
+  /** Returns the same keys without copying them into a list. */
+  public LazyList<Bytes> lazyKeys() {
+    int count = 0;
+    for (byte[] _ : keys) {
+      count++;
+    }
+    return new LazyList<>(count, () -> LazyList.map(keys.iterator(), Bytes::adopt));
+  }
+
+  /** Returns the smallest range that holds all keys, without visiting them; empty for no keys. */
+  public Optional<KeyRange> span() {
+    return keys.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new KeyRange(
+                Bytes.adopt(keys.iterator().next()),
+                Bytes.adopt(keys.last()).concat(Bytes.adopt(new byte[1]))));
+  }
+
   /** True if both are granted and end alike; the tree tells which keys they have. */
   @Override
   public boolean equals(Object other) {
@@ -110,7 +130,8 @@ public final class Lease {
     return Long.hashCode(id);
   }
 
-  boolean isFull() {
+  /** See {@link #KEY_BYTES_MAX}. */
+  public boolean isLarge() {
     return keyBytes > KEY_BYTES_MAX;
   }
 

@@ -117,6 +117,10 @@ final class Leases implements Iterable<Lease> {
   Leases withoutKeys(Bytes key, Node node, Object owner) {
     List<byte[]> names = new ArrayList<>();
     FlatKey.names(key).forEachRemaining(names::add);
+    return withoutKeys(node, names, owner);
+  }
+
+  private Leases withoutKeys(Node node, List<byte[]> names, Object owner) {
     Leases[] left = {this};
     forEachKey(
         node,
@@ -124,6 +128,11 @@ final class Leases implements Iterable<Lease> {
         (gone, lease) ->
             left[0] = left[0].with(left[0].findOrNull(lease).without(gone, owner), owner));
     return left[0];
+  }
+
+  /** Without all keys of {@code root}, which the tree no longer holds. */
+  Leases withoutKeys(Directory root, Object owner) {
+    return withoutKeys(root, new ArrayList<>(), owner);
   }
 
   /** With all keys of {@code root}; none is known here yet. */

@@ -126,6 +126,11 @@ final class OrderedMap<E> implements Iterable<E> {
     return at > 0 ? entry(node, at) : null;
   }
 
+  /** The entry with the greatest name; the map must not be empty. */
+  E last() {
+    return last(root);
+  }
+
   /** The map with {@code entry} under {@code name}, which must be its own, replacing another. */
   OrderedMap<E> with(byte[] name, E entry, Object owner) {
     Object[] changed = put(root, name, entry, owner, true);
@@ -267,11 +272,15 @@ final class OrderedMap<E> implements Iterable<E> {
 
   /** True if {@code entry} is the very last one below {@code node}. */
   private boolean endsWith(Object[] node, E entry) {
+    return last(node) == entry;
+  }
+
+  private E last(Object[] node) {
     Object[] at = node;
     while (!isLeaf(at)) {
       at = (Object[]) at[width(at)];
     }
-    return at[at.length - 1] == entry;
+    return entry(at, at.length - 1);
   }
 
   /** The position of the entry of that name in a leaf, or minus the one where it belongs. */

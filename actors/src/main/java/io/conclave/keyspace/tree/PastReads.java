@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 
 /**
  * What an operation reads at older revisions. The log knows nothing of it: to make an old tree can
@@ -47,38 +48,29 @@ public final class PastReads {
   }
 
   /**
-   * @param result of the operation {@linkplain #without without} them
+   * Reads the older revisions of both branches, which may take long.
+   *
    * @param trees of all {@link #revisions}
+   * @return puts them into the result of the operation {@linkplain #without without} them
    */
-  public static KeyResult with(
-      KeyOperation operation, KeyResult result, Map<Long, KeySpace> trees) {
-    return switch (operation) {
-      case Range range when range.revision() > 0 ->
-          RangeReader.read(trees.get(range.revision()).root(), range);
-      case Txn txn when result instanceof KeyResult.Decided decided -> {
-        List<KeyResult> results = new ArrayList<>();
-        Iterator<KeyResult> rest = decided.results().iterator();
-        for (KeyOperation each : decided.succeeded() ? txn.success() : txn.failure()) {
-          results.add(with(each, rest.next(), trees));
-        }
-        yield new KeyResult.Decided(decided.succeeded(), results);
-      }
-      default -> result;
+  public static UnaryOperator<KeyResult> read(KeyOperation operation, Map<Long, KeySpace> trees) {
+    if (operation instanceof Range range && range.revision() > 0) {
+      Directory root = trees.get(range.revision()).root();
+      KeyResult found = RangeReader.read(root, range, Transaction.COPIED_BYTES_MAX);
+      return placeholder -> found;
+    }
+    if (!(operation instanceof Txn txn)) {
+      return result -> result;
+    }
+    var success = txn.success().stream().map(each -> read(each, trees)).toList();
+    var failure = txn.failure().stream().map(each -> read(each, trees)).toList();
+    return result -> {
+      KeyResult.Decided decided = (KeyResult.Decided) result;
+      Iterator<KeyResult> parts = decided.results().iterator();
+      List<KeyResult> results = new ArrayList<>();
+      (decided.succeeded() ? success : failure)
+          .forEach(complete -> results.add(complete.apply(parts.next())));
+      return new KeyResult.Decided(decided.succeeded(), results);
     };
-  }
-
-  /** What they tell takes so much of the heap at most, as {@link KeySpace#readBytes} counts. */
-  public static long bytes(KeyOperation operation, Map<Long, KeySpace> trees, long bytesMax) {
-    return switch (operation) {
-      case Range range when range.revision() > 0 ->
-          trees.get(range.revision()).readBytes(range, bytesMax);
-      case Txn txn -> bytes(txn.success(), trees, bytesMax) + bytes(txn.failure(), trees, bytesMax);
-      default -> 0;
-    };
-  }
-
-  private static long bytes(
-      List<KeyOperation> operations, Map<Long, KeySpace> trees, long bytesMax) {
-    return operations.stream().mapToLong(each -> bytes(each, trees, bytesMax)).sum();
   }
 }

@@ -1,122 +1,150 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.keyspace.tree.KeyOperation.Bounds;
 import io.conclave.keyspace.tree.KeyOperation.Order;
 import io.conclave.keyspace.tree.KeyOperation.Range;
 import io.conclave.keyspace.tree.KeyOperation.SortTarget;
 import io.conclave.keyspace.tree.KeyResult.Found;
 import io.conclave.keyspace.tree.KeyResult.KeyValue;
-import io.conclave.raft.core.Bytes;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
-import java.util.PriorityQueue;
+import java.util.NoSuchElementException;
+import java.util.function.ToLongFunction;
 
-/** Looks keys up for v3. */
+/**
+ * Reads v3 ranges from a tree. A small result is copied. A large one is a {@link LazyList} that
+ * reads the tree again when the response is sent, so no result is too large for the heap.
+ */
 final class RangeReader {
-  private static final long KEYS_MAX = Integer.MAX_VALUE;
+  /** Ranges with more keys count as the whole store when the memory for a sort is estimated. */
+  private static final int COUNTED_KEYS_MAX = 256;
 
   private RangeReader() {}
 
-  /** Copies a value only if it is told. */
-  private record Entry(Bytes key, FileNode file) {
-    private Revisions revisions() {
-      return file.revisions();
+  /**
+   * @param root must not change while the result is in use
+   * @param copiedBytesMax a result that would take more heap is lazy
+   */
+  static Found read(Directory root, Range range, long copiedBytesMax) {
+    if (range.keys().isOneKey()) {
+      return readOne(root, range);
     }
-  }
-
-  static Found read(Directory root, Range range) {
-    FlatWalk walk = new FlatWalk(root, range.keys());
+    long count = new FlatWalk(root, range.keys()).countRest();
     if (range.countOnly()) {
-      return new Found(List.of(), false, walk.countRest());
+      return new Found(List.of(), false, count);
     }
-    long limit = range.limit() > 0 ? Math.min(range.limit(), KEYS_MAX) : KEYS_MAX;
-    boolean all =
-        range.order() != Order.NONE
-            || !range.modified().equals(Bounds.NONE)
-            || !range.created().equals(Bounds.NONE);
-    return all ? best(walk, range, limit) : first(walk, range, limit);
+    long limit = range.limit() > 0 ? Math.min(range.limit(), count) : count;
+    long matches = range.isFiltered() ? countMatches(root, range, limit + 1) : count;
+    int size = (int) Math.min(limit, matches);
+    // With a sort target but neither an order nor a filter, etcd sorts only what it has fetched.
+    long scannedMax = range.order() == Order.NONE && !range.isFiltered() ? limit + 1 : count;
+    List<KeyValue> keys =
+        new LazyList<>(
+            size,
+            () ->
+                isSorted(range)
+                    ? new SortedKeys(root, range, size, scannedMax)
+                    : inKeyOrder(root, range, size));
+    return new Found(copiedIfSmall(keys, copiedBytesMax), matches > limit, count);
   }
 
-  /** As etcd, it sorts only what it has looked at: with a limit, but no order, that is little. */
-  private static Found first(FlatWalk walk, Range range, long limit) {
-    List<Entry> found = new ArrayList<>();
-    while (found.size() <= limit && walk.next()) {
-      found.add(new Entry(walk.key(), walk.file()));
-    }
-    boolean more = found.size() > limit;
-    long count = found.size() + walk.countRest();
-    if (range.target() != SortTarget.KEY) {
-      found.sort(order(range));
-    }
-    return new Found(told(more ? found.subList(0, (int) limit) : found, range), more, count);
+  private static Found readOne(Directory root, Range range) {
+    FileNode file = FlatKey.fileOrNull(root, range.keys().key());
+    return file == null || range.countOnly() || !range.matches(file)
+        ? new Found(List.of(), false, file == null ? 0 : 1)
+        : new Found(List.of(KeyValue.of(range.keys().key(), file, !range.keysOnly())), false, 1);
   }
 
-  /** Looks at all keys, and holds no more than it tells. */
-  private static Found best(FlatWalk walk, Range range, long limit) {
-    Comparator<Entry> order = order(range);
-    PriorityQueue<Entry> best = new PriorityQueue<>(order.reversed());
-    long count = 0;
-    long within = 0;
-    for (; walk.next(); count++) {
-      if (isWithin(range, walk.file().revisions())) {
-        within++;
-        best.add(new Entry(walk.key(), walk.file()));
-        if (best.size() > limit) {
-          best.remove();
-        }
+  private static long countMatches(Directory root, Range range, long matchesMax) {
+    FlatWalk walk = new FlatWalk(root, range.keys());
+    long matches = 0;
+    while (matches < matchesMax && walk.next()) {
+      matches += range.matches(walk.file()) ? 1 : 0;
+    }
+    return matches;
+  }
+
+  private static boolean isSorted(Range range) {
+    return range.target() != SortTarget.KEY || range.order() == Order.DESCEND;
+  }
+
+  private static Iterator<KeyValue> inKeyOrder(Directory root, Range range, int size) {
+    FlatWalk walk = new FlatWalk(root, range.keys());
+    return new Iterator<>() {
+      private int remaining = size;
+
+      @Override
+      public boolean hasNext() {
+        return remaining > 0;
       }
+
+      @Override
+      public KeyValue next() {
+        while (remaining > 0 && walk.next()) {
+          if (range.matches(walk.file())) {
+            remaining--;
+            return KeyValue.of(walk.key(), walk.file(), !range.keysOnly());
+          }
+        }
+        throw new NoSuchElementException();
+      }
+    };
+  }
+
+  private static List<KeyValue> copiedIfSmall(List<KeyValue> lazy, long bytesMax) {
+    if (lazy.size() > bytesMax / HistoryLimits.EVENT_BYTES) {
+      return lazy;
     }
-    return new Found(told(best.stream().sorted(order).toList(), range), within > limit, count);
+    List<KeyValue> copy = new ArrayList<>(lazy.size());
+    long bytes = 0;
+    for (KeyValue each : lazy) {
+      bytes += each.copiedBytes();
+      if (bytes > bytesMax) {
+        return lazy;
+      }
+      copy.add(each);
+    }
+    return copy;
   }
 
-  private static List<KeyValue> told(List<Entry> found, Range range) {
-    return found.stream()
-        .map(
-            entry ->
-                range.keysOnly()
-                    ? new KeyValue(entry.key, Bytes.EMPTY, entry.revisions(), entry.file.lease())
-                    : KeyValue.of(entry.key, entry.file))
-        .toList();
-  }
-
-  /** All of them, with their values. */
-  static List<KeyValue> read(Directory root, KeyRange keys) {
-    return read(root, Range.of(keys)).keys();
+  /** Returns an upper bound of the heap that sorting the result takes, in constant time. */
+  static long sortBytes(Directory root, Range range) {
+    if (!isSorted(range) || range.countOnly() || range.keys().isOneKey()) {
+      return 0;
+    }
+    long counted = sum(root, range.keys(), walk -> 1, COUNTED_KEYS_MAX);
+    long keys = counted > COUNTED_KEYS_MAX ? root.keys() : counted;
+    return SortedKeys.heapBytes(range.limit() > 0 ? Math.min(range.limit(), keys) : keys);
   }
 
   /**
-   * What the keys take of the heap when they are told, estimated.
+   * Returns the size of all keys and values in a range, with a fixed overhead for each key.
    *
-   * @param bytesMax where it stops to count
+   * @param bytesMax counting stops above this size
    */
-  static long bytes(Directory root, KeyRange keys, long limit, long bytesMax) {
+  static long bytes(Directory root, KeyRange keys, long bytesMax) {
+    return sum(
+        root,
+        keys,
+        walk -> HistoryLimits.EVENT_BYTES + walk.key().length() + (long) walk.file().valueLength(),
+        bytesMax);
+  }
+
+  /** Like {@link #bytes}, but without the values that a result shares with the tree. */
+  static long copiedBytes(Directory root, KeyRange keys, long bytesMax) {
+    return sum(
+        root,
+        keys,
+        walk -> KeyValue.copiedBytes(walk.key().length(), walk.file().valueLength()),
+        bytesMax);
+  }
+
+  private static long sum(Directory root, KeyRange keys, ToLongFunction<FlatWalk> each, long max) {
     FlatWalk walk = new FlatWalk(root, keys);
-    long bytes = 0;
-    for (long left = limit > 0 ? limit : Long.MAX_VALUE; left > 0 && bytes < bytesMax; left--) {
-      if (!walk.next()) {
-        break;
-      }
-      bytes += HistoryLimits.EVENT_BYTES + walk.key().length() + (long) walk.file().valueLength();
+    long sum = 0;
+    while (sum <= max && walk.next()) {
+      sum += each.applyAsLong(walk);
     }
-    return bytes;
-  }
-
-  private static boolean isWithin(Range range, Revisions revisions) {
-    return range.modified().allow(revisions.modified())
-        && range.created().allow(revisions.created());
-  }
-
-  /** Of equal ones the first key comes first. */
-  private static Comparator<Entry> order(Range range) {
-    Comparator<Entry> order =
-        switch (range.target()) {
-          case KEY -> Comparator.comparing(Entry::key);
-          case VERSION -> Comparator.comparingLong(entry -> entry.revisions().version());
-          case CREATE -> Comparator.comparingLong(entry -> entry.revisions().created());
-          case MOD -> Comparator.comparingLong(entry -> entry.revisions().modified());
-          case VALUE -> Comparator.comparing(entry -> entry.file.value());
-        };
-    return (range.order() == Order.DESCEND ? order.reversed() : order).thenComparing(Entry::key);
+    return sum;
   }
 }

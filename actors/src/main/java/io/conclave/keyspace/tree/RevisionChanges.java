@@ -2,6 +2,7 @@ package io.conclave.keyspace.tree;
 
 import io.conclave.raft.core.Bytes;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -21,6 +22,9 @@ public final class RevisionChanges {
   /** What is remembered: nodes that the tree has or had, and no copies. */
   sealed interface Part {
     long bytes();
+
+    /** The size of what it has replaced or deleted. */
+    long replacedBytes();
   }
 
   static final class Changed implements Part {
@@ -53,10 +57,15 @@ public final class RevisionChanges {
           + (long) (after == null ? 0 : afterOrNull().valueLength())
           + (before == null ? 0 : beforeOrNull().valueLength());
     }
+
+    @Override
+    public long replacedBytes() {
+      return before == null ? 0 : beforeOrNull().heapBytes();
+    }
   }
 
   /**
-   * However many keys v2 removes with their directory, it takes one step.
+   * Any number of keys that were deleted in one step: a v2 directory, or a {@link BulkDelete}.
    *
    * @param root of a tree with nothing else in it
    */
@@ -71,10 +80,28 @@ public final class RevisionChanges {
     public long bytes() {
       return root.heapBytes();
     }
+
+    @Override
+    public long replacedBytes() {
+      return bytes();
+    }
   }
 
   public long revision() {
     return revision;
+  }
+
+  /** Each part takes one store index, beginning with the revision. */
+  public long lastIndex() {
+    return revision + parts.size() - 1;
+  }
+
+  long replacedBytes() {
+    long replaced = 0;
+    for (Part part : parts) {
+      replaced += part.replacedBytes();
+    }
+    return replaced;
   }
 
   /** What it counts against the limit of the history. */
@@ -82,24 +109,69 @@ public final class RevisionChanges {
     return bytes;
   }
 
-  /** Tells the changes of {@code keys}, in the order in which they were made. */
-  public void forEach(KeyRange keys, Consumer<KeyChange> told) {
-    for (Part part : parts) {
-      switch (part) {
-        case Changed changed -> {
-          if (keys.contains(changed.key)) {
-            told.accept(
-                KeyChange.of(revision, changed.key, changed.afterOrNull(), changed.beforeOrNull()));
+  /** Passes the changes of {@code keys} to {@code action}, in the order in which they were made. */
+  public void forEach(KeyRange keys, Consumer<KeyChange> action) {
+    iterator(keys, true, true, true).forEachRemaining(action);
+  }
+
+  /**
+   * Returns the puts or deletes of {@code keys}, or both, in the order in which they were made.
+   *
+   * @param previous include the values before the changes
+   */
+  public Iterator<KeyChange> iterator(
+      KeyRange keys, boolean puts, boolean deletes, boolean previous) {
+    return new Iterator<>() {
+      private final Iterator<Part> rest = parts.iterator();
+      private FlatWalk removedOrNull;
+      private KeyChange nextOrNull = findNext();
+
+      private KeyChange findNext() {
+        while (removedOrNull == null || !removedOrNull.next()) {
+          if (!rest.hasNext()) {
+            return null;
+          }
+          switch (rest.next()) {
+            case Changed one -> {
+              if ((one.after == null ? deletes : puts) && keys.contains(one.key)) {
+                FileNode before = previous ? one.beforeOrNull() : null;
+                return KeyChange.of(revision, one.key, one.afterOrNull(), before);
+              }
+            }
+            case Removed(Directory root) ->
+                removedOrNull = deletes ? new FlatWalk(root, keys) : null;
           }
         }
-        case Removed(Directory root) -> {
-          FlatWalk walk = new FlatWalk(root, keys);
-          while (walk.next()) {
-            told.accept(KeyChange.of(revision, walk.key(), null, walk.file()));
-          }
-        }
+        FileNode before = previous ? removedOrNull.file() : null;
+        return KeyChange.of(revision, removedOrNull.key(), null, before);
       }
+
+      @Override
+      public boolean hasNext() {
+        return nextOrNull != null;
+      }
+
+      @Override
+      public KeyChange next() {
+        KeyChange next = Optional.ofNullable(nextOrNull).orElseThrow();
+        nextOrNull = findNext();
+        return next;
+      }
+    };
+  }
+
+  /** Returns the number of elements of {@link #iterator} without visiting the deleted keys. */
+  public int count(KeyRange keys, boolean puts, boolean deletes) {
+    long count = 0;
+    for (Part part : parts) {
+      count +=
+          switch (part) {
+            case Changed one ->
+                (one.after == null ? deletes : puts) && keys.contains(one.key) ? 1 : 0;
+            case Removed(Directory root) -> deletes ? new FlatWalk(root, keys).countRest() : 0;
+          };
     }
+    return (int) count;
   }
 
   /** How many there are; known without counting. */

@@ -5,13 +5,17 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Scope;
 import io.conclave.raft.core.Bytes;
-import java.util.List;
 
 /**
  * Who may do what with keys, by the users and leases of one moment. What v3 does is judged as etcd
  * 3.4 judges it.
+ *
+ * @param commandVersion selects the rules, because a log entry keeps the outcome that it had
  */
-record Rights(AuthState auth, Leases leases) {
+record Rights(AuthState auth, Leases leases, int commandVersion) {
+  /** From this command version on, a compaction needs root, and a revocation needs a user. */
+  static final int STRICT_VERSION = 6;
+
   private static final Bytes SLASH = Bytes.utf8("/");
 
   boolean allow(Command.Asked asked) {
@@ -27,9 +31,14 @@ record Rights(AuthState auth, Leases leases) {
           case Command.CompareAndDelete delete -> allow(asked, delete.key());
           case Command.Operate(KeyOperation operation) -> allow(caller, operation);
           case Command.Grant grant -> AccessRule.allowsLeases(auth, caller);
-          case Command.Revoke(long lease) -> allowChange(caller, lease);
+          case Command.Revoke(long lease) ->
+              allowChange(caller, lease)
+                  && (commandVersion < STRICT_VERSION || AccessRule.allowsLeases(auth, caller));
           case Command.KeepAlive renewal -> true;
-          case Command.Compact compact -> AccessRule.allowsLeases(auth, caller);
+          case Command.Compact compact ->
+              commandVersion < STRICT_VERSION
+                  ? AccessRule.allowsLeases(auth, caller)
+                  : AccessRule.isRoot(auth, caller);
           case Command.ChangeAuth change -> AccessRule.isRoot(auth, caller);
           case Command.Sync sync -> true;
           case Command.RaiseVersion raise -> true;
@@ -71,11 +80,14 @@ record Rights(AuthState auth, Leases leases) {
    * others could no longer end it.
    */
   private boolean allowChange(Caller caller, long id) {
+    return allowKeysOfLease(caller, id, true);
+  }
+
+  /** Whether {@code caller} may read, or write, all keys of a lease. */
+  boolean allowKeysOfLease(Caller caller, long id, boolean write) {
     Lease lease = leases.findOrNull(id);
-    List<Bytes> keys = lease == null ? List.of() : lease.keys();
-    return keys.isEmpty()
-        || allow(caller, new KeyRange(keys.getFirst(), keys.getLast()), true)
-            && allow(caller, KeyRange.of(keys.getLast()), true)
-        || keys.stream().allMatch(key -> allow(caller, KeyRange.of(key), true));
+    return lease == null
+        || lease.span().map(span -> allow(caller, span, write)).orElse(true)
+        || lease.lazyKeys().stream().allMatch(key -> allow(caller, KeyRange.of(key), write));
   }
 }

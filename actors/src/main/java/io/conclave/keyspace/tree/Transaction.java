@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * One request of v3 for keys, done in one step. Everything is compared, and refused if it has to
@@ -22,35 +23,52 @@ import java.util.Optional;
  * outer one has put, as in etcd.
  *
  * <p>Each change takes an index, because v2 tells them one by one. For v3 all are made at the first
- * of these.
+ * of these. A delete of very many keys is a single change.
  */
 final class Transaction {
+  /** A range within a transaction is copied into the result up to this size. */
+  static final long COPIED_BYTES_MAX = 4 << 10;
+
   /**
-   * Of the keys that it looks at, all of which may be deleted or told. Every member has to do that
-   * before it can do anything else.
+   * Limit on the size of the keys that one transaction deletes one by one, with an index and a v2
+   * event each. Before command version 6 it also limits all keys and values that a write visits.
    */
   static final long BYTES_MAX = 32 << 20;
 
+  /** Comparisons block the apply loop: they may visit each key this often on average, plus: */
+  private static final long VISITS_PER_KEY = 4;
+
+  private static final long VISITS_EXTRA = 1_000_000;
+
   private final KeyWrites writes;
   private final long revision;
+  private final boolean limitsBytes;
 
   /** Of the transactions in the order in which they are done. */
   private final Deque<Boolean> decisions = new ArrayDeque<>();
 
-  private long bytes;
+  private long scannedBytes;
+  private long visitsLeft;
+  private long deletedBytes;
 
-  Transaction(KeyWrites writes) {
+  /**
+   * @param limitsBytes refuse what members before command version 6 refuse
+   */
+  Transaction(KeyWrites writes, boolean limitsBytes) {
     this.writes = writes;
     this.revision = writes.index() + 1;
+    this.limitsBytes = limitsBytes;
+    this.visitsLeft = VISITS_EXTRA + VISITS_PER_KEY * writes.root().keys();
   }
 
   Outcome apply(KeyOperation operation) {
+    long before = writes.revision();
     Optional<Unfit> problem = decide(operation);
     if (problem.isPresent()) {
       return problem.get();
     }
     KeyResult result = perform(operation);
-    return new Outcome.Operated(result, Math.min(revision, writes.index()));
+    return new Outcome.Operated(result, writes.index() < revision ? before : revision, before);
   }
 
   private Optional<Unfit> decide(KeyOperation operation) {
@@ -66,7 +84,7 @@ final class Transaction {
         if (put.lease() != 0 && lease == null) {
           return Optional.of(Unfit.LEASE_NOT_FOUND);
         }
-        if (lease != null && lease.isFull()) {
+        if (limitsBytes && lease != null && lease.isLarge()) {
           return Optional.of(Unfit.LEASE_FULL);
         }
       }
@@ -74,29 +92,37 @@ final class Transaction {
         boolean holds = txn.compares().stream().allMatch(this::holds);
         decisions.add(holds);
         for (KeyOperation each : holds ? txn.success() : txn.failure()) {
-          Optional<Unfit> problem = bytes > BYTES_MAX ? Optional.empty() : decide(each);
+          Optional<Unfit> problem = isTooLarge() ? Optional.empty() : decide(each);
           if (problem.isPresent()) {
             return problem;
           }
         }
       }
     }
-    return bytes > BYTES_MAX ? Optional.of(Unfit.TOO_LARGE) : Optional.empty();
+    return isTooLarge() ? Optional.of(Unfit.TOO_LARGE) : Optional.empty();
   }
 
   private void lookAt(KeyRange keys) {
-    bytes += RangeReader.bytes(writes.root(), keys, 0, BYTES_MAX);
+    if (limitsBytes) {
+      // Counting stops on reaching the limit, not above it: old entries must keep their outcome.
+      scannedBytes += RangeReader.bytes(writes.root(), keys, BYTES_MAX - 1);
+    }
+  }
+
+  private boolean isTooLarge() {
+    return scannedBytes > BYTES_MAX || visitsLeft < 0;
   }
 
   private boolean holds(Compare compare) {
     lookAt(compare.keys());
-    if (bytes > BYTES_MAX) {
+    if (isTooLarge()) {
       return false;
     }
     FlatWalk walk = new FlatWalk(writes.root(), compare.keys());
     boolean any = false;
     while (walk.next()) {
       any = true;
+      visitsLeft--;
       if (!holds(compare, walk.file())) {
         return false;
       }
@@ -134,7 +160,7 @@ final class Transaction {
 
   private KeyResult perform(KeyOperation operation) {
     return switch (operation) {
-      case Range range -> RangeReader.read(writes.root(), range);
+      case Range range -> read(range, found -> found);
       case Put put -> put(put);
       case DeleteRange delete -> delete(delete);
       case Txn txn -> {
@@ -159,11 +185,43 @@ final class Transaction {
             : Optional.empty());
   }
 
-  private KeyResult delete(DeleteRange delete) {
-    List<KeyValue> previous = RangeReader.read(writes.root(), delete.keys());
-    for (KeyValue each : previous) {
-      writes.remove(each.key(), revision);
+  /** Reads a small range at once, and defers a large one. */
+  private KeyResult read(Range range, Function<KeyResult.Found, KeyResult> result) {
+    if (range.keys().isOneKey()
+        || RangeReader.copiedBytes(writes.root(), range.keys(), COPIED_BYTES_MAX)
+            <= COPIED_BYTES_MAX) {
+      return result.apply(RangeReader.read(writes.root(), range, COPIED_BYTES_MAX));
     }
-    return new KeyResult.Deleted(previous.size(), delete.previous() ? previous : List.of());
+    Directory root = writes.frozenRoot();
+    return new KeyResult.Deferred(
+        () -> result.apply(RangeReader.read(root, range, COPIED_BYTES_MAX)));
+  }
+
+  private KeyResult delete(DeleteRange delete) {
+    if (!delete.previous()) {
+      return new KeyResult.Deleted(delete(delete.keys()), List.of());
+    }
+    KeyResult result =
+        read(Range.of(delete.keys()), found -> new KeyResult.Deleted(found.count(), found.keys()));
+    delete(delete.keys());
+    return result;
+  }
+
+  /** Returns the number of deleted keys. */
+  private long delete(KeyRange range) {
+    long bytesMax = Math.max(COPIED_BYTES_MAX, BYTES_MAX - deletedBytes);
+    if (!limitsBytes && !range.isOneKey()) {
+      long bytes = RangeReader.copiedBytes(writes.root(), range, bytesMax);
+      if (bytes > bytesMax) {
+        return writes.removeInBulk(range, revision);
+      }
+      deletedBytes += bytes;
+    }
+    List<Bytes> keys = new ArrayList<>();
+    for (FlatWalk walk = new FlatWalk(writes.root(), range); walk.next(); ) {
+      keys.add(walk.key());
+    }
+    keys.forEach(key -> writes.remove(key, revision));
+    return keys.size();
   }
 }

@@ -9,7 +9,7 @@ import java.util.function.UnaryOperator;
 
 /** The nodes while a batch changes them. */
 final class TreeEdit {
-  private final Object owner = new Object();
+  private Object owner = new Object();
   private Directory root;
 
   TreeEdit(Directory root) {
@@ -18,6 +18,16 @@ final class TreeEdit {
 
   Directory root() {
     return root;
+  }
+
+  /** Returns the current root, which later changes of this batch then leave as it is. */
+  Directory frozenRoot() {
+    owner = new Object();
+    return root;
+  }
+
+  void replaceRoot(Directory changed) {
+    root = changed;
   }
 
   Node findOrNull(KeyPath path) {

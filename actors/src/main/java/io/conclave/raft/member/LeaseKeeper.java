@@ -136,7 +136,7 @@ final class LeaseKeeper {
                     .map(lease -> request.renews() ? renew(lease, tree) : secondsLeft(lease))
                     .orElse(LeaseResponse.NOT_FOUND));
           }
-          respond.accept(new LeaseResponse(request.id(), seconds, tree.index()));
+          respond.accept(new LeaseResponse(request.id(), seconds, tree.revision()));
         },
         () -> {});
   }

@@ -2,6 +2,7 @@ package io.conclave.watch.range;
 
 import io.conclave.keyspace.tree.ChangeHistory;
 import io.conclave.keyspace.tree.KeyChange;
+import io.conclave.keyspace.tree.LazyList;
 import io.conclave.keyspace.tree.RevisionChanges;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,9 @@ import java.util.Optional;
 final class RangeWatch {
   /** What one answer tells, unless one revision changes more. */
   private static final long ANSWER_BYTES_MAX = 256 << 10;
+
+  /** The changes of a larger revision are not copied, and get a response of their own. */
+  private static final long COPIED_BYTES_MAX = 1 << 20;
 
   private final Wish wish;
   private final WatchStream stream;
@@ -62,7 +66,7 @@ final class RangeWatch {
   }
 
   boolean isLost(ChangeHistory changes) {
-    return next < changes.first();
+    return next < changes.firstRetained();
   }
 
   /**
@@ -71,33 +75,35 @@ final class RangeWatch {
    *
    * @param newest revision of the history
    * @param revisionsMax to be looked at
-   * @return what the client wants of it; maybe nothing
+   * @return the changes that the client wants; may be empty, or a {@link LazyList}
    */
   List<KeyChange> read(ChangeHistory changes, long newest, int revisionsMax) {
     List<KeyChange> found = new ArrayList<>();
     long bytes = 0;
     for (int left = revisionsMax; left > 0 && bytes < ANSWER_BYTES_MAX; left--) {
-      Optional<RevisionChanges> revision = changes.from(next);
+      Optional<RevisionChanges> revision = changes.retainedFrom(next);
       if (revision.isEmpty()) {
         next = Math.max(next, newest + 1);
         behind = false;
         break;
       }
+      if (revision.get().bytes() > COPIED_BYTES_MAX) {
+        found = found.isEmpty() ? readLarge(revision.get()) : found;
+        break;
+      }
       int before = found.size();
-      revision
-          .get()
-          .forEach(
-              wish.keys(),
-              change -> {
-                if (wish.wants(change)) {
-                  found.add(wish.previous() ? change : change.withoutPrevious());
-                }
-              });
+      wish.select(revision.get()).forEachRemaining(found::add);
       bytes += found.size() > before ? revision.get().bytes() : 0;
       next = revision.get().revision() + 1;
     }
     quiet &= found.isEmpty();
     return found;
+  }
+
+  private List<KeyChange> readLarge(RevisionChanges revision) {
+    next = revision.revision() + 1;
+    int count = revision.count(wish.keys(), wish.puts(), wish.deletes());
+    return new LazyList<>(count, () -> wish.select(revision));
   }
 
   /** Its client was not told of what was {@linkplain #read read} from this revision on. */

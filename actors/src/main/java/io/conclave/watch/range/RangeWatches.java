@@ -58,23 +58,23 @@ public final class RangeWatches {
    * Also called before a watch begins.
    */
   public void advance(KeySpace tree) {
-    if (tree.index() < newest) {
+    if (tree.revision() < newest) {
       return;
     }
     long from = newest + 1;
     changes = tree.changes();
-    newest = tree.index();
-    if (isEmpty()) {
+    newest = tree.revision();
+    if (isEmpty() || from > newest) {
       return;
     }
     Set<WatchStream> woken = new LinkedHashSet<>(awaiting);
     awaiting.clear();
-    if (from < changes.first() && from <= newest) {
-      allFallBehind(from, changes.first() - 1, woken); // and are told that it is lost
+    if (from < changes.firstRetained() && from <= newest) {
+      allFallBehind(from, changes.firstRetained() - 1, woken); // and are told that it is lost
     }
-    for (Optional<RevisionChanges> next = changes.from(from);
+    for (Optional<RevisionChanges> next = changes.retainedFrom(from);
         next.isPresent();
-        next = changes.from(next.get().revision() + 1)) {
+        next = changes.retainedFrom(next.get().revision() + 1)) {
       RevisionChanges revision = next.get();
       if (revision.keys() > KEYS_MAX) {
         allFallBehind(revision.revision(), revision.revision(), woken);
@@ -119,9 +119,11 @@ public final class RangeWatches {
   /** It has no watches any more. */
   void forget(WatchStream stream) {
     awaiting.remove(stream);
-    if (isEmpty()) {
-      changes = null;
-    }
+  }
+
+  /** Lets go of the history, which may be large. To be called when the last stream is closed. */
+  public void release() {
+    changes = null;
   }
 
   void add(RangeWatch watch) {

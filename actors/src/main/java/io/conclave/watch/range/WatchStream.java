@@ -6,8 +6,10 @@ import io.conclave.keyspace.tree.KeyChange;
 import io.conclave.keyspace.tree.KeyRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,8 +25,8 @@ public final class WatchStream {
   /** To be looked at before others have their turn. */
   private static final int REVISIONS_MAX = 2_000;
 
-  /** Of one part of a long answer. */
-  private static final long PART_BYTES_MAX = 1 << 20;
+  /** Limit on one fragment, unless it holds a single change. */
+  private static final long FRAGMENT_BYTES_MAX = 1 << 20;
 
   private final RangeWatches all;
   private final Runnable wakeUp;
@@ -34,8 +36,11 @@ public final class WatchStream {
   /** Those that are behind, in the order in which they have their turns. */
   private final Queue<RangeWatch> behind = new ArrayDeque<>();
 
-  /** What is left of a long answer. */
-  private final Deque<Told> parts = new ArrayDeque<>();
+  /** The remaining fragments of a long response. */
+  private Iterator<Told> fragments = Collections.emptyIterator();
+
+  /** A fragment that could not be sent, and comes before the remaining ones. */
+  private final Deque<Told> unsent = new ArrayDeque<>(1);
 
   /** How to tell again what was told last. */
   private Runnable again = () -> {};
@@ -76,9 +81,15 @@ public final class WatchStream {
     all.add(watch);
     bytes += known.bytes();
     answers.add(new Told.Created(known.id(), newest));
-    if (from > 0 && from <= newest && watch.fallBehind(from, newest)) {
+    if (from > 0 && from < all.changes().first()) {
+      endAsCompacted(known.id());
+    } else if (from > 0 && from <= newest && watch.fallBehind(from, newest)) {
       behind.add(watch);
     }
+  }
+
+  private void endAsCompacted(long id) {
+    end(id, Math.max(all.changes().first(), all.changes().compacted()), "");
   }
 
   private long freeId() {
@@ -169,8 +180,11 @@ public final class WatchStream {
 
   public Optional<Told> next() {
     again = () -> {};
-    if (!parts.isEmpty()) {
-      return first(parts);
+    if (unsent.isEmpty() && fragments.hasNext()) {
+      unsent.add(nextFragment());
+    }
+    if (!unsent.isEmpty()) {
+      return first(unsent);
     }
     if (!answers.isEmpty()) {
       return first(answers);
@@ -203,7 +217,7 @@ public final class WatchStream {
     ChangeHistory changes = all.changes();
     Wish wish = watch.wish();
     if (watch.isLost(changes)) {
-      end(wish.id(), changes.first(), "");
+      endAsCompacted(wish.id());
       return first(answers);
     }
     List<KeyChange> found = watch.read(changes, all.newest(), revisionsMax);
@@ -219,32 +233,56 @@ public final class WatchStream {
     if (!wish.fragments()) {
       return Optional.of(new Told.Changes(wish.id(), revision, found, wish.previous(), false));
     }
-    cut(wish, revision, found);
-    return Optional.of(parts.remove());
+    fragments = new Fragments(wish, revision, found.iterator());
+    return Optional.of(nextFragment());
+  }
+
+  private Told nextFragment() {
+    Told fragment = fragments.next();
+    if (!fragments.hasNext()) {
+      fragments = Collections.emptyIterator(); // it may hold a large revision
+    }
+    return fragment;
   }
 
   private void goBack(RangeWatch watch, long revision) {
-    parts.clear();
+    fragments = Collections.emptyIterator();
     if (!watch.isBehind()) {
       behind.add(watch);
     }
     watch.goBackTo(revision);
   }
 
-  private void cut(Wish wish, long revision, List<KeyChange> found) {
-    List<KeyChange> part = new ArrayList<>();
-    long partBytes = 0;
-    for (KeyChange change : found) {
-      long more = bytesOf(change);
-      if (!part.isEmpty() && partBytes + more > PART_BYTES_MAX) {
-        parts.add(new Told.Changes(wish.id(), revision, part, wish.previous(), true));
-        part = new ArrayList<>();
-        partBytes = 0;
-      }
-      part.add(change);
-      partBytes += more;
+  /** Cuts a response into fragments as the client reads them. */
+  private static final class Fragments implements Iterator<Told> {
+    private final Wish wish;
+    private final long revision;
+    private final Iterator<KeyChange> rest;
+    private KeyChange nextOrNull;
+
+    private Fragments(Wish wish, long revision, Iterator<KeyChange> changes) {
+      this.wish = wish;
+      this.revision = revision;
+      this.rest = changes;
+      this.nextOrNull = changes.next();
     }
-    parts.add(new Told.Changes(wish.id(), revision, part, wish.previous(), false));
+
+    @Override
+    public boolean hasNext() {
+      return nextOrNull != null;
+    }
+
+    @Override
+    public Told next() {
+      List<KeyChange> fragment = new ArrayList<>();
+      long bytes = 0;
+      do {
+        fragment.add(nextOrNull);
+        bytes += bytesOf(nextOrNull);
+        nextOrNull = rest.hasNext() ? rest.next() : null;
+      } while (hasNext() && bytes + bytesOf(nextOrNull) <= FRAGMENT_BYTES_MAX);
+      return new Told.Changes(wish.id(), revision, fragment, wish.previous(), hasNext());
+    }
   }
 
   private static long bytesOf(KeyChange change) {
@@ -262,7 +300,9 @@ public final class WatchStream {
     watches.clear();
     behind.clear();
     answers.clear();
-    parts.clear();
+    unsent.clear();
+    fragments = Collections.emptyIterator();
+    again = () -> {};
     bytes = 0;
   }
 }

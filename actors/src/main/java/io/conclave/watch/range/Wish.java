@@ -3,6 +3,8 @@ package io.conclave.watch.range;
 import io.conclave.keyspace.tree.HistoryLimits;
 import io.conclave.keyspace.tree.KeyChange;
 import io.conclave.keyspace.tree.KeyRange;
+import io.conclave.keyspace.tree.RevisionChanges;
+import java.util.Iterator;
 
 /**
  * What a client wants to be told.
@@ -20,8 +22,9 @@ public record Wish(
     boolean previous,
     boolean fragments,
     boolean notifies) {
-  boolean wants(KeyChange change) {
-    return change.now().isPresent() ? puts : deletes;
+  /** Returns the changes of one revision that the client wants. */
+  Iterator<KeyChange> select(RevisionChanges revision) {
+    return revision.iterator(keys, puts, deletes, previous);
   }
 
   long bytes() {

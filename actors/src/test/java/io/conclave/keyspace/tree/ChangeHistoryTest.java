@@ -12,6 +12,7 @@ import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** How far back it reaches; {@link FlatKeyProperties} shows that it tells the truth. */
@@ -111,11 +112,50 @@ final class ChangeHistoryTest {
     apply(new Command.Compact(tree.index()));
     apply(new Command.Delete(KeyPath.of("/d"), true, true));
     puts("b", "x".repeat(FileNode.SHARED_BYTES_MIN));
-    TreeCodec.Reader snapshot = new TreeCodec.Reader();
-    TreeCodec.write(tree, snapshot::accept);
-    KeySpace restored = snapshot.finish();
+    KeySpace restored = restored();
     assertEquals(tree.changes(), restored.changes());
     assertEquals(tree.changes().bytes(), restored.changes().bytes());
     assertEquals(tree, restored);
+  }
+
+  @Test
+  void theRevisionStaysAtAWriteOfSeveralKeys() {
+    apply(new Command.Grant(7, 60));
+    List<KeyOperation> puts =
+        Stream.of("a", "b", "c")
+            .<KeyOperation>map(key -> new Put(Bytes.utf8(key), Bytes.EMPTY, 7, false, false, false))
+            .toList();
+    var written =
+        (Outcome.Operated) apply(new Command.Operate(new Txn(List.of(), puts, List.of())));
+    assertEquals(written.revision() + 2, tree.index());
+    assertEquals(written.revision(), tree.revision());
+    assertEquals(written.revision(), restored().revision());
+    assertEquals(new Outcome.Done(written.revision()), apply(new Command.Grant(8, 60)));
+    assertEquals(Outcome.Unfit.FUTURE_REVISION, apply(new Command.Compact(tree.index())));
+
+    Outcome revoked = apply(new Command.Revoke(7));
+    long ofEvents = tree.changes().from(written.revision() + 1).orElseThrow().revision();
+    assertEquals(new Outcome.Done(ofEvents), revoked);
+    assertEquals(ofEvents, tree.revision());
+  }
+
+  private KeySpace restored() {
+    TreeCodec.Reader snapshot = new TreeCodec.Reader();
+    TreeCodec.write(tree, snapshot::accept);
+    return snapshot.finish();
+  }
+
+  @Test
+  void compactedChangesAreRetainedForSomeSecondsOnThisMemberOnly() {
+    long first = puts("a", "1");
+    puts("a", "2");
+    apply(new Command.Compact(puts("a", "3")));
+    assertEquals(first, tree.changes().retainedFrom(0).orElseThrow().revision());
+    assertEquals(first + 2, restored().changes().retainedFrom(0).orElseThrow().revision());
+    assertEquals(tree, restored());
+
+    tree = tree.apply(new Command.Sync(), new Stamp(10_000, 0)).after();
+    assertEquals(first + 2, tree.changes().firstRetained());
+    assertTrue(tree.changes().releasedBytes() > 0);
   }
 }

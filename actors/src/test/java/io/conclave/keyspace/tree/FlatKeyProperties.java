@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.tree.KeyOperation.DeleteRange;
 import io.conclave.keyspace.tree.KeyOperation.Put;
@@ -48,10 +49,13 @@ final class FlatKeyProperties {
 
   /** A tree of a cluster whose members all know v3. */
   static KeySpace withRevisions() {
+    return ofCommandVersion(CommandCodec.VERSION);
+  }
+
+  static KeySpace ofCommandVersion(int version) {
     KeySpaceBatch batch = KeySpace.initial(100).batch();
     var member = new Membership.Member(ONE, "one", List.of("http://a:2380"), false);
     batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
-    int version = KeySpaceBatch.LEASE_VERSION;
     batch.apply(new Command.Publish(ONE, "one", List.of(), version), Stamp.ZERO);
     return batch.seal();
   }
@@ -103,7 +107,9 @@ final class FlatKeyProperties {
   }
 
   private KeyResult operate(KeyOperation operation) {
-    return assertInstanceOf(Outcome.Operated.class, apply(new Command.Operate(operation))).result();
+    return assertInstanceOf(Outcome.Operated.class, apply(new Command.Operate(operation)))
+        .result()
+        .resolved();
   }
 
   @ParameterizedTest
@@ -152,6 +158,9 @@ final class FlatKeyProperties {
       }
       checkRange(random, context);
       checkHistory(random, context);
+      if (i % 10 == 0) {
+        checkBulkDelete(random, context);
+      }
       if (i % 100 == 0) {
         assertEquals(List.copyOf(model.values()), all(tree), context);
         TreeCodec.Reader snapshot = new TreeCodec.Reader();
@@ -188,9 +197,35 @@ final class FlatKeyProperties {
     return read(from, Range.of(KeyRange.ALL)).keys();
   }
 
+  /** A bulk delete leaves the same tree as deleting the keys one by one. */
+  private void checkBulkDelete(RandomGenerator random, String context) {
+    KeyRange keys = range(random);
+    long lease = 1 + random.nextInt(LEASES);
+    boolean byLease = keys.isOneKey();
+    BulkDelete.Split split =
+        byLease ? BulkDelete.ofLease(tree.root(), lease) : BulkDelete.ofRange(tree.root(), keys);
+    Command oneByOne =
+        byLease ? new Command.Revoke(lease) : new Command.Operate(new DeleteRange(keys, false));
+    Directory expected = tree.apply(oneByOne, new Stamp(10, 0)).after().root();
+    assertEquals(nodes(expected), nodes(split.kept()), context);
+    assertEquals(expected.heapBytes(), split.kept().heapBytes(), context);
+    assertEquals(
+        model.values().stream()
+            .filter(one -> byLease ? one.lease() == lease : keys.contains(one.key()))
+            .toList(),
+        RangeReader.read(split.deleted(), Range.of(KeyRange.ALL), Long.MAX_VALUE).keys(),
+        context);
+  }
+
+  private static List<StoredNode> nodes(Directory root) {
+    List<StoredNode> nodes = new ArrayList<>();
+    new StoredNodes(root).forEachRemaining(nodes::add);
+    return nodes;
+  }
+
   /** Who is told of all changes knows all keys, and older revisions show what there was. */
   private void checkHistory(RandomGenerator random, String context) {
-    past.put(tree.index(), List.copyOf(model.values()));
+    past.put(tree.revision(), List.copyOf(model.values()));
     for (var next = tree.changes().from(heardOf + 1);
         next.isPresent();
         next = tree.changes().from(heardOf + 1)) {
@@ -198,7 +233,7 @@ final class FlatKeyProperties {
       next.get().forEach(KeyRange.ALL, this::hear);
     }
     assertEquals(List.copyOf(model.values()), List.copyOf(watched.values()), context);
-    long revision = past.firstKey() + random.nextLong(tree.index() - past.firstKey() + 1);
+    long revision = past.firstKey() + random.nextLong(tree.revision() - past.firstKey() + 1);
     if (random.nextInt(10) == 0) {
       var known = new TreeSet<>(List.of(past.ceilingKey(revision), past.firstKey()));
       tree.at(known)

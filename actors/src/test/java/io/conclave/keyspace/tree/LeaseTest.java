@@ -26,7 +26,7 @@ final class LeaseTest {
   private static final long OTHER = -1;
   private static final long SECONDS = 10;
 
-  private KeySpace tree = FlatKeyProperties.withRevisions();
+  private KeySpace tree = FlatKeyProperties.ofCommandVersion(KeySpaceBatch.LEASE_VERSION);
   private List<LiveEvent> told = List.of();
   private long now = 10_000;
 
@@ -169,10 +169,10 @@ final class LeaseTest {
     assertEquals(Outcome.Unfit.LEASE_EXISTS, apply(new Command.Grant(LEASE, 1)));
   }
 
-  /** All members would have to wait for its end. */
+  /** Members of the previous release refuse them, and all members must apply an entry alike. */
   @Test
-  void takesOnlySoManyKeys() {
-    for (int i = 0; !tree.lease(LEASE).orElseThrow().isFull(); i++) {
+  void takesOnlySoManyKeysBeforeAllMembersAreUpgraded() {
+    for (int i = 0; !tree.lease(LEASE).orElseThrow().isLarge(); i++) {
       put("/many/" + i, LEASE);
     }
     assertEquals(Outcome.Unfit.LEASE_FULL, put("/one/more", LEASE));

@@ -148,4 +148,19 @@ final class RightsTest {
     Command asked = new Command.Asked(ANN, false, false, put);
     assertEquals(new Outcome.Forbidden(), tree.apply(asked, Stamp.ZERO).outcome());
   }
+
+  @Test
+  void compactionNeedsRootAndRevocationAUser() {
+    assertEquals(true, tree.allows(ROOT, new Command.Compact(1)));
+    assertEquals(false, tree.allows(ANN, new Command.Compact(1)));
+    long withoutKeys = 3;
+    assertEquals(true, tree.allows(ANN, new Command.Revoke(withoutKeys)));
+    assertEquals(false, tree.allows(GUEST, new Command.Revoke(withoutKeys)));
+  }
+
+  @Test
+  void aCompactionThatAUserLoggedUnderTheOldRuleKeepsItsOutcome() {
+    Command logged = new Command.Asked(ANN, false, false, new Command.Compact(1));
+    assertEquals(new Outcome.Done(tree.index()), tree.apply(logged, Stamp.ZERO).outcome());
+  }
 }

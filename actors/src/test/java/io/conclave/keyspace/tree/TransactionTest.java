@@ -166,9 +166,10 @@ final class TransactionTest {
     assertEquals("", shown("/a"));
   }
 
-  /** All members would have to wait for it. */
+  /** Members of the previous release refuse it, and all members must apply an entry alike. */
   @Test
-  void whatLooksAtTooManyKeysIsRefused() {
+  void whatLooksAtTooManyKeysIsRefusedBeforeAllMembersAreUpgraded() {
+    tree = FlatKeyProperties.ofCommandVersion(KeySpaceBatch.LEASE_VERSION);
     KeySpaceBatch batch = tree.batch();
     for (int i = 0; i < 130_000; i++) {
       batch.apply(V2Store.set("/many/" + i, "x"), Stamp.ZERO);

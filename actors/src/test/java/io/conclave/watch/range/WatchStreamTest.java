@@ -15,6 +15,7 @@ import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.keyspace.tree.KeyRange;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
+import io.conclave.keyspace.tree.LazyList;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -24,6 +25,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,7 +45,7 @@ final class WatchStreamTest {
     MemberId one = new MemberId(1);
     var member = new Membership.Member(one, "one", List.of("http://a:2380"), false);
     batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
-    int version = KeySpaceBatch.LEASE_VERSION;
+    int version = KeySpaceBatch.REVISION_VERSION;
     batch.apply(new Command.Publish(one, "one", List.of(), version), Stamp.ZERO);
     return batch.seal();
   }
@@ -138,6 +141,8 @@ final class WatchStreamTest {
     long border = tree.index() + 2;
     puts("c", "d");
     apply(new Command.Compact(border));
+    tree = tree.apply(new Command.Sync(), new Stamp(60_000, 0)).after();
+    watches.advance(tree);
     assertEquals(Optional.of(new Told.Canceled(7, tree.index(), border, "")), stream.next());
     puts("e");
     assertEquals(Optional.empty(), stream.next());
@@ -239,5 +244,67 @@ final class WatchStreamTest {
         assertTrue(change.revision() <= changes.revision());
       }
     }
+  }
+
+  /** Applies commands without the watches seeing the trees in between. */
+  private void applyUnseen(Command... commands) {
+    for (Command command : commands) {
+      tree = tree.apply(command, Stamp.ZERO).after();
+    }
+    watches.advance(tree);
+  }
+
+  private static Command putAll(String... keys) {
+    List<KeyOperation> puts = Stream.of(keys).<KeyOperation>map(key -> put(key)).toList();
+    return new Command.Operate(new Txn(List.of(), puts, List.of()));
+  }
+
+  @Test
+  void aCompactionDoesNotCancelAWatchThatIsUpToDate() {
+    watch(wish(0, DIRECTORY), 0);
+    long before = tree.revision();
+    applyUnseen(
+        putAll("/d/1"),
+        putAll("other"),
+        new Command.Compact(before + 2),
+        putAll("other"),
+        new Command.Compact(before + 3));
+    assertEquals(List.of("/d/1"), told());
+    assertEquals(Optional.empty(), stream.next());
+  }
+
+  @Test
+  void aRevisionLargerThanTheHistoryDoesNotCancelAWatchThatIsUpToDate() {
+    tree = tree.withHistory(new HistoryLimits(100, 2_000));
+    watch(wish(0, DIRECTORY), 0);
+    String[] many = IntStream.range(0, 100).mapToObj(i -> "other" + i).toArray(String[]::new);
+    applyUnseen(putAll(many), putAll("/d/1"));
+    assertEquals(List.of("/d/1"), told());
+  }
+
+  @Test
+  void aWatchResumesInTheGapAfterItsLastEventDespiteACompaction() {
+    apply(putAll("/d/1", "/d/2", "/d/3"));
+    long lastEvent = tree.revision();
+    apply(new Command.Compact(lastEvent));
+    puts("/d/4");
+    apply(new Command.Compact(tree.revision()));
+    watch(wish(1, DIRECTORY), lastEvent + 1);
+    assertEquals(List.of("/d/4"), told());
+    watch(wish(2, DIRECTORY), lastEvent);
+    assertEquals(
+        new Told.Canceled(2, tree.revision(), tree.revision(), ""), stream.next().orElseThrow());
+  }
+
+  @Test
+  void theChangesOfALargeRevisionAreNotCopied() {
+    String[] many = IntStream.range(0, 5_000).mapToObj(i -> "/d/" + i).toArray(String[]::new);
+    watch(wish(0, DIRECTORY), 0);
+    applyUnseen(putAll("/d/before"), putAll(many), putAll("/d/after"));
+    assertEquals(List.of("/d/before"), told());
+    List<KeyChange> large = ((Told.Changes) stream.next().orElseThrow()).changes();
+    assertInstanceOf(LazyList.class, large);
+    assertEquals(List.of(many), keys(large));
+    assertEquals(List.of("/d/after"), told());
   }
 }

@@ -93,7 +93,7 @@ public final class AuthCalls implements Calls {
               return caller instanceof Caller.Known known
                   ? Reply.of(
                       Message.of("AuthenticateResponse")
-                          .set("header", header.at(tree.index()))
+                          .set("header", header.at(tree.revision()))
                           .set("token", access.token(known)))
                   : Reply.failed(
                       Code.INVALID_ARGUMENT,
@@ -182,7 +182,7 @@ public final class AuthCalls implements Calls {
   }
 
   private Message response(Asked asked) {
-    long revision = gateways.published().tree().get().index();
+    long revision = gateways.published().tree().get().revision();
     return Message.of(asked.call.response().name()).set("header", header.at(revision));
   }
 
@@ -193,7 +193,7 @@ public final class AuthCalls implements Calls {
   private Message status(Asked asked) {
     return response(asked)
         .set("enabled", asked.tree.auth().isEnabled())
-        .set("authRevision", asked.tree.index());
+        .set("authRevision", asked.tree.revision());
   }
 
   private Reply done(Asked asked) {

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** The messages and calls of etcd 3.5's API: one table for gRPC and for the JSON gateway. */
 public final class EtcdApi {
@@ -224,6 +225,9 @@ public final class EtcdApi {
       grpc.health.v1.Health/Watch*:HealthCheck
       """;
 
+  private static final Pattern READS =
+      Pattern.compile("Range|LeaseTimeToLive|LeaseLeases|Leader|.*(Get|List|Status)");
+
   private static final String PACKAGE = "etcdserverpb.";
   private static final Map<String, List<String>> ENUM_VALUES = new HashMap<>();
   private static final Map<String, MessageType> TYPES = new HashMap<>();
@@ -269,6 +273,11 @@ public final class EtcdApi {
    */
   public record Call(
       String path, String name, MessageType request, MessageType response, boolean streams) {
+    /** Whether it never changes anything, so that it may be refused after it has run. */
+    public boolean isRead() {
+      return READS.matcher(name).matches();
+    }
+
     /** Without its package. */
     public String service() {
       return path.substring(path.lastIndexOf('.') + 1, path.indexOf('/'));
@@ -317,6 +326,16 @@ public final class EtcdApi {
     MessageType type = TYPES.get(name);
     require(type != null, "there is no message %s", name);
     return type;
+  }
+
+  /** Returns all calls by their gRPC paths. */
+  public static Map<String, Call> grpcCalls() {
+    return Map.copyOf(BY_NAME);
+  }
+
+  /** Returns all calls by their paths at the gateway, behind {@code /v3/}. */
+  public static Map<String, Call> gatewayCalls() {
+    return Map.copyOf(BY_PATH);
   }
 
   static Collection<MessageType> types() {

@@ -2,6 +2,7 @@ package io.conclave.http.grpc;
 
 import io.conclave.http.AnswerRoom;
 import io.conclave.http.grpc.Status.Code;
+import io.conclave.http.wire.StreamedBody;
 import io.conclave.raft.core.Bytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -13,8 +14,10 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * What goes back to the client of one call: any number of messages, then a status. A call that
@@ -54,6 +57,14 @@ final class GrpcAnswer {
   /** A message is in Netty's queue, where it waits for the client's window. */
   private boolean queued;
 
+  /** The message that is being sent in pieces, or null. */
+  private PiecewiseBody bodyOrNull;
+
+  /** The call succeeds when that message is sent. */
+  private boolean endsWithBody;
+
+  private final Runnable sendingPiece = this::sendPiece;
+
   /**
    * @param hasRoomAgain runs, in a turn of its own, when there is room after there was none
    */
@@ -70,6 +81,11 @@ final class GrpcAnswer {
     this.hasRoomAgain = hasRoomAgain;
   }
 
+  /** Whether a message, or the status, has been sent. */
+  boolean hasResponded() {
+    return begun || ended;
+  }
+
   /** Nothing more can be sent. */
   boolean hasEnded() {
     return ended;
@@ -77,7 +93,7 @@ final class GrpcAnswer {
 
   /** False while the client has much to read, or had no room for the last message. */
   boolean hasRoom() {
-    return !queued && unsentBytes < UNSENT_BYTES_MAX;
+    return !queued && bodyOrNull == null && unsentBytes < UNSENT_BYTES_MAX;
   }
 
   /**
@@ -86,7 +102,23 @@ final class GrpcAnswer {
    * @return false if it takes too much room just now, and is not sent
    */
   boolean send(Message message, Optional<AnswerRoom.Place> taken, boolean isLast) {
-    int length = message.encodedBytes();
+    if (server.longResponses().needsPieces(message, taken)) {
+      Optional<PiecewiseBody> body =
+          server.longResponses().open(message, taken, GrpcAnswer::encode);
+      body.ifPresent(pieces -> sendInPieces(pieces, isLast));
+      return body.isPresent();
+    }
+    return sendWhole(message, taken, isLast);
+  }
+
+  /** Sends the short response to an applied write, even if that exceeds the budget. */
+  void sendAnyway(Message message) {
+    long bytes = message.encodedBytes() + HOLDER_BYTES;
+    sendWhole(message, Optional.of(server.answers().takeAnyway(bytes)), true);
+  }
+
+  private boolean sendWhole(Message message, Optional<AnswerRoom.Place> taken, boolean isLast) {
+    int length = Math.toIntExact(message.encodedBytes());
     boolean needsPlace = connection.unsent(length) > AnswerRoom.SMALL_BYTES && taken.isEmpty();
     Optional<AnswerRoom.Place> place =
         needsPlace ? server.answers().take(length + HOLDER_BYTES) : taken;
@@ -119,13 +151,75 @@ final class GrpcAnswer {
     return true;
   }
 
+  private static void encode(Message message, int pieceBytes, Consumer<Bytes> pieces)
+      throws LongReply.Refused {
+    long length = message.encodedBytes();
+    if (length > Integer.MAX_VALUE) {
+      // Not ResourceExhausted: some clients would repeat a transaction that is applied.
+      throw new LongReply.Refused(
+          new Status(
+              Code.OUT_OF_RANGE,
+              "etcdserver: the request was carried out, but its response exceeds the 2 GiB of a"
+                  + " gRPC message; read the keys in pages"));
+    }
+    pieces.accept(Bytes.adopt(prefix((int) length)));
+    Protobuf.encode(message, pieceBytes, pieces);
+  }
+
+  private static byte[] prefix(int length) {
+    return ByteBuffer.allocate(PREFIX_BYTES).putInt(1, length).array();
+  }
+
+  private void sendInPieces(PiecewiseBody body, boolean isLast) {
+    bodyOrNull = body;
+    endsWithBody = isLast;
+    body.begin(() -> context.executor().execute(() -> connection.turns().add(sendingPiece)));
+  }
+
+  /** Hands the next piece to Netty when the client has made room for the previous one. */
+  private void sendPiece() {
+    if (bodyOrNull == null) {
+      return;
+    }
+    if (bodyOrNull.state() == StreamedBody.State.BROKEN) {
+      end(bodyOrNull.failure().orElseThrow(), endsWithBody);
+      return;
+    }
+    Optional<ByteBuffer> piece = queued ? Optional.empty() : bodyOrNull.next();
+    if (piece.isPresent()) {
+      if (!begun) {
+        begun = true;
+        write(HEAD, false);
+      }
+      queued = true;
+      write(Unpooled.wrappedBuffer(piece.get()))
+          .addListener(
+              sent -> {
+                queued = false;
+                connection.turns().add(sendingPiece);
+              });
+    } else if (!queued && bodyOrNull.state() == StreamedBody.State.WHOLE) {
+      closeBody();
+      if (endsWithBody) {
+        end(DONE, true);
+      } else {
+        hasRoomAgain.run();
+      }
+    }
+  }
+
+  private void closeBody() {
+    if (bodyOrNull != null) {
+      bodyOrNull.close();
+      bodyOrNull = null;
+    }
+  }
+
   /** Leaves it to Netty to send a message as the client makes room for it. */
   private ChannelFuture queue(
       Optional<Http2Headers> head, Bytes message, Optional<AnswerRoom.Place> place) {
     head.ifPresent(fields -> write(fields, false));
-    byte[] before = new byte[PREFIX_BYTES];
-    Unpooled.wrappedBuffer(before).setInt(1, message.length());
-    ByteBuf data = Unpooled.wrappedBuffer(before, message.unsafeArray());
+    ByteBuf data = Unpooled.wrappedBuffer(prefix(message.length()), message.unsafeArray());
     while (data.readableBytes() > PIECE_BYTES_MAX) {
       write(data.readRetainedSlice(PIECE_BYTES_MAX))
           .addListener(sent -> place.ifPresent(held -> held.moved(PIECE_BYTES_MAX)));
@@ -171,6 +265,12 @@ final class GrpcAnswer {
       return;
     }
     ended = true;
+    boolean isWithinMessage = bodyOrNull != null && begun;
+    closeBody();
+    if (isWithinMessage) {
+      crowdedOut(); // no status can follow half a message
+      return;
+    }
     Http2Headers end = new DefaultHttp2Headers(false, 4);
     if (!begun) {
       end.status(OK).set(CONTENT_TYPE, GRPC);
@@ -196,6 +296,7 @@ final class GrpcAnswer {
   /** The stream has gone, whatever was sent. */
   void close() {
     ended = true;
+    closeBody();
   }
 
   /** As gRPC wants it in a header: what is no printable ASCII, and the percent sign, as %XX. */

@@ -14,6 +14,7 @@ import io.netty.util.AsciiString;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
@@ -26,13 +27,21 @@ import java.util.concurrent.TimeUnit;
  */
 final class GrpcCall {
   private static final AsciiString POST = AsciiString.cached("POST");
+  private static final AsciiString PATH = Http2Headers.PseudoHeaderName.PATH.value();
   private static final AsciiString TOKEN = AsciiString.cached("token");
   private static final AsciiString AUTHORIZATION = AsciiString.cached("authorization");
+
+  private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
+
+  /** Limit on the metadata that a call keeps or repeats: its token and its path. */
+  private static final int KEPT_METADATA_BYTES_MAX = 8 << 10;
 
   /** "true" if the client wants an answer only of a member that knows a leader. */
   private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
 
   private static final Status NO_LEADER = new Status(Code.UNAVAILABLE, "etcdserver: no leader");
+  private static final Status DEADLINE_EXCEEDED =
+      new Status(Code.DEADLINE_EXCEEDED, "context deadline exceeded");
 
   /** After which a message is offered again that found no room; then twice as long, and so on. */
   private static final int ROOM_MILLIS_MIN = 50;
@@ -77,6 +86,14 @@ final class GrpcCall {
 
   private boolean clientHasEnded;
 
+  /** On the scale of {@link System#nanoTime}; empty without a deadline, or once the timer runs. */
+  private OptionalLong deadlineNanos = OptionalLong.empty();
+
+  private Future<?> deadlineTimer = awaited;
+
+  /** The call has ended, so a write that still waits for a leader is dropped. */
+  private volatile boolean over;
+
   GrpcCall(
       GrpcServer server,
       GrpcConnection connection,
@@ -105,6 +122,14 @@ final class GrpcCall {
       answer.refuse();
       return;
     }
+    if (!readDeadline(headers.get(TIMEOUT))) {
+      fail(Code.INTERNAL, "malformed grpc-timeout");
+      return;
+    }
+    if (token(headers).length() + headers.get(PATH, "").length() > KEPT_METADATA_BYTES_MAX) {
+      fail(Code.INVALID_ARGUMENT, "the token and the path of a call are limited to 8 KiB");
+      return;
+    }
     boolean needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
     if (needsLeader && !server.hasLeader()) {
       end(NO_LEADER);
@@ -120,6 +145,9 @@ final class GrpcCall {
       if (needsLeader && streamed != null) {
         server.needsLeader(this);
       }
+      if (streamed != null) {
+        startDeadlineTimer();
+      }
       return;
     }
     int slash = path.lastIndexOf('/');
@@ -131,11 +159,33 @@ final class GrpcCall {
             : "unknown service " + service);
   }
 
+  /** Returns false if the header is malformed. */
+  private boolean readDeadline(CharSequence timeoutOrNull) {
+    if (timeoutOrNull != null) {
+      GrpcTimeout.nanos(timeoutOrNull)
+          .ifPresent(nanos -> deadlineNanos = OptionalLong.of(System.nanoTime() + nanos));
+    }
+    return timeoutOrNull == null || deadlineNanos.isPresent();
+  }
+
+  /** Most reads are answered at once, and need no timer. */
+  private void startDeadlineTimer() {
+    if (deadlineNanos.isPresent() && !answer.hasEnded()) {
+      long nanos = deadlineNanos.getAsLong() - System.nanoTime();
+      deadlineNanos = OptionalLong.empty();
+      deadlineTimer =
+          context.executor().schedule(() -> endNow(DEADLINE_EXCEEDED), nanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
   /** Clients of etcd send {@code token}; the gateway of etcd passes {@code authorization} on. */
+  private static CharSequence token(Http2Headers headers) {
+    return headers.get(TOKEN, headers.get(AUTHORIZATION, ""));
+  }
+
   private Credentials credentials(Http2Headers headers) {
-    CharSequence token = headers.get(TOKEN, headers.get(AUTHORIZATION, ""));
     var address = ((InetSocketAddress) context.channel().remoteAddress()).getAddress();
-    return new Credentials(token.toString(), new ClientAddress(address, ""));
+    return new Credentials(token(headers).toString(), new ClientAddress(address, ""), () -> over);
   }
 
   void receive(ByteBuf data, boolean end) {
@@ -153,6 +203,7 @@ final class GrpcCall {
         call();
       }
     }
+    startDeadlineTimer();
     if (!end || taken) {
       return;
     }
@@ -201,7 +252,11 @@ final class GrpcCall {
   private void call() {
     taken = streamed == null;
     byte[] whole = message;
-    if (!room.hold(wantedBytes, false) || whole.length < wantedBytes) {
+    boolean hasNoRoomToRespond =
+        streamed == null
+            && connection.unsent(0) > AnswerRoom.SMALL_BYTES
+            && server.answers().isOverdrawn();
+    if (hasNoRoomToRespond || !room.hold(wantedBytes, false) || whole.length < wantedBytes) {
       end(Status.TOO_MANY_REQUESTS);
       return;
     }
@@ -245,8 +300,13 @@ final class GrpcCall {
       case Reply.Failed(Status status) -> fail(status.code(), status.message());
       case Reply.Done done when answer.hasEnded() -> done.leave(); // the client has gone
       case Reply.Done(Message made, Optional<AnswerRoom.Place> place) -> {
-        if (!answer.send(made, place, true)) {
+        if (answer.send(made, place, true)) {
+          break;
+        }
+        if (called.isRead()) {
           fail(Code.UNAVAILABLE, "etcdserver: too many answers wait for their readers");
+        } else {
+          answer.sendAnyway(made);
         }
       }
     }
@@ -281,7 +341,10 @@ final class GrpcCall {
         break;
       }
       if (!answer.send(next.get(), Optional.empty(), false)) {
-        long bytes = next.get().encodedBytes() + GrpcAnswer.HOLDER_BYTES;
+        long bytes =
+            next.get().isLazy()
+                ? LongResponses.SEND_BYTES_MIN
+                : next.get().encodedBytes() + GrpcAnswer.HOLDER_BYTES;
         if (server.answers().isEverRoomFor(bytes)) {
           streamed.takeBack();
           waitForRoom();
@@ -316,13 +379,17 @@ final class GrpcCall {
 
   /** Any thread: the member has been without a leader for long. */
   void losesLeader() {
-    context
-        .executor()
-        .execute(
-            () -> {
-              end(NO_LEADER);
-              connection.flush(context);
-            });
+    context.executor().execute(() -> endNow(NO_LEADER));
+  }
+
+  private void endNow(Status status) {
+    end(status);
+    connection.flush(context);
+  }
+
+  /** Whether a message, or the status, has been sent. */
+  boolean hasResponded() {
+    return answer.hasResponded();
   }
 
   /** The server stops: a call that goes on would keep it waiting. */
@@ -334,6 +401,8 @@ final class GrpcCall {
 
   /** Whatever became of it, nothing more can be sent. */
   void ended() {
+    over = true;
+    deadlineTimer.cancel(false);
     answer.close();
     awaited.cancel(false);
     taken = true;

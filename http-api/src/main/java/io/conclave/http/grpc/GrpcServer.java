@@ -37,6 +37,7 @@ public final class GrpcServer implements OtherProtocol {
   private final Limits limits;
   private final TransferRoom requests;
   private final AnswerRoom answers;
+  private final LongResponses longResponses;
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   /**
@@ -57,11 +58,13 @@ public final class GrpcServer implements OtherProtocol {
       Limits limits,
       TransferRoom requests,
       AnswerRoom answers,
+      LongResponses longResponses,
       BooleanSupplier hasLeader) {
     this.calls = calls;
     this.limits = limits;
     this.requests = requests;
     this.answers = answers;
+    this.longResponses = longResponses;
     this.hasLeader = hasLeader;
   }
 
@@ -132,5 +135,9 @@ public final class GrpcServer implements OtherProtocol {
 
   AnswerRoom answers() {
     return answers;
+  }
+
+  LongResponses longResponses() {
+    return longResponses;
   }
 }

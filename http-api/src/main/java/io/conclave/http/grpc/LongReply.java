@@ -24,6 +24,10 @@ public final class LongReply extends CompletableFuture<Reply> {
       super(status.message(), null, false, false);
       this.status = status;
     }
+
+    public Status status() {
+      return status;
+    }
   }
 
   private LongReply() {}

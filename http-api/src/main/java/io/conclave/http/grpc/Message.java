@@ -1,6 +1,7 @@
 package io.conclave.http.grpc;
 
 import io.conclave.http.grpc.MessageType.Field;
+import io.conclave.keyspace.tree.LazyList;
 import io.conclave.raft.core.Bytes;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,9 @@ public final class Message {
   private final Object[] values;
 
   /** See {@link Protobuf}; -1 until it is known. */
-  int encodedBytes = -1;
+  long encodedBytes = -1;
+
+  private boolean lazy;
 
   /** All of it, if it was asked for; null else. */
   Bytes encoded;
@@ -35,8 +38,16 @@ public final class Message {
     return type;
   }
 
-  /** So many has its binary form. It must not change any more. */
-  public int encodedBytes() {
+  /**
+   * Whether it contains a {@link LazyList}. Its size is then unlimited, and measuring or encoding
+   * it must not happen on an event loop: see {@link LongResponses}.
+   */
+  public boolean isLazy() {
+    return lazy;
+  }
+
+  /** Returns the length of its binary form. The message must not change any more. */
+  public long encodedBytes() {
     return Protobuf.size(this);
   }
 
@@ -62,19 +73,22 @@ public final class Message {
   }
 
   public Message set(String name, Message message) {
+    lazy |= message.lazy;
     return put(name, message);
   }
 
   public Message set(String name, Optional<Message> message) {
-    message.ifPresent(given -> put(name, given));
+    message.ifPresent(given -> set(name, given));
     return this;
   }
 
   public Message setAll(String name, List<Message> messages) {
+    lazy |= messages instanceof LazyList || messages.stream().anyMatch(Message::isLazy);
     return put(name, messages);
   }
 
   public Message setAllBytes(String name, List<Bytes> all) {
+    lazy |= all instanceof LazyList;
     return put(name, all);
   }
 

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import io.conclave.http.JsonBytes;
 import io.conclave.http.grpc.MessageType.Field;
 import io.conclave.http.grpc.MessageType.Kind;
 import io.conclave.raft.core.Bytes;
@@ -144,56 +143,6 @@ public final class MessageJson {
       return field.kind() == Kind.UINT64 ? Long.parseUnsignedLong(text) : Long.parseLong(text);
     } catch (NumberFormatException none) {
       throw new MalformedMessage("json: %s is no number".formatted(field.name()));
-    }
-  }
-
-  public static void write(JsonBytes json, Message message) {
-    json.raw('{');
-    boolean first = true;
-    for (Field field : message.type().fields()) {
-      Object value = message.valueOrNull(field);
-      if (value == null || isEmpty(value)) {
-        continue;
-      }
-      json.raw(first ? "\"" : ",\"").raw(field.name()).raw("\":");
-      first = false;
-      if (value instanceof List<?> list) {
-        char before = '[';
-        for (Object each : list) {
-          json.raw(before);
-          write(json, field, each);
-          before = ',';
-        }
-        json.raw(']');
-      } else {
-        write(json, field, value);
-      }
-    }
-    json.raw('}');
-  }
-
-  private static boolean isEmpty(Object value) {
-    return switch (value) {
-      case Long number -> number == 0;
-      case Bytes bytes -> bytes.isEmpty();
-      case List<?> list -> list.isEmpty();
-      default -> false;
-    };
-  }
-
-  private static void write(JsonBytes json, Field field, Object value) {
-    switch (field.kind()) {
-      case BOOL -> json.raw((Long) value == 0 ? "false" : "true");
-      case INT64 -> json.raw('"').raw(Long.toString((Long) value)).raw('"');
-      case UINT64 -> json.raw('"').raw(Long.toUnsignedString((Long) value)).raw('"');
-      case UINT32 -> json.number((Long) value);
-      case ENUM -> json.string(field.values().get(((Long) value).intValue()));
-      case STRING -> json.raw('"').escaped((Bytes) value).raw('"');
-      case BYTES ->
-          json.raw('"')
-              .raw(Bytes.adopt(Base64.getEncoder().encode(((Bytes) value).unsafeArray())))
-              .raw('"');
-      case MESSAGE -> write(json, (Message) value);
     }
   }
 }

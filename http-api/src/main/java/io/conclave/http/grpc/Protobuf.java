@@ -6,6 +6,7 @@ import io.conclave.raft.core.Bytes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** The binary form of messages. What a type does not know is skipped. */
 public final class Protobuf {
@@ -17,15 +18,26 @@ public final class Protobuf {
   private static final int FIXED32 = 5;
   private static final int TAG_BITS = 3;
 
+  /** Measuring a lazy list lets other threads run after this many elements. */
+  private static final int ELEMENTS_PER_TURN = 4_096;
+
   private Protobuf() {}
 
   public static Bytes encode(Message message) {
     if (message.encoded != null) {
       return message.encoded;
     }
-    byte[] bytes = new byte[size(message)];
-    new Writer(bytes).write(message);
-    return Bytes.adopt(bytes);
+    int size = Math.toIntExact(size(message));
+    Writer writer = new Writer(size, size, piece -> {});
+    writer.write(message);
+    return Bytes.adopt(writer.to);
+  }
+
+  /** Encodes a message in pieces of {@code pieceBytes}, of which only one exists at a time. */
+  static void encode(Message message, int pieceBytes, Consumer<Bytes> pieces) {
+    Writer writer = new Writer(size(message), pieceBytes, pieces);
+    writer.write(message);
+    pieces.accept(Bytes.adopt(writer.to));
   }
 
   public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
@@ -34,25 +46,29 @@ public final class Protobuf {
   }
 
   /** Looked up twice for each message, so it is remembered. */
-  static int size(Message message) {
+  static long size(Message message) {
     if (message.encodedBytes < 0) {
       long size = 0;
       for (Field field : message.type().fields()) {
         Object value = message.valueOrNull(field);
         if (value instanceof List<?> list) {
+          int elements = 0;
           for (Object each : list) {
             size += size(field, each, true);
+            if (++elements % ELEMENTS_PER_TURN == 0 && message.isLazy()) {
+              PiecewiseBody.yieldToOthers();
+            }
           }
         } else if (value != null) {
           size += size(field, value, false);
         }
       }
-      message.encodedBytes = Math.toIntExact(size);
+      message.encodedBytes = size;
     }
     return message.encodedBytes;
   }
 
-  private static int size(Field field, Object value, boolean evenIfEmpty) {
+  private static long size(Field field, Object value, boolean evenIfEmpty) {
     int tag = varintSize((long) field.number() << TAG_BITS);
     return switch (value) {
       case Long number -> number == 0 && !evenIfEmpty ? 0 : tag + varintSize(number);
@@ -68,11 +84,27 @@ public final class Protobuf {
   }
 
   private static final class Writer {
-    private final byte[] to;
+    private final Consumer<Bytes> fullPieces;
+
+    /** Bytes of the message that come after the current piece. */
+    private long later;
+
+    private byte[] to;
     private int at;
 
-    private Writer(byte[] to) {
-      this.to = to;
+    private Writer(long size, int pieceBytes, Consumer<Bytes> fullPieces) {
+      this.fullPieces = fullPieces;
+      this.to = new byte[(int) Math.min(size, pieceBytes)];
+      this.later = size - to.length;
+    }
+
+    private void makeRoom() {
+      if (at == to.length) {
+        fullPieces.accept(Bytes.adopt(to));
+        to = new byte[(int) Math.min(later, to.length)];
+        later -= to.length;
+        at = 0;
+      }
     }
 
     private void write(Message message) {
@@ -103,16 +135,23 @@ public final class Protobuf {
     }
 
     private void copy(Bytes bytes) {
-      System.arraycopy(bytes.unsafeArray(), 0, to, at, bytes.length());
-      at += bytes.length();
+      for (int copied = 0; copied < bytes.length(); ) {
+        makeRoom();
+        int count = Math.min(bytes.length() - copied, to.length - at);
+        System.arraycopy(bytes.unsafeArray(), copied, to, at, count);
+        at += count;
+        copied += count;
+      }
     }
 
     private void varint(long number) {
       long rest = number;
       while ((rest & ~0x7FL) != 0) {
+        makeRoom();
         to[at++] = (byte) (rest | 0x80);
         rest >>>= 7;
       }
+      makeRoom();
       to[at++] = (byte) rest;
     }
   }

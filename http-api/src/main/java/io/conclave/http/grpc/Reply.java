@@ -8,7 +8,8 @@ import java.util.concurrent.CompletionStage;
 /** What becomes of a call. */
 public sealed interface Reply {
   /**
-   * @param place the room that it takes, to be left when it is sent
+   * @param place reserved for the message and {@link LongResponses#SEND_BYTES_MIN} more; released
+   *     when the message is sent
    */
   record Done(Message message, Optional<AnswerRoom.Place> place) implements Reply {
     void leave() {

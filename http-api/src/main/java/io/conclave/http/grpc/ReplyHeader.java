@@ -24,6 +24,11 @@ public final class ReplyHeader {
         .set("raft_term", view.term());
   }
 
+  /** Returns the header with this member's current revision. */
+  public Message current() {
+    return at(gateways.published().tree().get().revision());
+  }
+
   /**
    * @param revision of the keys that were read, or of the change
    */

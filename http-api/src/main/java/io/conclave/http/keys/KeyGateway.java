@@ -11,6 +11,7 @@ import io.conclave.keyspace.tree.KeyOperation;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Lookup;
 import io.conclave.keyspace.tree.Outcome;
+import io.conclave.keyspace.tree.ResultSize;
 import io.conclave.keyspace.tree.V2Error;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.MemberReply;
@@ -18,13 +19,15 @@ import io.conclave.raft.MemberView;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.core.Refusal;
 import io.prometheus.metrics.model.snapshots.Unit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Carries reads and writes of keys out, whatever API they came by. Reads are served from the
@@ -46,6 +49,9 @@ public final class KeyGateway {
 
   /** To tell a client that its lease is renewed takes as long as to tell so much. */
   private static final long RENEWAL_BYTES = 64;
+
+  /** The response to a longer command may repeat a long key, and needs memory of the budget. */
+  private static final int SHORT_COMMAND_BYTES = 256;
 
   private final MemberGateways gateways;
   private final Metrics metrics;
@@ -101,50 +107,28 @@ public final class KeyGateway {
   }
 
   /**
-   * The same for v3.
+   * Runs a v3 read: at once, or on another thread if it has many keys to visit.
    *
    * @param confirmed the cluster has confirmed {@code tree}
-   * @param answer gets what was found, and the room that this takes until it is sent
-   * @param refusal gets the reason if there is no room for it, or no time
+   * @param tooLate runs instead if no thread was free until the request timeout
    */
   public <A> CompletionStage<A> read(
       KeySpace tree,
       KeyOperation operation,
       boolean confirmed,
-      BiFunction<Outcome, Optional<AnswerRoom.Place>, A> answer,
-      Function<Failure, A> refusal) {
+      Supplier<A> read,
+      Function<Failure, A> tooLate) {
     long quick = confirmed ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
-    if (tree.lookedAtBytes(operation, quick) <= quick) {
-      return CompletableFuture.completedFuture(read(tree, operation, answer, refusal));
+    if (ResultSize.scannedBytes(tree, operation, quick) <= quick) {
+      return CompletableFuture.completedFuture(read.get());
     }
     long deadlineNanos = gateways.deadlineNanos();
     return CompletableFuture.supplyAsync(
         () ->
             System.nanoTime() - deadlineNanos < 0
-                ? read(tree, operation, answer, refusal)
-                : refusal.apply(new Failure.NotTaken(false, false)),
+                ? read.get()
+                : tooLate.apply(new Failure.NotTaken(false, false)),
         largeReads);
-  }
-
-  private <A> A read(
-      KeySpace tree,
-      KeyOperation operation,
-      BiFunction<Outcome, Optional<AnswerRoom.Place>, A> answer,
-      Function<Failure, A> refusal) {
-    long bytes = 2 * tree.readBytes(operation, Integer.MAX_VALUE); // found, and written
-    if (bytes <= AnswerRoom.SMALL_BYTES) {
-      return answer.apply(tree.read(operation), Optional.empty());
-    }
-    Optional<AnswerRoom.Place> place = room.take(bytes);
-    if (place.isEmpty()) {
-      return refusal.apply(new Failure.NoRoom(room.cause(bytes)));
-    }
-    try {
-      return answer.apply(tree.read(operation), place);
-    } catch (RuntimeException | Error bug) {
-      place.get().leave();
-      throw bug;
-    }
   }
 
   /** Its client has most likely gone; and whoever waits holds an old tree. */
@@ -199,16 +183,31 @@ public final class KeyGateway {
    * wait behind large reads.
    */
   public CompletionStage<MemberReply<Outcome>> write(Command command) {
+    return write(command, () -> false);
+  }
+
+  /**
+   * Like {@link #write(Command)}, for a client that may give up.
+   *
+   * @param clientHasGone then a proposal that waits for a leader is dropped
+   */
+  public CompletionStage<MemberReply<Outcome>> write(
+      Command command, BooleanSupplier clientHasGone) {
     Optional<String> refusal = refusal(command);
     if (refusal.isPresent()) {
       metrics.proposalsFailed.inc();
       return CompletableFuture.completedFuture(
           new MemberReply.Failed<>(new Failure.NoRoom(refusal.get())));
     }
+    Bytes encoded = CommandCodec.encode(command);
+    if (encoded.length() > SHORT_COMMAND_BYTES && room.isOverdrawn()) {
+      return CompletableFuture.completedFuture(
+          new MemberReply.Failed<>(new Failure.Refused(Refusal.OVERLOADED)));
+    }
     long begunNanos = System.nanoTime();
     return gateways
         .member()
-        .propose(CommandCodec.encode(command), gateways.deadlineNanos())
+        .propose(encoded, gateways.deadlineNanos(), clientHasGone)
         .whenComplete((reply, never) -> count(reply, System.nanoTime() - begunNanos))
         .thenCompose(
             reply ->

@@ -114,7 +114,7 @@ public final class MaintenanceCalls implements Calls {
   }
 
   private Message moved() {
-    return Message.of("MoveLeaderResponse").set("header", header.at(keys.newest().index()));
+    return Message.of("MoveLeaderResponse").set("header", header.current());
   }
 
   private Message status() {
@@ -129,7 +129,7 @@ public final class MaintenanceCalls implements Calls {
           "memberID:%s alarm:NOSPACE ".formatted(Long.toUnsignedString(view.self().value())));
     }
     return Message.of("StatusResponse")
-        .set("header", header.at(tree.index()))
+        .set("header", header.at(tree.revision()))
         .set("version", EtcdVersion.V3.server())
         .set("dbSize", tree.treeBytes())
         .set("leader", view.leader().value())
@@ -179,7 +179,7 @@ public final class MaintenanceCalls implements Calls {
 
   private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {
     long revision = call.name().equals("HashKV") ? request.number("revision") : 0;
-    if (revision > tree.index()) {
+    if (revision > tree.revision()) {
       return Reply.now(KeyCalls.refused(Outcome.Unfit.FUTURE_REVISION));
     }
     // That takes a while.
@@ -195,7 +195,7 @@ public final class MaintenanceCalls implements Calls {
   private Reply hashed(EtcdApi.Call call, int hash, KeySpace tree) {
     Message response =
         Message.of(call.response().name())
-            .set("header", header.at(tree.index()))
+            .set("header", header.at(tree.revision()))
             .set("hash", hash == 0 ? 1 : Integer.toUnsignedLong(hash));
     if (call.name().equals("HashKV")) {
       long compacted = tree.changes().compacted();

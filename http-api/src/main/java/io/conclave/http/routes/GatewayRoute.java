@@ -13,9 +13,11 @@ import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
 import io.conclave.http.grpc.EtcdApi;
 import io.conclave.http.grpc.LongReply;
+import io.conclave.http.grpc.LongResponses;
 import io.conclave.http.grpc.MalformedMessage;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.MessageJson;
+import io.conclave.http.grpc.MessageJsonWriter;
 import io.conclave.http.grpc.Reply;
 import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.Status.Code;
@@ -38,6 +40,7 @@ final class GatewayRoute implements RequestHandler {
   private final Calls calls;
   private final RequestBodies bodies;
   private final AnswerRoom room;
+  private final LongResponses longResponses;
 
   /** Of what a request says: members can't pass on much more. */
   private final int requestBytesMax;
@@ -47,7 +50,13 @@ final class GatewayRoute implements RequestHandler {
 
   private volatile boolean stopped;
 
-  GatewayRoute(Calls calls, RequestBodies bodies, AnswerRoom room, int requestBytesMax) {
+  GatewayRoute(
+      Calls calls,
+      RequestBodies bodies,
+      AnswerRoom room,
+      LongResponses longResponses,
+      int requestBytesMax) {
+    this.longResponses = longResponses;
     this.calls = calls;
     this.bodies = bodies;
     this.room = room;
@@ -82,7 +91,7 @@ final class GatewayRoute implements RequestHandler {
 
   private static Credentials credentials(HttpRequest request) {
     String token = request.getHeader("authorization").map(HttpHeader::value).orElse("");
-    return new Credentials(token, ClientAddress.from(request));
+    return new Credentials(token, ClientAddress.from(request), ClientGone.of(request));
   }
 
   private CompletionStage<HttpResponse> answer(
@@ -112,7 +121,7 @@ final class GatewayRoute implements RequestHandler {
             .getAttribute(ClientGone.KEY)
             .ifPresent(client -> client.then(() -> waits.cancel(false)));
       }
-      return reply.thenApply(GatewayRoute::response);
+      return reply.thenApply(given -> response(call, given));
     } catch (MalformedMessage malformed) {
       return failed(Code.INVALID_ARGUMENT, malformed.getMessage());
     }
@@ -123,19 +132,19 @@ final class GatewayRoute implements RequestHandler {
   }
 
   private static CompletionStage<HttpResponse> failed(Code code, String message) {
-    return Responses.now(response(Reply.failed(code, message)));
+    return Responses.now(error(new Status(code, message)));
   }
 
   private HttpResponse stream(
       EtcdApi.Call call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
-    GatewayStream stream = new GatewayStream(room, open::remove);
+    GatewayStream stream = new GatewayStream(room, longResponses, open::remove);
     StreamedCall streamed = calls.open(call, from, stream::wakeUp);
     requests.forEach(streamed::receive);
     opened.accept(streamed);
     Optional<Status> failure = stream.follow(streamed);
     if (failure.isPresent()) {
       streamed.close();
-      return response(new Reply.Failed(failure.get()));
+      return error(failure.get());
     }
     open.add(stream);
     if (stopped) {
@@ -150,20 +159,38 @@ final class GatewayRoute implements RequestHandler {
     open.forEach(GatewayStream::stop);
   }
 
-  private static HttpResponse response(Reply reply) {
-    JsonBytes json = new JsonBytes(256);
+  private HttpResponse response(EtcdApi.Call call, Reply reply) {
     return switch (reply) {
-      case Reply.Done done -> {
-        MessageJson.write(json, done.message());
-        done.place().ifPresent(AnswerRoom.Place::leave); // the response takes its own
-        yield Responses.of(200, Responses.JSON, json.toByteString());
-      }
-      case Reply.Failed(Status status) -> {
-        json.raw("{\"error\":").string(status.message());
-        json.raw(",\"message\":").string(status.message());
-        json.raw(",\"code\":").number(status.code().number()).raw('}');
-        yield Responses.of(status.code().http(), Responses.JSON, json.toByteString());
-      }
+      case Reply.Done(Message message, Optional<AnswerRoom.Place> place) ->
+          (longResponses.needsPieces(message, place)
+                  ? longResponses
+                      .open(message, place, MessageJsonWriter.between("", ""))
+                      .map(body -> Responses.streamed(HttpResponse.create(), Responses.JSON, body))
+                  : whole(call, message, place))
+              .orElseGet(() -> error(Status.TOO_MANY_REQUESTS));
+      case Reply.Failed(Status status) -> error(status);
     };
+  }
+
+  /** Empty if the call is a read, and there is no memory for its response. */
+  private Optional<HttpResponse> whole(
+      EtcdApi.Call call, Message message, Optional<AnswerRoom.Place> reserved) {
+    JsonBytes json = new JsonBytes(256);
+    MessageJsonWriter.write(json, message);
+    HttpResponse response = Responses.of(200, Responses.JSON, json.toByteString());
+    if (reserved.isEmpty() && (json.length() <= AnswerRoom.SMALL_BYTES || !call.isRead())) {
+      return Optional.of(room.countedAnyway(response));
+    }
+    return reserved
+        .or(() -> room.take(json.length()))
+        .map(place -> AnswerRoom.holding(response, place));
+  }
+
+  private static HttpResponse error(Status status) {
+    JsonBytes json = new JsonBytes(256);
+    json.raw("{\"error\":").string(status.message());
+    json.raw(",\"message\":").string(status.message());
+    json.raw(",\"code\":").number(status.code().number()).raw('}');
+    return Responses.of(status.code().http(), Responses.JSON, json.toByteString());
   }
 }

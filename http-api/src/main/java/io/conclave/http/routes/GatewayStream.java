@@ -2,8 +2,10 @@ package io.conclave.http.routes;
 
 import io.conclave.http.AnswerRoom;
 import io.conclave.http.JsonBytes;
+import io.conclave.http.grpc.LongResponses;
 import io.conclave.http.grpc.Message;
-import io.conclave.http.grpc.MessageJson;
+import io.conclave.http.grpc.MessageJsonWriter;
+import io.conclave.http.grpc.PiecewiseBody;
 import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.StreamedCall;
 import io.conclave.http.wire.StreamedBody;
@@ -21,12 +23,19 @@ final class GatewayStream implements StreamedBody {
 
   private static final int ROOM_MILLIS_MAX = 3_200;
 
+  private static final String BEFORE = "{\"result\":";
+  private static final String AFTER = "}\n";
+
   private final AnswerRoom room;
+  private final LongResponses longResponses;
   private final Consumer<GatewayStream> closed;
   private StreamedCall call;
 
   /** Of the line that is being sent. */
   private Optional<AnswerRoom.Place> place = Optional.empty();
+
+  /** The line that is being sent in pieces. */
+  private Optional<PiecewiseBody> longLine = Optional.empty();
 
   private int roomMillis = ROOM_MILLIS_MIN;
 
@@ -40,7 +49,8 @@ final class GatewayStream implements StreamedBody {
   /**
    * @param closed is told when it is over
    */
-  GatewayStream(AnswerRoom room, Consumer<GatewayStream> closed) {
+  GatewayStream(AnswerRoom room, LongResponses longResponses, Consumer<GatewayStream> closed) {
+    this.longResponses = longResponses;
     this.room = room;
     this.closed = closed;
   }
@@ -85,6 +95,9 @@ final class GatewayStream implements StreamedBody {
 
   @Override
   public Optional<ByteBuffer> next() {
+    if (longLine.isPresent() && longLine.get().state() != State.WHOLE) {
+      return stopped ? Optional.empty() : longLine.get().next();
+    }
     leavePlace();
     if (stopped || end.isPresent()) {
       return Optional.empty();
@@ -94,9 +107,15 @@ final class GatewayStream implements StreamedBody {
       end = call.end();
       return end.filter(GatewayStream::isFailure).map(GatewayStream::error);
     }
-    JsonBytes json = new JsonBytes(256).raw("{\"result\":");
-    MessageJson.write(json, message.get());
-    ByteString line = json.raw("}\n").toByteString();
+    if (message.get().isLazy()) {
+      var encoding = MessageJsonWriter.between(BEFORE, AFTER);
+      longLine = longResponses.open(message.get(), Optional.empty(), encoding);
+      longLine.ifPresentOrElse(line -> line.begin(this::wakeUp), this::waitForRoom);
+      return Optional.empty();
+    }
+    JsonBytes json = new JsonBytes(256).raw(BEFORE);
+    MessageJsonWriter.write(json, message.get());
+    ByteString line = json.raw(AFTER).toByteString();
     if (line.length() > AnswerRoom.SMALL_BYTES) {
       place = room.take(line.length());
       if (place.isEmpty() && !room.isEverRoomFor(line.length())) {
@@ -104,14 +123,18 @@ final class GatewayStream implements StreamedBody {
         return end.map(GatewayStream::error);
       }
       if (place.isEmpty()) {
-        call.takeBack();
-        CompletableFuture.delayedExecutor(roomMillis, TimeUnit.MILLISECONDS).execute(wakeUp);
-        roomMillis = Math.min(2 * roomMillis, ROOM_MILLIS_MAX);
+        waitForRoom();
         return Optional.empty();
       }
     }
     roomMillis = ROOM_MILLIS_MIN;
     return Optional.of(line.asByteBuffer());
+  }
+
+  private void waitForRoom() {
+    call.takeBack();
+    CompletableFuture.delayedExecutor(roomMillis, TimeUnit.MILLISECONDS).execute(wakeUp);
+    roomMillis = Math.min(2 * roomMillis, ROOM_MILLIS_MAX);
   }
 
   private static ByteBuffer error(Status status) {
@@ -129,6 +152,9 @@ final class GatewayStream implements StreamedBody {
 
   @Override
   public State state() {
+    if (longLine.isPresent() && (stopped || longLine.get().state() == State.BROKEN)) {
+      return State.BROKEN;
+    }
     return stopped || end.isPresent() ? State.WHOLE : State.GOING_ON;
   }
 
@@ -152,5 +178,7 @@ final class GatewayStream implements StreamedBody {
   private void leavePlace() {
     place.ifPresent(AnswerRoom.Place::leave);
     place = Optional.empty();
+    longLine.ifPresent(PiecewiseBody::close);
+    longLine = Optional.empty();
   }
 }

@@ -113,6 +113,12 @@ public final class TransferRoom {
       return true;
     }
 
+    /** Holds {@code bytes} in a guest that holds nothing yet, even if that exceeds the budget. */
+    public synchronized void overdraw(long bytes) {
+      taken = Math.max(0, bytes - OWN_BYTES);
+      budget.overdraw(taken);
+    }
+
     /** Gives everything back. */
     public void leave() {
       awaited.remove(this);

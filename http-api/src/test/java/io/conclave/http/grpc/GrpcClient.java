@@ -18,11 +18,14 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http2.DefaultHttp2DataFrame;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
+import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2DataFrame;
+import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersFrame;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2ResetFrame;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2StreamChannel;
@@ -31,7 +34,9 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** One connection of a client that can do what real ones don't. */
@@ -40,6 +45,7 @@ public final class GrpcClient implements AutoCloseable {
   private final Channel connection;
   private volatile String token = "";
   private volatile boolean needsLeader;
+  private final Map<String, String> metadata = new ConcurrentHashMap<>();
 
   public GrpcClient(int port) throws InterruptedException {
     this(port, Http2Settings.defaultSettings());
@@ -81,6 +87,11 @@ public final class GrpcClient implements AutoCloseable {
   /** Every call from now on brings this token. */
   public void showToken(String token) {
     this.token = token;
+  }
+
+  /** Every call from now on has this header. */
+  public void addHeader(String name, String value) {
+    metadata.put(name, value);
   }
 
   /** Every call from now on wants a member that knows a leader. */
@@ -140,11 +151,24 @@ public final class GrpcClient implements AutoCloseable {
     if (!token.isEmpty()) {
       headers.set("token", token);
     }
+    metadata.forEach(headers::set);
     if (needsLeader) {
       headers.set("hasleader", "true");
     }
     stream.writeAndFlush(new DefaultHttp2HeadersFrame(headers, ends));
     return stream;
+  }
+
+  /** Returns how much a new call may send before the server has to grant more. */
+  int sendWindowBytes() throws Exception {
+    Http2Connection http2 = connection.pipeline().get(Http2FrameCodec.class).connection();
+    Http2RemoteFlowController windows = http2.remote().flowController();
+    return connection
+        .eventLoop()
+        .submit(
+            () ->
+                Math.min(windows.initialWindowSize(), windows.windowSize(http2.connectionStream())))
+        .get();
   }
 
   /** Done when the server has closed the connection, too. */

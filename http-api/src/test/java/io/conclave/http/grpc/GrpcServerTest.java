@@ -131,17 +131,29 @@ final class GrpcServerTest {
     }
   }
 
-  /** Go's client would ask again a hundred times if it were told that the member is unavailable. */
   @Test
-  void whatNeverFindsRoomIsRefusedForGood() throws Exception {
+  void aLockCallEndsAtItsDeadlineAndLeavesTheQueue() throws Exception {
+    String lock = "/v3lockpb.Lock/Lock";
+    Message request = Message.of("LockRequest").set("name", "/late");
+    Message queue = get("/late/").set("range_end", "/late0");
+    try (var holder = new GrpcClient(server.clientPort());
+        var hasty = new GrpcClient(server.clientPort())) {
+      assertEquals("0", holder.call(lock, request).status());
+      hasty.addHeader("grpc-timeout", "200m");
+      assertEquals("4", hasty.call(lock, request).status());
+      Message first = holder.call(RANGE, queue.set("sort_target", 2)).as("RangeResponse");
+      Bytes key = first.messages("kvs").getFirst().bytes("key");
+      holder.call("/v3lockpb.Lock/Unlock", Message.of("UnlockRequest").set("key", key));
+      assertEquals("0", holder.call(lock, request).status(), "nobody stands before the third");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"99999999H, 0", "1M, 0", "1, 13", "S, 13", "123456789S, 13", "-1S, 13", "1x, 13"})
+  void theTimeoutHasUpToEightDigitsAndAUnit(String timeout, String status) throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      for (int i = 0; i < 20; i++) {
-        assertEquals(
-            "0", client.call(PUT, put("/all/" + i, Bytes.adopt(new byte[LARGE]))).status());
-      }
-      Answer answer = client.call(RANGE, get("/all/").set("range_end", "/all0"));
-      assertEquals("8", answer.status());
-      assertTrue(answer.text().contains("read parts of it"), answer.text());
+      client.addHeader("grpc-timeout", timeout);
+      assertEquals(status, client.call(RANGE, get("/a")).status());
     }
   }
 
@@ -195,9 +207,9 @@ final class GrpcServerTest {
     }
   }
 
-  /** The room holds 13 of them. */
+  /** Together they are larger than the budget for responses. */
   @Test
-  void largeReadsWaitForRoom() throws Exception {
+  void manyLargeReadsShareTheBudget() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
       assertEquals("0", client.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
       Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
@@ -223,7 +235,7 @@ final class GrpcServerTest {
 
   @Test
   void whoDoesNotReadGivesWayToOthers() throws Exception {
-    String limits = "answers-bytes-max = 8 MiB, idle-timeout = 20 s";
+    String limits = "answers-bytes-max = 1 MiB, idle-timeout = 20 s";
     try (var small = TestServer.start("conclave.http { v3 = on, " + limits + " }");
         var reader = new GrpcClient(small.clientPort());
         var deaf = new GrpcClient(small.clientPort())) {
@@ -241,7 +253,7 @@ final class GrpcServerTest {
    */
   @Test
   void aClientThatDoesNotReadKeepsNoMoreThanTheRoomForAnswers() throws Exception {
-    String limits = "answers-bytes-max = 8 MiB, idle-timeout = 10 h";
+    String limits = "answers-bytes-max = 1 MiB, idle-timeout = 10 h";
     try (var patient = TestServer.start("conclave.http { v3 = on, " + limits + " }");
         var reader = new GrpcClient(patient.clientPort())) {
       assertEquals("0", reader.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());

@@ -1,5 +1,6 @@
 package io.conclave.http.grpc;
 
+import io.conclave.http.JsonBytes;
 import io.conclave.raft.core.Bytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -24,6 +25,7 @@ public final class GrpcStream extends ChannelInboundHandlerAdapter {
   private final ByteBuf data = Unpooled.buffer();
   private final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
   private final CompletableFuture<String> status = new CompletableFuture<>();
+  private final CompletableFuture<String> first = new CompletableFuture<>();
   private Http2StreamChannel channel;
 
   /**
@@ -70,6 +72,11 @@ public final class GrpcStream extends ChannelInboundHandlerAdapter {
     return next;
   }
 
+  /** Returns the first message in JSON, or the status if the call ends without one. */
+  public String firstInWords() throws Exception {
+    return first.get(20, TimeUnit.SECONDS);
+  }
+
   public boolean hasNext() {
     return !messages.isEmpty();
   }
@@ -87,12 +94,19 @@ public final class GrpcStream extends ChannelInboundHandlerAdapter {
           && data.readableBytes() >= PREFIX_BYTES + data.getInt(data.readerIndex() + 1)) {
         int length = data.skipBytes(1).readInt();
         byte[] message = ByteBufUtil.getBytes(data.readSlice(length));
-        messages.add(Protobuf.decode(type, Bytes.adopt(message)));
+        Message decoded = Protobuf.decode(type, Bytes.adopt(message));
+        messages.add(decoded);
+        if (!first.isDone()) {
+          JsonBytes json = new JsonBytes(256);
+          MessageJsonWriter.write(json, decoded);
+          first.complete(json.drain().utf8());
+        }
       }
       data.discardSomeReadBytes();
     } else if (frame instanceof Http2HeadersFrame headers && headers.isEndStream()) {
       CharSequence text = headers.headers().get("grpc-message");
       status.complete(headers.headers().get("grpc-status") + (text == null ? "" : " " + text));
+      first.complete(status.join());
     }
     ReferenceCountUtil.release(frame);
   }

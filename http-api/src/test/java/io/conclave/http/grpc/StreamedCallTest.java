@@ -8,6 +8,7 @@ import io.conclave.http.AnswerRoom;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.transport.EventLoops;
 import io.conclave.http.wire.TransferRoom;
+import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.raft.core.Bytes;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -51,12 +52,14 @@ final class StreamedCallTest {
   @BeforeEach
   void start() throws Exception {
     Duration minute = Duration.ofMinutes(1);
+    AnswerRoom answers = new AnswerRoom(ALL_ANSWERS, minute);
     server =
         new GrpcServer(
             new Counting(),
             new GrpcServer.Limits(1 << 20, minute, Duration.ofMinutes(10)),
             new TransferRoom(1 << 20, minute, System::nanoTime),
-            new AnswerRoom(ALL_ANSWERS, minute),
+            answers,
+            new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20),
             hasLeader::get);
     Channel listener =
         loops

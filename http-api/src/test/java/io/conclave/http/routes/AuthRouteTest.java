@@ -11,7 +11,6 @@ import io.conclave.http.routes.Wire.Answer;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.raft.MemberView;
 import io.conclave.raft.core.Bytes;
-import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -171,17 +170,7 @@ final class AuthRouteTest {
       assertEquals(200, status(own, "/v2/keys/"));
       var view = alone.gateways().published().view();
       MemberView led = view.get();
-      view.set(
-          new MemberView(
-              led.self(),
-              led.clusterId(),
-              led.role(),
-              led.term(),
-              MemberId.NONE,
-              0,
-              led.commitIndex(),
-              led.appliedIndex(),
-              led.ready()));
+      alone.loseLeader();
       nanos.set(Duration.ofSeconds(4).toNanos());
       assertEquals(200, status(own, "/v2/keys/"));
       nanos.incrementAndGet();

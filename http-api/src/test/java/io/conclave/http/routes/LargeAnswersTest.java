@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.http.routes.Wire.Answer;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +46,14 @@ final class LargeAnswersTest {
       assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/d/a").status());
       assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/").status());
       server.await("all places are free", () -> taken(server) == 0);
+    }
+  }
+
+  @Test
+  void aWriteOfALongKeyIsNotRefusedAfterItIsApplied() throws IOException {
+    try (TestServer server = TestServer.start("conclave.http.answers-bytes-max = 1")) {
+      assertEquals(201, put(server, "/v2/keys/" + "k".repeat(3_000), "1").status());
+      assertEquals(200, put(server, "/v1/keys/" + "k".repeat(3_000), "2").status());
     }
   }
 
@@ -129,15 +136,6 @@ final class LargeAnswersTest {
   }
 
   private static long taken(TestServer server) {
-    try {
-      String metrics = Wire.ask(server.clientPort(), "GET", "/metrics").body();
-      return metrics
-          .lines()
-          .filter(line -> line.startsWith("etcd_http_answer_bytes "))
-          .mapToLong(line -> (long) Double.parseDouble(line.split(" ")[1]))
-          .sum();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return server.metric("etcd_http_answer_bytes");
   }
 }

@@ -15,7 +15,10 @@ import io.conclave.keyspace.Published;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.raft.ApplyingMember;
 import io.conclave.raft.MemberAccess;
+import io.conclave.raft.MemberView;
 import io.conclave.raft.Publications;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Role;
 import io.conclave.watch.WatchBacklog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchRequest;
@@ -23,6 +26,7 @@ import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatchStats;
 import io.conclave.watch.WatcherHub;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -179,6 +183,39 @@ public final class TestServer implements AutoCloseable {
               require(holds.getAsBoolean(), "not so: %s", fact);
               return true;
             });
+  }
+
+  /** From now on the member is a follower that knows no leader. */
+  public void loseLeader() {
+    MemberView led = gateways.published().view().get();
+    gateways
+        .published()
+        .view()
+        .set(
+            new MemberView(
+                led.self(),
+                led.clusterId(),
+                Role.FOLLOWER,
+                led.term(),
+                MemberId.NONE,
+                0,
+                led.commitIndex(),
+                led.appliedIndex(),
+                true));
+  }
+
+  /** Returns the value of a metric without labels. */
+  public long metric(String name) {
+    try {
+      return Wire.ask(clientPort(), "GET", "/metrics")
+          .body()
+          .lines()
+          .filter(line -> line.startsWith(name + " "))
+          .mapToLong(line -> (long) Double.parseDouble(line.split(" ")[1]))
+          .sum();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Watches that the hub knows of. */

@@ -4,9 +4,11 @@ import io.conclave.keyspace.tree.ChangeHistory;
 import io.conclave.keyspace.tree.KeyChange;
 import io.conclave.keyspace.tree.KeyRange;
 import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.keyspace.tree.RevisionChanges;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -16,7 +18,7 @@ final class KnownChanges {
 
   private final TreeMap<Long, RevisionChanges> byRevision = new TreeMap<>();
 
-  /** By their indexes, the latest that were seen. */
+  /** By their revisions, the latest that were seen. */
   private final TreeMap<Long, KeySpace> trees = new TreeMap<>();
 
   /** From here on nothing is missing, though members forget. */
@@ -27,29 +29,50 @@ final class KnownChanges {
   /** Somebody has applied a little more. */
   void applied(KeySpace tree) {
     ChangeHistory changes = tree.changes();
-    trees.putIfAbsent(tree.index(), tree);
+    trees.putIfAbsent(tree.revision(), tree);
     if (trees.size() > TREES_MAX) {
       trees.pollFirstEntry();
     }
-    if (tree.index() <= newest) {
+    if (tree.revision() <= newest) {
       return;
     }
-    first = Math.max(first, changes.first() > newest + 1 ? changes.first() : 0);
-    for (Optional<RevisionChanges> next = changes.from(newest + 1);
+    first = Math.max(first, changes.firstRetained() > newest + 1 ? changes.firstRetained() : 0);
+    for (Optional<RevisionChanges> next = changes.retainedFrom(newest + 1);
         next.isPresent();
-        next = changes.from(next.get().revision() + 1)) {
+        next = changes.retainedFrom(next.get().revision() + 1)) {
       byRevision.put(next.get().revision(), next.get());
     }
-    newest = tree.index();
+    newest = tree.revision();
+    Map.Entry<Long, RevisionChanges> write = byRevision.lowerEntry(newest);
+    SafetyChecker.check(
+        write == null
+            || write.getValue().lastIndex() < newest
+            || tree.commandVersion() < KeySpaceBatch.REVISION_VERSION,
+        "a read reports revision %d, which no write reported",
+        newest);
+  }
+
+  /** Whether a watch that resumes at {@code from} misses nothing by starting at {@code later}. */
+  boolean isGap(long from, long later) {
+    return reaches(from)
+        && byRevision.lowerKey(from) != null
+        && byRevision.subMap(from, later).isEmpty();
+  }
+
+  /** Returns the size of the changes after a revision. */
+  long bytesAfter(long revision) {
+    return byRevision.tailMap(revision, false).values().stream()
+        .mapToLong(RevisionChanges::bytes)
+        .sum();
   }
 
   long newest() {
     return newest;
   }
 
-  /** As it was after this index, if somebody stopped there. */
-  Optional<KeySpace> treeAt(long index) {
-    return Optional.ofNullable(trees.get(index));
+  /** As it was at this revision, if somebody stopped there. */
+  Optional<KeySpace> treeAt(long revision) {
+    return Optional.ofNullable(trees.get(revision));
   }
 
   /** Whether all changes from {@code revision} on are known here. */

@@ -83,7 +83,7 @@ final class SimMember implements MemberPort {
     Boot boot = new Boot(host.disk().begin(), random.nextLong());
     this.keySpace =
         new SimKeySpace(cluster.clock, life, random, host.applying, recovered.tree(), this);
-    this.watches = new SimWatches(life, cluster.watching.split(), keySpace.tree());
+    this.watches = new SimWatches(life, cluster.watching.split(), keySpace.tree(), cluster.changes);
     this.directory =
         new PeerDirectory(
             new Origin(SimCluster.ID, host.id, host.disk().incarnation, boot, recovered.lastSeq()));
@@ -312,7 +312,11 @@ final class SimMember implements MemberPort {
   @Override
   public void replace(KeySpace tree, LogPosition position) {
     cluster.checker.restored(host.id, position, tree);
-    keySpace.send(applied -> applied.replace(tree, position));
+    keySpace.send(
+        applied -> {
+          applied.replace(tree, position);
+          watches.snapshotFollows();
+        });
   }
 
   @Override

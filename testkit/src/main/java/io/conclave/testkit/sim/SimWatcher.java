@@ -48,6 +48,9 @@ final class SimWatcher {
   private WatchStream stream;
   private boolean woken;
 
+  /** The watch has caught up with its member at least once. */
+  private boolean synced;
+
   /** The first revision that it was not told of; 0 before it was told anything. */
   private long next;
 
@@ -90,6 +93,7 @@ final class SimWatcher {
     member.ifPresent(left -> stream.close());
     member = Optional.empty();
     parts.clear();
+    synced = false;
     List<SimHost> up = cluster.up();
     SimHost host = up.isEmpty() ? null : up.get(random.nextInt(up.size()));
     if (host == null
@@ -105,7 +109,8 @@ final class SimWatcher {
     woken = true;
     cluster.tally.count(Happening.WATCH_BEGUN);
     if (compacts && random.nextInt(COMPACTIONS) < 10) {
-      long revision = Math.max(1, cluster.changes.newest() - random.nextInt(100));
+      int behind = random.nextInt(100);
+      long revision = Math.max(1, cluster.changes.newest() - (behind % 2 == 0 ? 0 : behind));
       Bytes command = CommandCodec.encode(new Command.Compact(revision));
       long deadline = cluster.clock.nowMicros() + cluster.plan.electionMicros();
       host.member().take(new Request.Propose(command, deadline * 1000, Operator.IGNORED));
@@ -116,7 +121,7 @@ final class SimWatcher {
   private void readAll(KeySpace tree) {
     copy = Optional.of(new TreeMap<>());
     keys(tree).forEach(found -> copy.get().put(found.key(), found));
-    next = tree.index() + 1;
+    next = tree.revision() + 1;
   }
 
   private List<KeyValue> keys(KeySpace tree) {
@@ -134,6 +139,7 @@ final class SimWatcher {
       Optional<Told> told = stream.next();
       told.ifPresent(this::hear);
       woken = told.isPresent() || stream.isBehind();
+      synced |= !woken;
     }
   }
 
@@ -153,6 +159,7 @@ final class SimWatcher {
       }
       case Told.Canceled(long id, long revision, long compacted, String reason) -> {
         check(compacted > next, "a watch from %d is told that %d is known", next, compacted);
+        checkMissedSomething(compacted);
         cluster.tally.count(Happening.WATCH_COMPACTED);
         next = compacted;
         copy = Optional.empty();
@@ -160,6 +167,23 @@ final class SimWatcher {
       }
       case Told.Refused refused -> throw new SafetyViolation("a watch is refused: " + refused);
     }
+  }
+
+  /** A watch may be canceled only if it has lost changes, or was not up to date. */
+  private void checkMissedSomething(long compacted) {
+    check(
+        !cluster.changes.isGap(next, compacted),
+        "a watch from %d is canceled, though nothing changed before %d",
+        next,
+        compacted);
+    check(
+        !synced
+            || !cluster.changes.reaches(next)
+            || member.orElseThrow().watches().hasSkipped(next)
+            || !cluster.changes.between(next, compacted, keys).isEmpty(),
+        "a watch that was up to date at %d is canceled by the compaction to %d",
+        next - 1,
+        compacted);
   }
 
   /** It was told of everything up to {@code revision} by now. */

@@ -14,11 +14,22 @@ final class SimWatches {
   private final RandomGenerator random;
   private KeySpace published;
   private boolean woken;
+  private final KnownChanges known;
+  private long advancedRevision;
+
+  /**
+   * Up to this revision, changes may have passed without the watches having a chance to see them.
+   */
+  private long skippedRevision;
+
+  private boolean installing;
 
   /**
    * @param random of its own: who watches must not change what happens
    */
-  SimWatches(Life life, RandomGenerator random, KeySpace recovered) {
+  SimWatches(Life life, RandomGenerator random, KeySpace recovered, KnownChanges known) {
+    this.known = known;
+    this.advancedRevision = recovered.revision();
     this.life = life;
     this.random = random;
     this.published = recovered;
@@ -27,15 +38,37 @@ final class SimWatches {
   /** However many trees follow each other, it looks once, at the last. */
   void publish(KeySpace tree) {
     published = tree;
+    if (installing) {
+      installing = false;
+      skippedRevision = tree.revision();
+    }
     if (!woken) {
       woken = true;
       life.after(
           random.nextInt(WAKE_MICROS_MAX),
           () -> {
             woken = false;
-            watches.advance(published);
+            advance();
           });
     }
+  }
+
+  /** The next tree comes from a snapshot. */
+  void snapshotFollows() {
+    installing = true;
+  }
+
+  private void advance() {
+    if (known.bytesAfter(advancedRevision) > published.history().limits().bytesMax()) {
+      skippedRevision = published.revision();
+    }
+    advancedRevision = published.revision();
+    watches.advance(published);
+  }
+
+  /** Whether a snapshot, or more changes than the history holds, came at or after a revision. */
+  boolean hasSkipped(long revision) {
+    return skippedRevision >= revision;
   }
 
   KeySpace newest() {
@@ -44,7 +77,7 @@ final class SimWatches {
 
   /** For a client that begins a watch. */
   WatchStream open(Runnable wakeUp) {
-    watches.advance(published);
+    advance();
     return new WatchStream(watches, wakeUp);
   }
 }

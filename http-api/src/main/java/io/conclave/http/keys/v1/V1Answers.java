@@ -75,9 +75,9 @@ final class V1Answers {
   /** As in v2. */
   private HttpResponse withoutRoom(KeyEvent event, String why) {
     KeyEvent done = event.inShort();
-    return event.action() == KeyEvent.Action.GET || bytesMax(done) > AnswerRoom.SMALL_BYTES
+    return event.action() == KeyEvent.Action.GET
         ? error(V2Error.of(V2Error.Code.RAFT_INTERNAL, why, 0))
-        : text(write(done, AnswerRoom.SMALL_BYTES));
+        : room.countedAnyway(text(write(done, (int) bytesMax(done))));
   }
 
   /** The children of a directory, always as an array. */

@@ -10,7 +10,6 @@ import io.conclave.http.grpc.LongReply.Refused;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.Reply;
 import io.conclave.http.grpc.ReplyHeader;
-import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.StreamedCall;
 import io.conclave.http.keys.KeyGateway;
 import io.conclave.http.keys.KeyLimits;
@@ -18,16 +17,14 @@ import io.conclave.keyspace.tree.KeyResult;
 import io.conclave.keyspace.tree.KeyResult.KeyValue;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Outcome;
-import io.conclave.raft.MemberReply;
 import io.conclave.raft.core.Bytes;
-import io.conclave.raft.core.LogPosition;
-import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** The service {@code Election}. */
 public final class ElectionCalls implements Calls {
   private final KeyGateway keys;
+  private final Reads reads;
   private final KeyLimits limits;
   private final WatchCalls watches;
   private final AccessControl access;
@@ -40,6 +37,7 @@ public final class ElectionCalls implements Calls {
       AccessControl access,
       ReplyHeader header) {
     this.keys = keys;
+    this.reads = new Reads(keys, access);
     this.limits = limits;
     this.watches = watches;
     this.access = access;
@@ -48,21 +46,22 @@ public final class ElectionCalls implements Calls {
 
   @Override
   public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
-    Caller caller = access.caller(from, keys.newest());
-    return new Observation(
-        keys, watches.open(caller, wakeUp), header, AccessControl.refusal(caller));
+    Caller caller = reads.caller(from);
+    return new Observation(reads, caller, watches.open(caller, wakeUp), header);
   }
 
   @Override
   public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+    if (call.name().equals("Leader")) {
+      return leader(request.bytes("name"), from);
+    }
     Line line = new Line(keys, limits, watches, access, from);
     return LongReply.of(
         () ->
             switch (call.name()) {
               case "Campaign" -> campaign(line, request);
               case "Proclaim" -> proclaim(line, request);
-              case "Resign" -> resign(line, request);
-              default -> leader(request.bytes("name"), from);
+              default -> resign(line, request);
             });
   }
 
@@ -71,7 +70,7 @@ public final class ElectionCalls implements Calls {
     Line.Place place = line.join(name, request.number("lease"), request.bytes("value"));
     line.awaitTurn(name, place);
     return Message.of("CampaignResponse")
-        .set("header", header.at(keys.newest().index()))
+        .set("header", header.current())
         .set(
             "leader",
             Message.of("LeaderKey")
@@ -107,17 +106,16 @@ public final class ElectionCalls implements Calls {
     return Message.of("ResignResponse").set("header", header.at(revision));
   }
 
-  private Message leader(Bytes name, Credentials from) throws Refused {
-    return switch (keys.linearizable().toCompletableFuture().join()) {
-      case MemberReply.Done(KeySpace tree, LogPosition applied) -> {
-        Optional<Status> refusal = access.refusal(from, tree, Line.look(name));
-        if (refusal.isPresent()) {
-          throw new Refused(refusal.get());
-        }
-        yield leader(tree, name, header).orElseThrow(() -> Line.refused("election: no leader"));
-      }
-      case MemberReply.Failed(Failure why) -> throw new Refused(Writes.unavailable(why.cause()));
-    };
+  /** Finding the oldest candidate visits all of them, so it gets a thread of its own. */
+  private CompletionStage<Reply> leader(Bytes name, Credentials from) {
+    return reads.linearizable(
+        from,
+        Reads.Permission.toRead(Line.all(name)),
+        tree ->
+            LongReply.of(
+                () ->
+                    leader(tree, name, header)
+                        .orElseThrow(() -> Line.refused("election: no leader"))));
   }
 
   static Optional<Message> leader(KeySpace tree, Bytes name, ReplyHeader header) {
@@ -125,7 +123,7 @@ public final class ElectionCalls implements Calls {
     return first.map(
         one ->
             Message.of("LeaderResponse")
-                .set("header", header.at(tree.index()))
-                .set("kv", KeyCalls.message(one)));
+                .set("header", header.at(tree.revision()))
+                .set("kv", KeyMessages.of(one)));
   }
 }

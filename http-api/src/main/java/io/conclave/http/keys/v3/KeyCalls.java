@@ -5,50 +5,52 @@ import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
 import io.conclave.http.grpc.EtcdApi;
+import io.conclave.http.grpc.LongResponses;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.Reply;
 import io.conclave.http.grpc.ReplyHeader;
-import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.keys.KeyGateway;
 import io.conclave.http.keys.KeyLimits;
+import io.conclave.http.keys.v3.Reads.Permission;
 import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeyOperation;
 import io.conclave.keyspace.tree.KeyResult;
-import io.conclave.keyspace.tree.KeyResult.KeyValue;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.keyspace.tree.PastReads;
-import io.conclave.keyspace.tree.Revisions;
-import io.conclave.raft.MemberAccess;
-import io.conclave.raft.MemberReply;
-import io.conclave.raft.core.LogPosition;
-import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.keyspace.tree.ResultSize;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /** The service {@code KV}: ranges, puts, deletes, transactions and compaction. */
 public final class KeyCalls implements Calls {
-  /** What one transaction may tell of older revisions. */
-  private static final long PAST_BYTES_MAX = 32 << 20;
-
   private final KeyGateway keys;
   private final KeyLimits limits;
-  private final AccessControl access;
+  private final AnswerRoom room;
+  private final Reads reads;
   private final ReplyHeader header;
   private final Writes writes;
   private final OldTrees old = new OldTrees();
   private final WaitingReads waiting = new WaitingReads();
 
-  public KeyCalls(KeyGateway keys, KeyLimits limits, AccessControl access, ReplyHeader header) {
+  public KeyCalls(
+      KeyGateway keys,
+      KeyLimits limits,
+      AccessControl access,
+      AnswerRoom room,
+      ReplyHeader header) {
     this.keys = keys;
     this.limits = limits;
-    this.access = access;
+    this.room = room;
+    this.reads = new Reads(keys, access);
     this.header = header;
     this.writes = new Writes(keys, access);
   }
@@ -76,41 +78,36 @@ public final class KeyCalls implements Calls {
       return Reply.now(new Reply.Failed(refused.status()));
     }
     if (!operation.isRead() && PastReads.revisions(operation).isEmpty()) {
-      return writes.write(
-          from, new Command.Operate(operation), outcome -> reply(outcome, Optional.empty()));
+      return write(from, operation, writes.resultBytesMax(operation), result -> result);
     }
     boolean serializable =
         operation instanceof KeyOperation.Range
             ? request.flag("serializable")
             : isSerializable(request);
+    Permission needed = Permission.toRun(operation);
     return serializable
-        ? read(from, keys.newest(), request, operation, false)
-        : keys.linearizable()
-            .thenCompose(
-                reply ->
-                    switch (reply) {
-                      case MemberReply.Done(KeySpace tree, LogPosition applied) ->
-                          read(from, tree, request, operation, true);
-                      case MemberReply.Failed(Failure why) -> Reply.now(refused(why));
-                    });
+        ? reads.serializable(from, needed, tree -> run(from, tree, request, operation, false))
+        : reads.linearizable(from, needed, tree -> run(from, tree, request, operation, true));
   }
 
-  /** If its answer has to wait for room, a newer tree is as good. */
-  private CompletionStage<Reply> read(
+  /** A read whose response finds no memory waits, and is then repeated on a newer tree. */
+  private CompletionStage<Reply> run(
       Credentials from, KeySpace tree, Message request, KeyOperation operation, boolean confirmed) {
-    CompletionStage<Reply> first = read(from, tree, operation, confirmed);
+    CompletionStage<Reply> first = run(from, tree, operation, confirmed);
     if (!operation.isRead() || request.encodedBytes() > AnswerRoom.SMALL_BYTES) {
       return first;
     }
     long index = tree.index();
     return waiting.answer(
         first,
-        () -> {
-          KeySpace now = keys.newest();
-          return now.index() < index
-              ? Reply.now(WaitingReads.NO_ROOM)
-              : read(from, now, operation, false);
-        });
+        () ->
+            reads.serializable(
+                from,
+                Permission.toRun(operation),
+                now ->
+                    now.index() < index
+                        ? Reply.now(WaitingReads.NO_ROOM)
+                        : run(from, now, operation, false)));
   }
 
   /** As in etcd, if all reads of a transaction are. */
@@ -124,76 +121,119 @@ public final class KeyCalls implements Calls {
             each -> each.message("request_range").filter(r -> r.flag("serializable")).isPresent());
   }
 
-  private CompletionStage<Reply> read(
+  /** Carries out a read, or a write that also reads older revisions. */
+  private CompletionStage<Reply> run(
       Credentials from, KeySpace tree, KeyOperation operation, boolean confirmed) {
-    Optional<Status> refusal = access.refusal(from, tree, new Command.Operate(operation));
-    if (refusal.isPresent()) {
-      return Reply.now(new Reply.Failed(refusal.get()));
-    }
     NavigableSet<Long> past = PastReads.revisions(operation);
     if (past.isEmpty()) {
-      return keys.read(tree, operation, confirmed, this::reply, KeyCalls::refused);
+      return keys.read(
+          tree,
+          operation,
+          confirmed,
+          () -> readReply(tree.read(operation), () -> ResultSize.sortBytes(tree, operation)),
+          why -> new Reply.Failed(Writes.unavailable(why.cause())));
     }
-    if (past.last() > tree.index()) {
+    if (past.last() > tree.revision()) {
       return Reply.now(refused(Outcome.Unfit.FUTURE_REVISION));
     }
-    // It may take a second, and others wait for it: not on a thread that has more to do.
-    return CompletableFuture.supplyAsync(() -> old.at(tree, past), Thread::startVirtualThread)
-        .thenCompose(
-            trees ->
-                trees.isEmpty()
-                    ? Reply.now(refused(Outcome.Unfit.COMPACTED))
-                    : readPast(from, tree, operation, trees.get(), confirmed));
+    // Building an old tree may take a second, so it does not happen on an event loop.
+    return CompletableFuture.supplyAsync(
+            () ->
+                old.at(tree, past)
+                    .map(trees -> runWithPast(from, tree, operation, trees))
+                    .orElseGet(() -> Reply.now(refused(Outcome.Unfit.COMPACTED))),
+            Thread::startVirtualThread)
+        .thenCompose(reply -> reply);
   }
 
-  /** Reads older revisions, and does what else there is in the operation. */
-  private CompletionStage<Reply> readPast(
+  private CompletionStage<Reply> runWithPast(
+      Credentials from, KeySpace tree, KeyOperation operation, Map<Long, KeySpace> trees) {
+    KeySpace oldest = trees.get(Collections.min(trees.keySet()));
+    long oldTreeBytes = ResultSize.oldTreeBytes(tree, Collections.min(trees.keySet()));
+    if (operation instanceof KeyOperation.Range) {
+      return Reply.now(
+          readReply(
+              oldest.read(operation),
+              () -> oldTreeBytes + ResultSize.sortBytes(oldest, operation)));
+    }
+    KeyOperation present = PastReads.without(operation);
+    UnaryOperator<KeyResult> withPast = PastReads.read(operation, trees);
+    if (!present.isRead()) {
+      long bytes = oldTreeBytes + writes.resultBytesMax(operation);
+      return write(from, present, bytes, withPast);
+    }
+    Outcome outcome = tree.read(present);
+    return Reply.now(
+        readReply(
+            outcome instanceof Outcome.Operated operated
+                ? operated.withResult(withPast.apply(operated.result()))
+                : outcome,
+            () -> oldTreeBytes + ResultSize.sortBytes(oldest, operation)));
+  }
+
+  /**
+   * Reserves memory for the response to a read.
+   *
+   * @param lazyBytes the heap that the lazy parts of the result need while they are sent
+   */
+  private Reply readReply(Outcome outcome, LongSupplier lazyBytes) {
+    if (!(outcome instanceof Outcome.Operated operated)) {
+      return refused((Outcome.Unfit) outcome);
+    }
+    KeyResult result = operated.result();
+    Message message = KeyMessages.of(operated, header.at(operated.revision()));
+    if (result.bytes() <= AnswerRoom.SMALL_BYTES) {
+      return Reply.of(message);
+    }
+    long bytes =
+        result.copiedBytes()
+            + LongResponses.SEND_BYTES_MIN
+            + (message.isLazy() ? lazyBytes.getAsLong() : 0);
+    Optional<AnswerRoom.Place> place = room.take(bytes);
+    return place.isPresent() ? new Reply.Done(message, place) : noRoom(bytes);
+  }
+
+  /**
+   * Proposes a write. If its response can be large, the memory for sending it is reserved first:
+   * once the write is applied it must not be refused, because clients would repeat it.
+   *
+   * @param resultBytes the heap that the result may take; 0 if it is always small
+   * @param complete adds the reads of older revisions to the result
+   */
+  private CompletionStage<Reply> write(
       Credentials from,
-      KeySpace tree,
       KeyOperation operation,
-      Map<Long, KeySpace> trees,
-      boolean confirmed) {
-    if (operation instanceof KeyOperation.Range range) {
-      KeySpace old = trees.get(range.revision());
-      return keys.read(old, range, confirmed, this::reply, KeyCalls::refused);
+      long resultBytes,
+      UnaryOperator<KeyResult> complete) {
+    long bytes = resultBytes + LongResponses.SEND_BYTES_MIN;
+    Optional<AnswerRoom.Place> place = resultBytes == 0 ? Optional.empty() : room.take(bytes);
+    if (resultBytes > 0 && place.isEmpty()) {
+      return Reply.now(noRoom(bytes));
     }
-    if (PastReads.bytes(operation, trees, PAST_BYTES_MAX) > PAST_BYTES_MAX) {
-      return Reply.now(refused(Outcome.Unfit.TOO_LARGE));
-    }
-    KeyOperation rest = PastReads.without(operation);
-    UnaryOperator<Outcome> whole =
-        outcome ->
-            outcome instanceof Outcome.Operated(KeyResult result, long revision)
-                ? new Outcome.Operated(PastReads.with(operation, result, trees), revision)
-                : outcome;
-    return rest.isRead()
-        ? keys.read(
-            tree,
-            rest,
-            confirmed,
-            (outcome, place) -> reply(whole.apply(outcome), place),
-            KeyCalls::refused)
-        : writes.write(
+    CompletionStage<Reply> reply =
+        writes.write(
             from,
-            new Command.Operate(rest),
-            outcome -> reply(whole.apply(outcome), Optional.empty()));
+            new Command.Operate(operation),
+            outcome -> {
+              Outcome.Operated done = (Outcome.Operated) outcome;
+              KeyResult result = complete.apply(done.result().resolved());
+              Message message = KeyMessages.of(done.withResult(result), header.at(done.revision()));
+              return new Reply.Done(message, place);
+            });
+    return place.isEmpty()
+        ? reply
+        : reply.whenComplete(
+            (given, bug) -> {
+              if (!(given instanceof Reply.Done)) {
+                place.get().leave();
+              }
+            });
   }
 
-  private Reply reply(Outcome outcome, Optional<AnswerRoom.Place> place) {
-    if (outcome instanceof Outcome.Operated(KeyResult result, long revision)) {
-      return new Reply.Done(message(result, revision, header.at(revision)), place);
-    }
-    place.ifPresent(AnswerRoom.Place::leave);
-    return refused((Outcome.Unfit) outcome);
-  }
-
-  private static Reply refused(Failure why) {
-    if (!(why instanceof Failure.NoRoom)) {
-      return new Reply.Failed(Writes.unavailable(why.cause()));
-    }
-    return why.cause().equals(MemberAccess.TOO_MANY_REQUESTS)
+  private Reply noRoom(long bytes) {
+    return room.isEverRoomFor(bytes)
         ? WaitingReads.NO_ROOM
-        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + why.cause());
+        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + room.cause(bytes));
   }
 
   /** In etcd's words. */
@@ -203,7 +243,8 @@ public final class KeyCalls implements Calls {
       case TOO_LARGE ->
           Reply.failed(
               Code.INVALID_ARGUMENT,
-              "etcdserver: request is too large: it looks at too many keys at once");
+              "etcdserver: request is too large: it visits too many keys; compare fewer or narrower"
+                  + " ranges, or finish upgrading all members");
       case COMPACTED ->
           Reply.failed(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted");
       case FUTURE_REVISION ->
@@ -215,58 +256,8 @@ public final class KeyCalls implements Calls {
       case LEASE_FULL ->
           Reply.failed(
               Code.INVALID_ARGUMENT,
-              "etcdserver: request is too large: the lease has too many keys");
+              "etcdserver: request is too large: the lease has too many keys; the limit ends when"
+                  + " all members are upgraded");
     };
-  }
-
-  /** Within a transaction etcd tells the revision alone, and not even that of a nested one. */
-  private static Message message(KeyResult result, long revision, Message header) {
-    return switch (result) {
-      case KeyResult.Found(List<KeyValue> found, boolean more, long count) ->
-          Message.of("RangeResponse")
-              .set("header", header)
-              .setAll("kvs", found.stream().map(KeyCalls::message).toList())
-              .set("more", more)
-              .set("count", count);
-      case KeyResult.Written(Optional<KeyValue> previous) ->
-          Message.of("PutResponse")
-              .set("header", header)
-              .set("prev_kv", previous.map(KeyCalls::message));
-      case KeyResult.Deleted(long count, List<KeyValue> previous) ->
-          Message.of("DeleteRangeResponse")
-              .set("header", header)
-              .set("deleted", count)
-              .setAll("prev_kvs", previous.stream().map(KeyCalls::message).toList());
-      case KeyResult.Decided(boolean succeeded, List<KeyResult> results) ->
-          Message.of("TxnResponse")
-              .set("header", header)
-              .set("succeeded", succeeded)
-              .setAll("responses", results.stream().map(each -> inner(each, revision)).toList());
-    };
-  }
-
-  private static Message inner(KeyResult result, long revision) {
-    Message header = Message.of("ResponseHeader");
-    String name =
-        switch (result) {
-          case KeyResult.Found found -> "response_range";
-          case KeyResult.Written written -> "response_put";
-          case KeyResult.Deleted deleted -> "response_delete_range";
-          case KeyResult.Decided decided -> "response_txn";
-        };
-    boolean nested = result instanceof KeyResult.Decided;
-    return Message.of("ResponseOp")
-        .set(name, message(result, revision, nested ? header : header.set("revision", revision)));
-  }
-
-  static Message message(KeyValue found) {
-    Revisions revisions = found.revisions();
-    return Message.of("KeyValue")
-        .set("key", found.key())
-        .set("create_revision", revisions.created())
-        .set("mod_revision", revisions.modified())
-        .set("version", revisions.version())
-        .set("value", found.value())
-        .set("lease", found.lease());
   }
 }

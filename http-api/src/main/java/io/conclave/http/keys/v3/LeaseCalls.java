@@ -5,15 +5,15 @@ import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
 import io.conclave.http.grpc.EtcdApi;
+import io.conclave.http.grpc.LongReply;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.Reply;
 import io.conclave.http.grpc.ReplyHeader;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.grpc.StreamedCall;
 import io.conclave.http.keys.KeyGateway;
+import io.conclave.http.keys.v3.Reads.Permission;
 import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeyOperation;
-import io.conclave.keyspace.tree.KeyRange;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.keyspace.tree.Lease;
@@ -35,12 +35,13 @@ public final class LeaseCalls implements Calls {
   private static final long SECONDS_MAX = 9_000_000_000L;
 
   /** Who may begin a lease may list them. */
-  private static final Command ANY_GRANT = new Command.Grant(0, 0);
+  private static final Permission TO_LIST =
+      (tree, caller) -> tree.allows(caller, new Command.Grant(0, 0));
 
   private final MemberGateways gateways;
   private final KeyGateway keys;
   private final Writes writes;
-  private final AccessControl access;
+  private final Reads reads;
   private final ReplyHeader header;
   private final Renewals renewals;
 
@@ -53,7 +54,7 @@ public final class LeaseCalls implements Calls {
     this.secondsMin = Math.ceilDiv(gateways.electionTimeout().toMillis() * 3 / 2, 1000);
     this.keys = keys;
     this.writes = new Writes(keys, access);
-    this.access = access;
+    this.reads = new Reads(keys, access);
     this.header = header;
     this.renewals = new Renewals(gateways);
   }
@@ -77,9 +78,9 @@ public final class LeaseCalls implements Calls {
               new Command.Revoke(request.number("ID")),
               outcome -> Reply.of(Message.of("LeaseRevokeResponse").set("header", at(outcome))));
       case "LeaseTimeToLive" ->
-          read(from, tree -> askedKeys(tree, request), tree -> timeToLive(tree, request))
+          read(from, toInspect(request), tree -> timeToLive(tree, request))
               .thenCompose(this::withLeadersTime);
-      default -> read(from, tree -> ANY_GRANT, this::all);
+      default -> read(from, TO_LIST, this::all);
     };
   }
 
@@ -105,42 +106,22 @@ public final class LeaseCalls implements Calls {
     return header.at(((Outcome.Done) outcome).index());
   }
 
-  /** Who wants to know the keys of a lease must be allowed to read them. */
-  private static Command askedKeys(KeySpace tree, Message request) {
-    List<KeyOperation> reads =
-        tree
-            .lease(request.number("ID"))
-            .filter(lease -> request.flag("keys"))
-            .map(Lease::keys)
-            .orElse(List.of())
-            .stream()
-            .<KeyOperation>map(key -> KeyOperation.Range.of(KeyRange.of(key)))
-            .toList();
-    return reads.isEmpty()
-        ? ANY_GRANT
-        : new Command.Operate(new KeyOperation.Txn(List.of(), reads, List.of()));
+  /** A client that asks for the keys of a lease must be allowed to read them. */
+  private static Permission toInspect(Message request) {
+    long id = request.number("ID");
+    return (tree, caller) ->
+        request.flag("keys") && tree.lease(id).flatMap(Lease::span).isPresent()
+            ? tree.allowsKeysOf(caller, id)
+            : TO_LIST.isGranted(tree, caller);
   }
 
-  /**
-   * @param needed what the client must be allowed to do
-   */
+  /** There may be very many leases, or keys in one, so the response gets a thread of its own. */
   private CompletionStage<Reply> read(
-      Credentials from, Function<KeySpace, Command> needed, Function<KeySpace, Message> answer) {
-    return keys.linearizable()
-        .thenApply(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition applied) ->
-                      access
-                          .refusal(from, tree, needed.apply(tree))
-                          .<Reply>map(Reply.Failed::new)
-                          .orElseGet(
-                              () ->
-                                  Reply.of(
-                                      answer.apply(tree).set("header", header.at(tree.index()))));
-                  case MemberReply.Failed(Failure why) ->
-                      new Reply.Failed(Writes.unavailable(why.cause()));
-                });
+      Credentials from, Permission needed, Function<KeySpace, Message> response) {
+    return reads.linearizable(
+        from,
+        needed,
+        tree -> LongReply.of(() -> response.apply(tree).set("header", header.at(tree.revision()))));
   }
 
   private Message timeToLive(KeySpace tree, Message request) {
@@ -154,14 +135,16 @@ public final class LeaseCalls implements Calls {
     answer
         .set("TTL", Math.max(0, tree.leaseClock().deadline(lease) - keys.clusterTime()) / 1000)
         .set("grantedTTL", lease.seconds());
-    return request.flag("keys") ? answer.setAllBytes("keys", lease.keys()) : answer;
+    return request.flag("keys")
+        ? answer.setAllBytes("keys", lease.isLarge() ? lease.lazyKeys() : lease.keys())
+        : answer;
   }
 
   /** Only the leader knows the renewals and extensions that have not reached the log yet. */
   private CompletionStage<Reply> withLeadersTime(Reply local) {
     if (!(local instanceof Reply.Done done)
         || done.message().number("TTL") < 0
-        || keys.newest().commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION) {
+        || gateways.commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION) {
       return Reply.now(local);
     }
     Message answer = done.message();

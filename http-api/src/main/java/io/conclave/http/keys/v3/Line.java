@@ -41,10 +41,9 @@ final class Line {
   /** Of a client that has no lease. */
   private static final long LEASE_SECONDS = 60;
 
-  private final KeyGateway keys;
+  private final Reads reads;
   private final Writes writes;
   private final WatchCalls watches;
-  private final AccessControl access;
   private final Credentials from;
   private final KeyRequests requests;
 
@@ -58,11 +57,10 @@ final class Line {
       WatchCalls watches,
       AccessControl access,
       Credentials from) {
-    this.keys = keys;
+    this.reads = new Reads(keys, access);
     this.requests = new KeyRequests(limits);
     this.writes = new Writes(keys, access);
     this.watches = watches;
-    this.access = access;
     this.from = from;
   }
 
@@ -92,7 +90,7 @@ final class Line {
 
   private long grant() throws Refused {
     long lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-    write(new Command.Grant(lease, LEASE_SECONDS));
+    write(from, new Command.Grant(lease, LEASE_SECONDS));
     return lease;
   }
 
@@ -104,7 +102,9 @@ final class Line {
 
   /** Leaves the line, if the key still is the one that was created at this revision. */
   Outcome.Operated leave(Bytes key, long created) throws Refused {
-    return operate(new Txn(created(key, created), List.of(deletion(key)), List.of()));
+    Txn leave = new Txn(created(key, created), List.of(deletion(key)), List.of());
+    Credentials evenIfGone = new Credentials(from.token(), from.client());
+    return (Outcome.Operated) write(evenIfGone, new Command.Operate(leave));
   }
 
   KeyOperation deletion(Bytes key) throws Refused {
@@ -130,16 +130,16 @@ final class Line {
   }
 
   Outcome.Operated operate(KeyOperation operation) throws Refused {
-    return (Outcome.Operated) write(new Command.Operate(operation));
+    return (Outcome.Operated) write(from, new Command.Operate(operation));
   }
 
   /** Not to be interrupted: what became of it has to be known. */
-  private Outcome write(Command command) throws Refused {
+  private Outcome write(Credentials client, Command command) throws Refused {
     CompletableFuture<Outcome> done = new CompletableFuture<>();
     Reply reply =
         writes
             .write(
-                from,
+                client,
                 command,
                 outcome -> {
                   done.complete(outcome);
@@ -162,13 +162,10 @@ final class Line {
    * Returns when nobody stands before {@code place}. Whoever goes while he waits leaves the line.
    */
   void awaitTurn(Bytes name, Place place) throws Refused, InterruptedException {
-    Caller caller = access.caller(from, keys.newest()); // the token may end before his turn
+    Caller caller = reads.caller(from); // the token may end before his turn
     while (true) {
-      KeySpace tree = keys.newest(); // holds all that came before
-      Optional<Status> refusal = access.refusal(caller, tree, look(name));
-      if (refusal.isPresent()) {
-        throw new Refused(refusal.get());
-      }
+      // The newest tree holds all keys that were created before this client's.
+      KeySpace tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
       if (find(tree, get(place.key), place.revision).isEmpty()) {
         throw refused("etcdserver: requested lease not found");
       }
@@ -177,7 +174,8 @@ final class Line {
         return;
       }
       NextChange change =
-          new NextChange(watches, caller, List.of(before.get().key(), place.key), tree.index() + 1);
+          new NextChange(
+              watches, caller, List.of(before.get().key(), place.key), tree.revision() + 1);
       try {
         Optional<Status> failure = change.get();
         if (failure.isPresent()) {
@@ -192,11 +190,6 @@ final class Line {
         throw new IllegalStateException(never);
       }
     }
-  }
-
-  /** What everybody has to be allowed who wants to know how the line stands. */
-  static Command look(Bytes name) {
-    return new Command.Operate(Range.of(all(name)));
   }
 
   /** Who has it. */

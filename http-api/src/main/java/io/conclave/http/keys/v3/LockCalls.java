@@ -46,9 +46,7 @@ public final class LockCalls implements Calls {
     Bytes name = request.bytes("name");
     Line.Place place = line.join(name, request.number("lease"), Bytes.EMPTY);
     line.awaitTurn(name, place);
-    return Message.of("LockResponse")
-        .set("header", header.at(keys.newest().index()))
-        .set("key", place.key());
+    return Message.of("LockResponse").set("header", header.current()).set("key", place.key());
   }
 
   private Message unlock(Line line, Message request) throws Refused {

@@ -1,48 +1,51 @@
 package io.conclave.http.keys.v3;
 
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.http.auth.AccessControl;
+import io.conclave.http.grpc.LongReply.Refused;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.ReplyHeader;
 import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.StreamedCall;
-import io.conclave.http.keys.KeyGateway;
+import io.conclave.http.keys.v3.Reads.Permission;
 import io.conclave.keyspace.tree.KeyRange;
+import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.raft.core.Bytes;
 import java.util.Optional;
 
 /**
- * The call {@code Observe}: tells who is elected, and each new one, or what he says. Who reads
- * slowly is told the latest.
+ * The call {@code Observe}: sends the leader of an election, and each change of the leader or its
+ * value. A client that reads slowly gets only the latest.
  */
 final class Observation implements StreamedCall {
-  private final KeyGateway keys;
+  private final Reads reads;
+  private final Caller caller;
   private final StreamedCall watch;
   private final ReplyHeader header;
-  private final Status denial;
   private Optional<Bytes> name = Optional.empty();
-
-  /** Revision of what was told last. */
-  private long told;
-
-  private boolean denied;
+  private long sentRevision;
+  private Optional<Status> refusal = Optional.empty();
 
   /**
-   * @param watch wakes the client's connection
-   * @param denial what the client is told if it may not watch
+   * @param watch only wakes the client's connection; its events are discarded
    */
-  Observation(KeyGateway keys, StreamedCall watch, ReplyHeader header, Status denial) {
-    this.keys = keys;
+  Observation(Reads reads, Caller caller, StreamedCall watch, ReplyHeader header) {
+    this.reads = reads;
+    this.caller = caller;
     this.watch = watch;
     this.header = header;
-    this.denial = denial;
   }
 
+  /** The call has one request, so further ones are ignored. */
   @Override
   public void receive(Message request) {
-    name = Optional.of(request.bytes("name"));
-    look();
+    if (name.isEmpty()) {
+      name = Optional.of(request.bytes("name"));
+      createWatch();
+    }
   }
 
-  private void look() {
+  private void createWatch() {
     KeyRange all = Line.all(name.orElseThrow());
     watch.receive(
         Message.of("WatchRequest")
@@ -58,26 +61,36 @@ final class Observation implements StreamedCall {
 
   @Override
   public Optional<Message> next() {
-    for (Optional<Message> next = watch.next(); next.isPresent(); next = watch.next()) {
-      if (next.get().number("compact_revision") > 0) {
-        look(); // it was too slow
-      } else if (next.get().flag("canceled")) {
-        denied = true;
-      }
-    }
-    if (denied) {
+    if (name.isEmpty() || refusal.isPresent()) {
       return Optional.empty();
     }
-    Optional<Message> leader =
-        name.flatMap(known -> ElectionCalls.leader(keys.newest(), known, header))
-            .filter(found -> revision(found) != told);
-    leader.ifPresent(found -> told = revision(found));
-    return leader;
+    for (Optional<Message> next = watch.next(); next.isPresent(); next = watch.next()) {
+      if (next.get().number("compact_revision") > 0) {
+        createWatch();
+      } else if (next.get().flag("canceled")) {
+        refusal = Optional.of(AccessControl.refusal(caller));
+      }
+    }
+    return end().isPresent() ? Optional.empty() : changedLeader(name.get());
+  }
+
+  private Optional<Message> changedLeader(Bytes election) {
+    try {
+      KeySpace tree = reads.newest(caller, Permission.toRead(Line.all(election)));
+      Optional<Message> leader =
+          ElectionCalls.leader(tree, election, header)
+              .filter(found -> revision(found) != sentRevision);
+      leader.ifPresent(found -> sentRevision = revision(found));
+      return leader;
+    } catch (Refused refused) {
+      refusal = Optional.of(refused.status());
+      return Optional.empty();
+    }
   }
 
   @Override
   public void takeBack() {
-    told = 0;
+    sentRevision = 0;
   }
 
   private static long revision(Message leader) {
@@ -86,7 +99,7 @@ final class Observation implements StreamedCall {
 
   @Override
   public Optional<Status> end() {
-    return denied ? Optional.of(denial) : watch.end();
+    return refusal.or(watch::end);
   }
 
   @Override

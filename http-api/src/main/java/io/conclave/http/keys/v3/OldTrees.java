@@ -25,7 +25,7 @@ final class OldTrees {
             .map(made -> Map.of(oldest, newest.withKeysOf(made.tree)))
             .or(() -> newest.at(revisions));
     trees
-        .filter(made -> oldest < newest.index())
+        .filter(made -> oldest < newest.revision())
         .ifPresent(
             made -> last = Optional.of(new Made(oldest, made.get(oldest), System.nanoTime())));
     return trees;

@@ -10,14 +10,14 @@ import io.conclave.http.grpc.ReplyHeader;
 import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.grpc.StreamedCall;
+import io.conclave.http.keys.KeyGateway;
 import io.conclave.http.wire.ByteBudget;
 import io.conclave.keyspace.Published;
-import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeyChange;
-import io.conclave.keyspace.tree.KeyOperation;
 import io.conclave.keyspace.tree.KeyRange;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
+import io.conclave.keyspace.tree.LazyList;
 import io.conclave.raft.core.Bytes;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.Told;
@@ -55,6 +55,7 @@ public final class WatchCalls {
 
   private final Published<KeySpace> tree;
   private final AccessControl access;
+  private final Reads reads;
   private final ReplyHeader header;
   private final ByteBudget room;
   private final List<Loop> loops;
@@ -66,6 +67,7 @@ public final class WatchCalls {
    */
   public WatchCalls(
       Published<KeySpace> tree,
+      KeyGateway keys,
       AccessControl access,
       ReplyHeader header,
       List<? extends EventLoop> loops,
@@ -73,6 +75,7 @@ public final class WatchCalls {
       Duration progressInterval) {
     this.tree = tree;
     this.access = access;
+    this.reads = new Reads(keys, access);
     this.header = header;
     this.room = new ByteBudget(bytesMax);
     this.loops = loops.stream().map(loop -> new Loop(loop, progressInterval)).toList();
@@ -86,6 +89,9 @@ public final class WatchCalls {
     private final RecentAnswers recent = new RecentAnswers();
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean woken = new AtomicBoolean();
+
+    /** The tree whose changes the watches read; null while there is no stream. */
+    private KeySpace currentOrNull;
 
     private Loop(EventLoop thread, Duration progressInterval) {
       this.thread = thread;
@@ -106,7 +112,8 @@ public final class WatchCalls {
     private void advance() {
       woken.set(false);
       if (!streams.isEmpty()) {
-        watches.advance(tree.get());
+        currentOrNull = tree.get();
+        watches.advance(currentOrNull);
       }
     }
   }
@@ -155,7 +162,9 @@ public final class WatchCalls {
     private long bytes;
 
     /** By which its watches were judged last. */
-    private AuthState auth = tree.get().auth();
+    private AuthState auth;
+
+    private boolean closed;
 
     private Optional<Status> end = Optional.empty();
 
@@ -166,22 +175,29 @@ public final class WatchCalls {
       this.wakeUp = wakeUp;
       this.watches = new WatchStream(loop.watches, wakeUp);
       loop.streams.add(watches);
+      loop.advance();
+      this.auth = loop.currentOrNull.auth();
     }
 
     @Override
     public void receive(Message request) {
-      if (end.isPresent()) {
+      if (closed) {
         return;
       }
+      loop.advance();
       request.message("create_request").ifPresent(this::create);
       request
           .message("cancel_request")
           .ifPresent(cancel -> watches.cancel(cancel.number("watch_id")));
       request.message("progress_request").ifPresent(progress -> watches.askForProgress());
       if (watches.answers() > UNREAD_MAX || !holds(watches.bytes())) {
-        close();
-        end = Optional.of(Status.TOO_MANY_REQUESTS);
+        fail(Status.TOO_MANY_REQUESTS);
       }
+    }
+
+    private void fail(Status why) {
+      close();
+      end = Optional.of(why);
     }
 
     private boolean holds(long wanted) {
@@ -194,7 +210,6 @@ public final class WatchCalls {
     }
 
     private void create(Message request) {
-      loop.watches.advance(tree.get());
       Bytes key = request.bytes("key");
       KeyRange keys = new KeyRange(key.isEmpty() ? FIRST_KEY : key, request.bytes("range_end"));
       Optional<String> refusal = refusal(keys);
@@ -217,12 +232,11 @@ public final class WatchCalls {
     }
 
     private Optional<String> refusal(KeyRange keys) {
-      KeySpace rights = tree.get();
+      KeySpace rights = loop.currentOrNull;
       if (!(caller instanceof Caller.Known)) {
         caller = callerBy.apply(rights); // this member may not have known whose token it is
       }
-      Command read = new Command.Operate(KeyOperation.Range.of(keys));
-      return access.refusal(caller, rights, read).map(Status::inWords);
+      return reads.refusal(caller, rights, Reads.Permission.toRead(keys)).map(Status::inWords);
     }
 
     @Override
@@ -230,8 +244,17 @@ public final class WatchCalls {
 
     @Override
     public Optional<Message> next() {
-      KeySpace now = tree.get();
-      if (now.auth() != auth || access.isCutOff(now)) {
+      if (closed) {
+        return Optional.empty();
+      }
+      KeySpace now = loop.currentOrNull;
+      Optional<Status> cutOff = access.cutOffRefusal(now);
+      if (cutOff.isPresent()) {
+        // Clients resume at another member after a failed stream, but not after a canceled watch.
+        fail(cutOff.get());
+        return Optional.empty();
+      }
+      if (now.auth() != auth) {
         auth = now.auth();
         watches.cancelIf(this::refusal);
       }
@@ -266,8 +289,7 @@ public final class WatchCalls {
     }
 
     private Message changes(Told.Changes told) {
-      List<Message> events =
-          told.changes().stream().map(change -> event(change, told.previous())).toList();
+      List<Message> events = LazyList.map(told.changes(), change -> event(change, told.previous()));
       return response(told.id(), told.revision())
           .set("fragment", told.more())
           .setAll("events", events);
@@ -284,7 +306,12 @@ public final class WatchCalls {
 
     @Override
     public void close() {
+      closed = true;
       loop.streams.remove(watches);
+      if (loop.streams.isEmpty()) {
+        loop.currentOrNull = null;
+        loop.watches.release();
+      }
       watches.close();
       holds(0);
     }
@@ -293,7 +320,7 @@ public final class WatchCalls {
   private static Message event(KeyChange change, boolean withPrevious) {
     Message event = Message.of("Event");
     if (change.now().isPresent()) {
-      event.set("kv", KeyCalls.message(change.now().get()));
+      event.set("kv", KeyMessages.of(change.now().get()));
     } else {
       event
           .set("type", DELETE)
@@ -303,7 +330,7 @@ public final class WatchCalls {
                   .set("key", change.key())
                   .set("mod_revision", change.revision()));
     }
-    return withPrevious ? event.set("prev_kv", change.previous().map(KeyCalls::message)) : event;
+    return withPrevious ? event.set("prev_kv", change.previous().map(KeyMessages::of)) : event;
   }
 
   /**
@@ -318,6 +345,9 @@ public final class WatchCalls {
     private final Made[] recent = new Made[PLACES];
 
     private Message of(Told.Changes told, long term, Function<Told.Changes, Message> make) {
+      if (told.changes() instanceof LazyList) {
+        return make.apply(told);
+      }
       long place = told.id() + told.revision() + told.changes().getFirst().key().hashCode();
       Made made = recent[(int) place & PLACES - 1];
       if (made != null && made.term == term && made.told.equals(told)) {

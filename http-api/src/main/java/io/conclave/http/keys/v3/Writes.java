@@ -1,6 +1,7 @@
 package io.conclave.http.keys.v3;
 
 import io.conclave.auth.AccessRule.Caller;
+import io.conclave.http.AnswerRoom;
 import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Credentials;
 import io.conclave.http.grpc.Reply;
@@ -8,8 +9,10 @@ import io.conclave.http.grpc.Status;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.keys.KeyGateway;
 import io.conclave.keyspace.tree.Command;
+import io.conclave.keyspace.tree.KeyOperation;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Outcome;
+import io.conclave.keyspace.tree.ResultSize;
 import io.conclave.raft.MemberAccess;
 import io.conclave.raft.MemberReply;
 import io.conclave.raft.core.LogPosition;
@@ -40,12 +43,20 @@ final class Writes {
     if (access.refusal(caller, newest, command).isPresent()) {
       return writeByRightsOfNow(from, command, answer);
     }
-    return keys.write(access.asked(caller, command))
+    return keys.write(access.asked(caller, command), from.hasGone())
         .thenCompose(
             reply ->
                 reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition entry)
                     ? writeByRightsOfNow(from, command, answer)
                     : Reply.now(reply(caller, reply, answer)));
+  }
+
+  /** Returns the heap that the result of a write may take; 0 if it is always small. */
+  long resultBytesMax(KeyOperation operation) {
+    long copied = ResultSize.copiedBytesMax(operation);
+    return copied <= AnswerRoom.SMALL_BYTES && !ResultSize.returnsKeys(operation)
+        ? 0
+        : copied + ResultSize.sortBytes(keys.newest(), operation);
   }
 
   private CompletionStage<Reply> writeByRightsOfNow(
@@ -61,7 +72,7 @@ final class Writes {
                         .map(why -> Reply.now(new Reply.Failed(why)))
                         .orElseGet(
                             () ->
-                                keys.write(access.asked(now, command))
+                                keys.write(access.asked(now, command), from.hasGone())
                                     .thenApply(done -> reply(now, done, answer)));
                   }
                   case MemberReply.Failed(Failure why) ->

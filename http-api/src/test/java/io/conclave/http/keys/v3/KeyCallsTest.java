@@ -9,6 +9,7 @@ import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.V3Server;
 import io.conclave.raft.core.Bytes;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -56,5 +57,47 @@ final class KeyCallsTest {
     Answer answer = V3.client().call(SERVICE + "Compact", request);
     assertEquals("etcdserver: mvcc: required revision has been compacted", answer.text());
     assertEquals("0", put("/a").status());
+  }
+
+  private static Message op(String name, Message request) {
+    return Message.of("RequestOp").set(name, request);
+  }
+
+  private static long revision(Message response) {
+    return response.message("header").orElseThrow().number("revision");
+  }
+
+  @Test
+  void eachPartOfATransactionReportsTheRevisionOfItsMoment() throws Exception {
+    long before = revision(put("/t").as("PutResponse"));
+    Message get = Message.of("RangeRequest").set("key", "/t");
+    List<Message> steps =
+        List.of(
+            op("request_range", get),
+            op("request_delete_range", Message.of("DeleteRangeRequest").set("key", "/none")),
+            op("request_put", Message.of("PutRequest").set("key", "/t")),
+            op("request_put", Message.of("PutRequest").set("key", "/u")),
+            op("request_range", get));
+    Message txn = V3.call(SERVICE + "Txn", Message.of("TxnRequest").setAll("success", steps));
+    List<Long> revisions =
+        txn.messages("responses").stream()
+            .flatMap(
+                part ->
+                    Stream.of("response_range", "response_put", "response_delete_range")
+                        .flatMap(name -> part.message(name).stream()))
+            .map(KeyCallsTest::revision)
+            .toList();
+    assertEquals(List.of(before, before, before + 1, before + 1, before + 1), revisions);
+    assertEquals(before + 1, revision(V3.call(SERVICE + "Range", get)));
+  }
+
+  @Test
+  void aStreamWithoutWatchesReportsTheCurrentRevisionAsProgress() throws Exception {
+    long current = revision(put("/p").as("PutResponse"));
+    GrpcStream stream = V3.client().open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow());
+    stream.send(
+        Message.of("WatchRequest").set("progress_request", Message.of("WatchProgressRequest")));
+    assertEquals(current, revision(stream.next()));
+    stream.close();
   }
 }
