@@ -3,6 +3,7 @@ package io.conclave.http.grpc;
 import io.conclave.http.AnswerRoom;
 import io.conclave.http.transport.EventLoops;
 import io.conclave.http.transport.Turns;
+import io.conclave.http.wire.TransferRoom;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -16,13 +17,16 @@ import io.netty.handler.codec.http2.Http2ConnectionDecoder;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.UniformStreamByteDistributor;
 import io.netty.handler.timeout.IdleStateEvent;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One HTTP/2 connection, whose streams are {@link GrpcCall}s. HTTP/2 itself is Netty's. All of it
@@ -35,10 +39,21 @@ final class GrpcConnection extends Http2ConnectionHandler {
    */
   private static final int STREAMS_MAX = 10_000;
 
-  /** In which so many of them may be reset, as happens when a client ends all its watches. */
+  /**
+   * In this time a client may cancel {@link #STREAMS_MAX} calls before their first response. Such
+   * calls cost the member work without counting against the limit of concurrent calls.
+   */
   private static final int RESETS_SECONDS = 30;
 
-  private static final long HEADERS_BYTES_MAX = 8 << 10;
+  /** Limit on the metadata of one call, as on the headers of HTTP/1.1. */
+  private static final long HEADERS_BYTES_MAX = 1 << 20;
+
+  /**
+   * Flow control window of a call and of the connection: a large request needs no further round
+   * trip. It costs no memory, because received data is moved into the budget for requests at once.
+   */
+  private static final int WINDOW_BYTES = 16 << 20;
+
   private static final long PING = 1;
   private static final Runnable NOTHING = () -> {};
 
@@ -55,6 +70,14 @@ final class GrpcConnection extends Http2ConnectionHandler {
   /** Bytes of answers that are made and not with the kernel yet. */
   private long unsentBytes;
 
+  private final OpenHeaderBlock headerBlock = new OpenHeaderBlock();
+
+  /** Memory of that block; null while there is none. */
+  private TransferRoom.Guest headerRoomOrNull;
+
+  private long resetsSinceNanos = System.nanoTime();
+  private int earlyResets;
+
   /** As Netty wants it. */
   static final class Builder
       extends AbstractHttp2ConnectionHandlerBuilder<GrpcConnection, Builder> {
@@ -69,11 +92,12 @@ final class GrpcConnection extends Http2ConnectionHandler {
       connection(streams);
       frameListener(new Http2FrameAdapter());
       gracefulShutdownTimeoutMillis(server.limits().stopGrace().toMillis());
-      decoderEnforceMaxRstFramesPerWindow(STREAMS_MAX, RESETS_SECONDS);
+      decoderEnforceMaxRstFramesPerWindow(0, 0); // onRstStreamRead counts only early ones
       encoderEnforceMaxRstFramesPerWindow(STREAMS_MAX, RESETS_SECONDS);
       initialSettings(
           Http2Settings.defaultSettings()
               .maxConcurrentStreams(STREAMS_MAX)
+              .initialWindowSize(WINDOW_BYTES)
               .maxHeaderListSize(HEADERS_BYTES_MAX));
     }
 
@@ -147,12 +171,59 @@ final class GrpcConnection extends Http2ConnectionHandler {
       connection().stream(id).<GrpcCall>getProperty(calls).receive(data, end);
       return bytes;
     }
+
+    /** Go's {@code KeepAliveOnce} cancels each call after its response, which is harmless. */
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext context, int id, long error)
+        throws Http2Exception {
+      if (connection().stream(id).getProperty(calls) instanceof GrpcCall call
+          && call.hasResponded()) {
+        return;
+      }
+      long now = System.nanoTime();
+      if (now - resetsSinceNanos > TimeUnit.SECONDS.toNanos(RESETS_SECONDS)) {
+        resetsSinceNanos = now;
+        earlyResets = 0;
+      }
+      if (++earlyResets > STREAMS_MAX) {
+        throw Http2Exception.connectionError(
+            Http2Error.ENHANCE_YOUR_CALM,
+            "more than %d calls in %d s were canceled before their response",
+            STREAMS_MAX,
+            RESETS_SECONDS);
+      }
+    }
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) throws Exception {
     turns = new Turns(context.executor(), () -> flush(context));
     super.handlerAdded(context);
+    Http2LocalFlowController windows = connection().local().flowController();
+    Http2Stream all = connection().connectionStream();
+    windows.incrementWindowSize(all, WINDOW_BYTES - windows.windowSize(all));
+    flush(context);
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) throws Exception {
+    holdHeaders(context, 0);
+    super.channelInactive(context);
+  }
+
+  /** Returns false if there is no memory for an incomplete header block of this size. */
+  private boolean holdHeaders(ChannelHandlerContext context, long bytes) {
+    if (bytes > 0) {
+      if (headerRoomOrNull == null) {
+        headerRoomOrNull = server.requests().guest(context::close);
+      }
+      return headerRoomOrNull.hold(bytes, true);
+    }
+    if (headerRoomOrNull != null) {
+      headerRoomOrNull.leave();
+      headerRoomOrNull = null;
+    }
+    return true;
   }
 
   /**
@@ -162,6 +233,11 @@ final class GrpcConnection extends Http2ConnectionHandler {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
     asked = false;
+    if (message instanceof ByteBuf data && !holdHeaders(context, headerBlock.bytesAfter(data))) {
+      data.release();
+      context.close();
+      return;
+    }
     long begunNanos = System.nanoTime();
     super.channelRead(context, message);
     if (System.nanoTime() - begunNanos > EventLoops.TASKS_NANOS_MAX

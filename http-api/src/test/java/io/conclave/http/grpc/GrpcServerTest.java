@@ -131,6 +131,30 @@ final class GrpcServerTest {
     }
   }
 
+  /**
+   * Go's {@code KeepAliveOnce} opens a call for each renewal, and cancels it after the response.
+   */
+  @Test
+  void callsThatAreCanceledAfterTheirResponseAreNotLimited() throws Exception {
+    EtcdApi.Call watch = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow();
+    Message progress =
+        Message.of("WatchRequest").set("progress_request", Message.of("WatchProgressRequest"));
+    try (var client = new GrpcClient(server.clientPort())) {
+      for (int round = 0; round < 21; round++) {
+        List<GrpcStream> calls = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+          calls.add(client.open(watch));
+          calls.getLast().send(progress);
+        }
+        for (GrpcStream call : calls) {
+          call.next();
+          call.close();
+        }
+      }
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+    }
+  }
+
   @Test
   void aLockCallEndsAtItsDeadlineAndLeavesTheQueue() throws Exception {
     String lock = "/v3lockpb.Lock/Lock";
@@ -154,6 +178,27 @@ final class GrpcServerTest {
     try (var client = new GrpcClient(server.clientPort())) {
       client.addHeader("grpc-timeout", timeout);
       assertEquals(status, client.call(RANGE, get("/a")).status());
+    }
+  }
+
+  @Test
+  void longMetadataIsServedAndALongTokenFailsOnlyItsCall() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+      client.addHeader("baggage", "x".repeat(200_000));
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+      client.showToken("x".repeat(10_000));
+      assertEquals("3", client.call(RANGE, get("/a")).status());
+      client.showToken("");
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+    }
+  }
+
+  @Test
+  void theWindowsTakeAMegabyteAtOnce() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+      assertTrue(client.sendWindowBytes() > 1 << 20);
     }
   }
 
