@@ -30,7 +30,7 @@ final class Life {
     }
   }
 
-  private boolean isPaused() {
+  boolean isPaused() {
     return clock.nowMicros() < pausedUntilMicros;
   }
 

@@ -12,6 +12,7 @@ import java.util.random.RandomGenerator;
  * is equally likely everywhere hardly ever happens three times in a row.
  *
  * @param voters at the beginning
+ * @param lateFounders so many of them start for the first time while the others already work
  * @param votersMin the operator removes no voter below this number
  * @param historyMax events that the key space remembers
  * @param ambushes how often a chosen moment is struck, 1 for as often as it is sensible
@@ -19,6 +20,7 @@ import java.util.random.RandomGenerator;
 record RunPlan(
     Kind kind,
     int voters,
+    int lateFounders,
     int votersMin,
     RaftOptions options,
     Pace pace,
@@ -36,7 +38,9 @@ record RunPlan(
     /** Values that travel in pieces, snapshots of several chunks. */
     BULK,
     /** Disks are wiped, copied and damaged. */
-    IDENTITY
+    IDENTITY,
+    /** Clients keep renewing leases that are hardly longer than an election takes. */
+    LEASES
   }
 
   /**
@@ -67,6 +71,7 @@ record RunPlan(
     return new RunPlan(
         kind,
         voters,
+        kind == Kind.MIXED && random.nextInt(4) == 0 ? (voters - 1) / 2 : 0,
         votersMin,
         options,
         pace(kind, options.timing(), random),
@@ -75,8 +80,10 @@ record RunPlan(
   }
 
   private static Kind kind(RandomGenerator random) {
-    int draw = random.nextInt(20);
-    if (draw < 4) {
+    int draw = random.nextInt(21);
+    if (draw == 20) {
+      return Kind.LEASES;
+    } else if (draw < 4) {
       return Kind.MIXED;
     } else if (draw < 9) {
       return Kind.SHORT_REIGNS;
@@ -94,7 +101,7 @@ record RunPlan(
       case SHORT_REIGNS -> random.nextInt(4) == 0 ? 3 : 5;
       case RECONFIGURATION -> 2 + random.nextInt(4);
       case IDENTITY -> 3 + 2 * random.nextInt(2);
-      case MIXED, SNAPSHOTS, BULK ->
+      case MIXED, SNAPSHOTS, BULK, LEASES ->
           random.nextInt(6) == 0 ? 1 + random.nextInt(2) : 3 + random.nextInt(3);
     };
   }
@@ -104,6 +111,7 @@ record RunPlan(
         switch (kind) {
           case SHORT_REIGNS -> 10;
           case BULK -> 15;
+          case LEASES -> 30;
           case MIXED, RECONFIGURATION, SNAPSHOTS, IDENTITY -> random.nextInt(8) == 0 ? 30 : 10;
         };
     return new Timing(electionTicks, electionTicks / 5 + random.nextInt(2));
@@ -130,7 +138,7 @@ record RunPlan(
       case SHORT_REIGNS -> new Compaction(200, 0, 100, 64L << 20, 96L << 20);
       case BULK ->
           new Compaction(20 + random.nextInt(40), 0, random.nextInt(4), 64L << 20, 96L << 20);
-      case MIXED, RECONFIGURATION, IDENTITY ->
+      case MIXED, RECONFIGURATION, IDENTITY, LEASES ->
           new Compaction(10 + random.nextInt(100), 0, random.nextInt(30), 64L << 20, 96L << 20);
     };
   }
@@ -142,7 +150,7 @@ record RunPlan(
         switch (kind) {
           case SHORT_REIGNS -> 30 * election;
           case BULK -> 16 * election;
-          case MIXED, RECONFIGURATION, SNAPSHOTS -> 14 * election;
+          case MIXED, RECONFIGURATION, SNAPSHOTS, LEASES -> 14 * election;
           case IDENTITY -> 20 * election;
         };
     return new Pace(
@@ -159,7 +167,7 @@ record RunPlan(
     return switch (kind) {
       case RECONFIGURATION -> election;
       case SHORT_REIGNS -> 5 * election + random.nextLong(20 * election);
-      case IDENTITY -> 6 * election + random.nextLong(8 * election);
+      case IDENTITY, LEASES -> 6 * election + random.nextLong(8 * election);
       case MIXED, SNAPSHOTS, BULK -> 2 * election + random.nextLong(5 * election);
     };
   }

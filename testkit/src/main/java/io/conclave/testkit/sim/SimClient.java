@@ -175,6 +175,8 @@ final class SimClient {
             if (stopped && asked.answered) {
               return; // the process has died right behind the answer
             }
+            SafetyChecker.check(
+                !(failure instanceof Failure.NotYet), "members of one release say: %s", failure);
             boolean unknown = stopped || failure instanceof Failure.Unknown;
             cluster.tally.count(unknown ? Happening.PROPOSAL_UNKNOWN : Happening.PROPOSAL_REFUSED);
             if (!unknown) {

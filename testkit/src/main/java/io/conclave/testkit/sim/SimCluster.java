@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -49,6 +50,7 @@ final class SimCluster {
   final PromiseChecker promises = new PromiseChecker();
   final History history = new History();
   final KnownChanges changes = new KnownChanges();
+  final Optional<LeaseRules> leaseRules;
   final Mishaps mishaps;
   final Ambush ambush;
   private final Map<MemberId, SimHost> homes = new TreeMap<>();
@@ -66,6 +68,10 @@ final class SimCluster {
     this.watching = watching;
     this.network =
         new SimNetwork(clock, random.split(), tally, plan.options().batching().peerBytesMax());
+    this.leaseRules =
+        plan.kind() == RunPlan.Kind.LEASES
+            ? Optional.of(new LeaseRules(clock, plan))
+            : Optional.empty();
     this.mishaps = new Mishaps(this, random.split());
     this.ambush = new Ambush(this, mishaps, random.split());
     this.emptyTree = KeySpace.initial(plan.history());
@@ -78,7 +84,12 @@ final class SimCluster {
     for (Membership.Member each : initial) {
       SimHost host = home(each);
       host.found(founders);
-      host.start();
+      if (homes.size() <= plan.lateFounders()) {
+        tally.count(Happening.FOUNDER_LATE);
+        clock.after(random.nextLong(plan.pace().faultsMicros()), host::start);
+      } else {
+        host.start();
+      }
     }
   }
 
@@ -170,6 +181,7 @@ final class SimCluster {
       for (Outcome outcome : part.outcomes()) {
         LogEntry entry = entries.get(done);
         checker.applies(host.id, entry, outcome);
+        leaseRules.ifPresent(rules -> rules.applies(entry));
         batch.get(done).reply().ifPresent(waiting -> waiting.applied(outcome, entry.position()));
         if (entry.payload() instanceof Payload.Reconfigure reconfigure) {
           follow(entry, reconfigure);

@@ -1,5 +1,6 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.raft.core.Bytes;
@@ -192,11 +193,22 @@ final class SimMember implements MemberPort {
     loop.flush();
     SafetyChecker.check(core().commitIndex() >= reportedCommit, "%s: commit goes back", host.id);
     reportedCommit = core().commitIndex();
+    SafetyChecker.check(
+        !loop.isReady() || keySpace.tree().commandVersion() == CommandCodec.VERSION,
+        "%s is ready, but takes no command of v3",
+        host.id);
   }
 
   /** Somebody asks for something. */
   void take(Request request) {
     tell(member -> member.take(request instanceof Request.Read read ? counted(read) : request));
+  }
+
+  /** The same for a client whose request a paused process does not read. */
+  void takeUnlessPaused(Request request) {
+    if (!life.isPaused()) {
+      take(request);
+    }
   }
 
   private Request counted(Request.Read read) {
@@ -388,6 +400,7 @@ final class SimMember implements MemberPort {
 
   private void leads(long term) {
     cluster.checker.leads(host.id, term);
+    cluster.leaseRules.ifPresent(rules -> rules.elected(term));
     host.count(Happening.LEADER_ELECTED);
     if (cluster.promises.wasAsked(host.id, term)) {
       host.count(Happening.LEADERSHIP_HANDED_OVER);

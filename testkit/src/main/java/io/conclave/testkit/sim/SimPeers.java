@@ -99,6 +99,8 @@ final class SimPeers implements Acquaintances.Effects {
     return (lane, envelope) -> {
       switch (envelope.message()) {
         case PeerMessage.Piece _ -> host.count(Happening.MESSAGE_IN_PIECES);
+        case PeerMessage.LeaseRequest request when request.renews() ->
+            host.count(Happening.RENEWAL_BYPASSED_LOG);
         case PeerMessage.SnapshotGone _ -> host.count(Happening.SNAPSHOT_GONE);
         default -> {}
       }

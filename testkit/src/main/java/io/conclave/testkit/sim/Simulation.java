@@ -17,6 +17,7 @@ import io.conclave.testkit.linear.LinearizabilityChecker.Verdict;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -27,6 +28,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class Simulation {
   private static final int CLIENTS = 10;
+  private static final int CLIENTS_BESIDE_HOLDERS = 2;
   private static final int WATCHERS = 4;
   private static final int ENDS_WITHOUT_SPACE = 4;
   private static final int EPOCH_ELECTIONS = 6;
@@ -85,7 +87,8 @@ public final class Simulation {
             EPOCH_ELECTIONS * cluster.plan.electionMicros(),
             cluster.plan.kind() == RunPlan.Kind.MIXED);
     HeldLeases leases = new HeldLeases(cluster.clock);
-    for (int i = 0; i < CLIENTS; i++) {
+    Optional<LeaseTrial> trial = cluster.leaseRules.map(this::beginLeaseTrial);
+    for (int i = 0; i < (trial.isPresent() ? CLIENTS_BESIDE_HOLDERS : CLIENTS); i++) {
       clients.add(
           new SimClient(i, cluster, random.split(), registers, leases, pace.faultsMicros()));
     }
@@ -101,6 +104,7 @@ public final class Simulation {
     faults.heal();
     expectProgress(cluster.clock.nowMicros() + pace.recoveryMicros());
     clients.forEach(SimClient::end);
+    trial.ifPresent(LeaseTrial::finish);
     expectQuiet(cluster.clock.nowMicros() + pace.recoveryMicros());
     leases.expectEnd(members().getFirst().member().keySpace().tree());
     expectAllTold(cluster.clock.nowMicros() + pace.recoveryMicros());
@@ -110,6 +114,18 @@ public final class Simulation {
     expectLinearizable();
     return new Result(
         events, cluster.checker.lastApplied(), cluster.checker.digest(), cluster.tally);
+  }
+
+  private LeaseTrial beginLeaseTrial(LeaseRules rules) {
+    LeaseTrial trial =
+        new LeaseTrial(
+            cluster,
+            rules,
+            random.split(),
+            micros -> events += cluster.clock.runUntil(cluster.clock.nowMicros() + micros));
+    RunPlan.Pace pace = cluster.plan.pace();
+    every(pace.faultEveryMicros(), pace.faultsMicros(), trial::abandonOne);
+    return trial;
   }
 
   private void every(long micros, long untilMicros, Runnable action) {
