@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.http.routes.TestServer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -60,6 +61,17 @@ final class LeaseCallsTest {
     long left = answer.number("TTL");
     assertTrue(left < SECONDS && left > SECONDS / 2, left + " s are left");
     assertEquals(List.of("/lease/a", "lease/b"), answer.texts("keys"));
+  }
+
+  @Test
+  void theShortestLeaseLastsOneAndAHalfElectionTimeouts() throws Exception {
+    Message request = Message.of("LeaseGrantRequest").set("TTL", 1);
+    assertEquals(2, call("Lease/LeaseGrant", request).number("TTL"));
+    try (var slow = TestServer.start("conclave.http.v3 = on, conclave.raft.election-timeout = 3s");
+        var client = new GrpcClient(slow.clientPort())) {
+      GrpcClient.Answer answer = client.call("/etcdserverpb.Lease/LeaseGrant", request);
+      assertEquals(5, answer.as("LeaseGrantResponse").number("TTL"));
+    }
   }
 
   /** As the client of Go does for all its leases, in one stream. */

@@ -3,6 +3,8 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,6 +58,26 @@ class ClusterProcessTest {
     try (ProcessCluster without = ProcessCluster.prepare(command, 3, home.resolve("without"))) {
       without.form();
       assertAllServeWhatOneTakes(without);
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void aNewClusterTakesV3WritesBeforeItsLastFounderHasStarted() throws Exception {
+    try (var late = ProcessCluster.prepare(LaunchCommand.member(), 3, home.resolve("late"))) {
+      List<MemberProcess> quorum = late.others(late.member(3));
+      for (MemberProcess founder : quorum) {
+        late.start(founder);
+      }
+      for (MemberProcess founder : quorum) {
+        late.awaitFact("readiness", () -> ProcessCluster.ask(founder, "/readyz").equals("ok\n"));
+        WireRequest grant = WireRequest.form("POST", "/v3/lease/grant", "{\"TTL\":60}");
+        String response =
+            WireConnection.exchange(founder.clientUrl(), grant, ProcessCluster.PATIENCE)
+                .body()
+                .utf8();
+        assertTrue(response.contains("\"TTL\":\"60\""), response);
+      }
     }
   }
 
