@@ -28,12 +28,18 @@ enum Fault {
   /** What a member and the others send to each other arrives when it is over. */
   STALL,
   /** The connections between a member and the others stay, and lead nowhere from now on. */
-  FORGET;
+  FORGET,
+  /** One member is removed from the cluster, loses its data, and is added again under a new id. */
+  REPLACE,
+  /** The same with the leader. */
+  LEADER_REPLACE,
+  /** The removal is requested during a partition, on either side of it. */
+  PARTITION_REPLACE;
 
   /** Whether members have to start again after it. */
   boolean endsProcesses() {
     return switch (this) {
-      case KILL, LEADER_KILL, KILL_ALL, STOP -> true;
+      case KILL, LEADER_KILL, KILL_ALL, STOP, REPLACE, LEADER_REPLACE, PARTITION_REPLACE -> true;
       case PAUSE, LEADER_PAUSE, PARTITION, LEADER_PARTITION, ONE_WAY, STALL, FORGET -> false;
     };
   }

@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -29,7 +30,7 @@ final class FaultInjector {
    *
    * @return what happened, to whom
    */
-  String inject(Fault fault) throws IOException, InterruptedException {
+  String inject(Fault fault) throws IOException, InterruptedException, TimeoutException {
     counts.merge(fault, 1, Integer::sum);
     return switch (fault) {
       case KILL -> kill(fault, List.of(anybody()));
@@ -43,6 +44,7 @@ final class FaultInjector {
       case ONE_WAY -> silence(anybody());
       case STALL -> divide(fault, minority(), Link.STALLED);
       case FORGET -> divide(fault, minority(), Link.FORGOTTEN);
+      case REPLACE, LEADER_REPLACE, PARTITION_REPLACE -> replace(fault);
     };
   }
 
@@ -93,6 +95,19 @@ final class FaultInjector {
       }
     }
     return tell(fault, some);
+  }
+
+  private String replace(Fault fault) throws IOException, InterruptedException, TimeoutException {
+    int member = fault == Fault.LEADER_REPLACE ? leader() : anybody();
+    cluster.planReplacement(member);
+    String partition =
+        fault == Fault.PARTITION_REPLACE
+            ? " during " + divide(Fault.PARTITION, minority(), Link.CUT)
+            : "";
+    boolean acknowledged = cluster.tryRemove(member, anybody());
+    return tell(fault, List.of(member))
+        + partition
+        + (acknowledged ? ", removal acknowledged" : ", removal not acknowledged");
   }
 
   private String silence(int member) throws IOException {

@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
@@ -10,6 +11,7 @@ import java.util.random.RandomGenerator;
 final class Pace {
   private final long intervalNanos;
   private volatile boolean ended;
+  private volatile long endedNanos;
 
   /**
    * @param perSecond operations of one client
@@ -20,20 +22,33 @@ final class Pace {
 
   /** Waits for the next turn; false when there is none. */
   boolean next(RandomGenerator random) {
-    if (ended) {
-      return false;
-    }
-    try {
-      TimeUnit.NANOSECONDS.sleep(random.nextLong(2 * intervalNanos));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-    return !ended;
+    return !ended && sleep(Duration.ofNanos(random.nextLong(2 * intervalNanos))) && !ended;
   }
 
   /** Lets clients finish what they do and begin nothing more. */
   void end() {
+    endedNanos = System.nanoTime();
     ended = true;
+  }
+
+  boolean hasEnded() {
+    return hasEndedFor(Duration.ZERO);
+  }
+
+  /** Whether the end is at least so long ago, or the calling thread was interrupted. */
+  boolean hasEndedFor(Duration time) {
+    return ended && System.nanoTime() - endedNanos >= time.toNanos()
+        || Thread.currentThread().isInterrupted();
+  }
+
+  /** Sleeps; returns false, with the interrupt flag set, if the thread is interrupted. */
+  static boolean sleep(Duration time) {
+    try {
+      Thread.sleep(time);
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 }

@@ -25,37 +25,66 @@ import java.util.concurrent.atomic.AtomicLong;
 final class Registers implements Workload {
   private static final int OPERATIONS_EACH = 1_000;
   private static final int CONFIGURATIONS_MAX = 500_000;
-  private static final int SLOTS = 4;
-  static final int CLIENTS = 3 * SLOTS;
+  private static final int V2_SLOTS = 4;
+  private static final int V3_SLOTS = 2;
+  private static final int CLIENTS_PER_SLOT = 3;
 
-  private final List<URI> members;
-  private final Duration timeout;
-  private final Pace pace;
-  private final long seed;
+  /** Of both APIs together. */
+  static final int CLIENTS = CLIENTS_PER_SLOT * (V2_SLOTS + V3_SLOTS);
+
+  private final String name;
+  private final String directory;
+  private final int slots;
+  private final ClientFactory factory;
   private final History history = new History();
-  private final AtomicIntegerArray begun = new AtomicIntegerArray(SLOTS);
+  private final AtomicIntegerArray begun;
   private final AtomicLong acknowledged = new AtomicLong();
   private final Map<String, Long> indexes = new ConcurrentHashMap<>();
   private final Queue<String> seen = new ConcurrentLinkedQueue<>();
 
-  Registers(List<URI> members, Duration timeout, Pace pace, long seed) {
-    this.members = List.copyOf(members);
-    this.timeout = timeout;
-    this.pace = pace;
-    this.seed = seed;
+  private interface ClientFactory {
+    Runnable create(Registers registers, int number, int slot);
+  }
+
+  private Registers(String name, String directory, int slots, ClientFactory factory) {
+    this.name = name;
+    this.directory = directory;
+    this.slots = slots;
+    this.factory = factory;
+    this.begun = new AtomicIntegerArray(slots);
+  }
+
+  /** Single keys of the v2 API. */
+  static Registers v2(List<URI> members, Duration timeout, Pace pace, long seed) {
+    return new Registers(
+        "registers",
+        "/torture",
+        V2_SLOTS,
+        (registers, number, slot) ->
+            new RegisterClient(
+                registers, number, slot, new MemberConnections(members, timeout), pace, seed));
+  }
+
+  /** Groups of keys that v3 transactions change together. */
+  static Registers v3(List<URI> members, Duration timeout, Pace pace, long seed, V3Ledger ledger) {
+    return new Registers(
+        "v3 transactions",
+        KeyGroup.ROOT,
+        V3_SLOTS,
+        (registers, number, slot) ->
+            new TransactionClient(registers, ledger, number, slot, members, timeout, pace, seed));
   }
 
   @Override
   public String name() {
-    return "registers";
+    return name;
   }
 
   @Override
   public List<Runnable> clients() {
     List<Runnable> clients = new ArrayList<>();
-    for (int number = 0; number < CLIENTS; number++) {
-      var connections = new MemberConnections(members, timeout);
-      clients.add(new RegisterClient(this, number, number % SLOTS, connections, pace, seed));
+    for (int number = 0; number < CLIENTS_PER_SLOT * slots; number++) {
+      clients.add(factory.create(this, number, number % slots));
     }
     return clients;
   }
@@ -75,13 +104,13 @@ final class Registers implements Workload {
   @Override
   public void keep(Path directory) throws IOException {
     Files.write(
-        directory.resolve("registers.txt"),
+        directory.resolve(name.replace(' ', '-') + ".txt"),
         history.operations().stream().map(Operation::toString).toList());
   }
 
   /** The key that the next operation on this slot uses. */
   String key(int slot) {
-    return "/torture/register-" + slot + "-" + begun.getAndIncrement(slot) / OPERATIONS_EACH;
+    return directory + "/register-" + slot + "-" + begun.getAndIncrement(slot) / OPERATIONS_EACH;
   }
 
   History history() {

@@ -22,9 +22,9 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = {
-      "Starts members on this machine, lets clients work on all of them, and kills, pauses and cuts"
-          + " off members meanwhile. In the end every answer must be one that a single correct"
-          + " store could have given.",
+      "Starts members on this machine, runs v2 and v3 clients on all of them, and kills, pauses,"
+          + " cuts off and replaces members meanwhile. In the end every answer must be one that a"
+          + " single correct store could have given.",
       "",
       "Exit code 0 when everything held; 1 for a violation, a member that ended by itself or a"
           + " cluster that does not serve again; then data, logs and histories are kept and their"
@@ -55,7 +55,8 @@ public final class Torture implements Callable<Integer> {
       defaultValue = "all",
       description =
           "all, none, or some of kill, leader-kill, kill-all, stop, pause, leader-pause, partition,"
-              + " leader-partition, one-way, stall")
+              + " leader-partition, one-way, stall, forget, replace, leader-replace,"
+              + " partition-replace")
   private List<String> faults;
 
   @Option(

@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.persistence.DurableFiles;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
@@ -12,7 +13,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeoutException;
@@ -25,15 +29,27 @@ import java.util.stream.IntStream;
  */
 final class TortureCluster implements AutoCloseable {
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration JOIN_LIMIT = Duration.ofSeconds(120);
+  private static final int POLL_MILLIS = 50;
 
   private final List<MemberProcess> members;
   private final List<PeerRelay> relays;
   private final boolean[] running;
+  private final MemberChanges changes;
+
+  /** The ids of the members that {@link #heal} replaces, by their numbers. */
+  private final Map<Integer, String> leaving = new HashMap<>();
+
+  /** The value of {@code --initial-cluster-state} for each member. */
+  private final String[] clusterStates;
 
   private TortureCluster(List<MemberProcess> members, List<PeerRelay> relays) {
     this.members = List.copyOf(members);
     this.relays = List.copyOf(relays);
     this.running = new boolean[members.size()];
+    this.changes = new MemberChanges(clientUrls(), this::requireAlive);
+    this.clusterStates = new String[members.size()];
+    Arrays.fill(clusterStates, "new");
   }
 
   /** Makes members that are not started; all files lie below {@code home}. */
@@ -83,7 +99,14 @@ final class TortureCluster implements AutoCloseable {
     String own = relays.get(member).url().toString();
     members
         .get(member)
-        .start(List.of("--initial-advertise-peer-urls", own, "--initial-cluster", all));
+        .start(
+            List.of(
+                "--initial-advertise-peer-urls",
+                own,
+                "--initial-cluster",
+                all,
+                "--initial-cluster-state",
+                clusterStates[member]));
     running[member] = true;
   }
 
@@ -112,8 +135,24 @@ final class TortureCluster implements AutoCloseable {
     members.get(member).pause();
   }
 
+  /** False also for a member that is being removed, because that may end at any moment. */
   boolean isRunning(int member) {
-    return running[member];
+    return running[member] && !leaving.containsKey(member);
+  }
+
+  /** Makes the next {@link #heal} remove this member, delete its data, and add it again. */
+  void planReplacement(int member) throws TimeoutException, InterruptedException {
+    leaving.put(member, changes.id(relays.get(member).url()));
+  }
+
+  /** Requests a planned removal at the member {@code asked}; true if it is acknowledged. */
+  boolean tryRemove(int member, int asked) {
+    return changes.tryRemove(leaving.get(member), clientUrls().get(asked));
+  }
+
+  /** How many snapshots of a leader it has installed, over all its starts. For any thread. */
+  long snapshotsInstalled(int member) {
+    return countLogLines(member, "installed a snapshot");
   }
 
   /** Sets what happens to what one sends to another. */
@@ -126,24 +165,64 @@ final class TortureCluster implements AutoCloseable {
     return relays.get(to).forget(from, stream);
   }
 
-  /** Undoes all faults: links are open, paused members go on, ended ones are started. */
-  void heal() throws IOException, InterruptedException {
+  /**
+   * Undoes all faults: links are open, paused members go on, ended ones are started, and planned
+   * replacements are completed.
+   */
+  void heal() throws IOException, InterruptedException, TimeoutException {
     for (int member = 0; member < size(); member++) {
       for (int from = 0; from < size(); from++) {
         link(from, member, Link.OPEN);
       }
-      if (running[member]) {
+      if (isRunning(member)) {
         members.get(member).resume();
-      } else {
+      } else if (!running[member]) {
         start(member);
       }
     }
+    for (int member : List.copyOf(leaving.keySet())) {
+      replace(member);
+    }
+  }
+
+  private void replace(int member) throws IOException, InterruptedException, TimeoutException {
+    changes.remove(leaving.get(member));
+    kill(member);
+    leaving.remove(member);
+    DurableFiles.deleteTree(members.get(member).dataDirectory());
+    changes.add(relays.get(member).url());
+    clusterStates[member] = "existing";
+    join(member);
+  }
+
+  /**
+   * Starts an added member and waits until it has fetched the list of members, but not until it has
+   * caught up. As in etcd, that start is refused while no peer has the current list.
+   */
+  private void join(int member) throws IOException, InterruptedException, TimeoutException {
+    String identified = "member " + name(member) + " (";
+    long before = countLogLines(member, identified);
+    long deadline = System.nanoTime() + JOIN_LIMIT.toNanos();
+    while (countLogLines(member, identified) == before) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new TimeoutException(
+            name(member) + " does not join" + members.get(member).lastWords());
+      }
+      if (!members.get(member).isAlive()) {
+        start(member);
+      }
+      Thread.sleep(POLL_MILLIS);
+    }
+  }
+
+  private long countLogLines(int member, String part) {
+    return members.get(member).log().lines().filter(line -> line.contains(part)).count();
   }
 
   /** Complains when a member has ended that nobody ended. */
   void requireAlive() {
     for (int member = 0; member < size(); member++) {
-      if (running[member]) {
+      if (isRunning(member)) {
         members.get(member).requireAlive();
       }
     }

@@ -89,12 +89,16 @@ final class TortureRun {
   private Outcome torture(TortureCluster cluster) throws IOException, InterruptedException {
     Pace pace = new Pace((double) plan.rate() / CLIENTS);
     var urls = cluster.clientUrls();
-    Watches watches = new Watches(urls, ANSWER_TIMEOUT, pace, plan.seed());
+    V3Ledger ledger = new V3Ledger();
     List<Workload> workloads =
         List.of(
-            new Registers(urls, ANSWER_TIMEOUT, pace, plan.seed()),
+            Registers.v2(urls, ANSWER_TIMEOUT, pace, plan.seed()),
             new InOrderSets(urls, ANSWER_TIMEOUT, pace, plan.seed()),
-            watches);
+            new Watches(urls, ANSWER_TIMEOUT, pace, plan.seed()),
+            Registers.v3(urls, ANSWER_TIMEOUT, pace, plan.seed(), ledger),
+            new Leases(urls, ANSWER_TIMEOUT, pace, plan.seed(), ledger, () -> elapsed().toMillis()),
+            new V3Watches(
+                urls, ANSWER_TIMEOUT, pace, plan.seed(), ledger, cluster::snapshotsInstalled));
     FaultInjector injector = new FaultInjector(cluster, plan.seed());
     Recovery recovery = new Recovery(cluster, RECOVERY_LIMIT);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -114,9 +118,8 @@ final class TortureRun {
         new TreeAgreement(urls, AGREEMENT_LIMIT).check(home).ifPresent(violations::add);
       }
     }
-    progress.accept("watches: " + watches.seen());
     for (Workload workload : workloads) {
-      violations.addAll(workload.violations());
+      workload.violations().stream().distinct().forEach(violations::add);
     }
     expect(injector.count(), plan.faultsMin(), "faults");
     expect(acknowledged(workloads), plan.acknowledgedMin(), "acknowledged operations");
@@ -161,7 +164,7 @@ final class TortureRun {
 
   /** Whether a member has to start again now. */
   private boolean happen(Optional<Fault> fault, String before, FaultInjector injector)
-      throws IOException, InterruptedException {
+      throws IOException, InterruptedException, TimeoutException {
     if (fault.isEmpty()) {
       return false;
     }
@@ -185,7 +188,12 @@ final class TortureRun {
     summary.add("faults: " + injector.count() + " (" + injector.summary() + ")");
     summary.add("until all serve again: " + recovery.summary());
     for (Workload workload : workloads) {
-      summary.add(workload.name() + ": " + workload.acknowledged() + " acknowledged");
+      summary.add(
+          workload.name()
+              + ": "
+              + workload.acknowledged()
+              + " acknowledged"
+              + workload.details().map(details -> ", " + details).orElse(""));
     }
     long acknowledged = acknowledged(workloads);
     summary.add("acknowledged operations: " + acknowledged);

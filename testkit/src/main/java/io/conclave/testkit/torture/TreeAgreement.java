@@ -17,6 +17,8 @@ import java.util.Optional;
 final class TreeAgreement {
   private static final WireRequest EVERYTHING =
       WireRequest.get("/v2/keys/torture?quorum=true&recursive=true&sorted=true");
+  private static final WireRequest EVERYTHING_V3 =
+      V3Requests.post("kv/range", "{%s}", V3Requests.below("/torture"));
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
   private static final int POLL_MILLIS = 100;
 
@@ -55,14 +57,16 @@ final class TreeAgreement {
     }
   }
 
-  /** Index and body of each. */
+  /** The index and the keys of each member, as both APIs list them. */
   private List<String> answers() {
     List<String> answers = new ArrayList<>();
     for (URI member : members) {
       try {
         WireResponse answer = WireConnection.exchange(member, EVERYTHING, ANSWER_TIMEOUT);
         String index = answer.head().header("X-Etcd-Index").orElse("no index");
-        answers.add(answer.head().status() + " " + index + "\n" + answer.body().utf8());
+        Answer v3 = Answer.of(WireConnection.exchange(member, EVERYTHING_V3, ANSWER_TIMEOUT));
+        int status = v3.isDone() ? answer.head().status() : v3.status();
+        answers.add(status + " " + index + "\n" + answer.body().utf8() + v3.body().path("kvs"));
       } catch (IOException unreachable) {
         answers.add(member + " " + unreachable);
       }

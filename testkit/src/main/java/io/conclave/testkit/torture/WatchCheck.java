@@ -1,6 +1,6 @@
 package io.conclave.testkit.torture;
 
-import io.conclave.testkit.torture.WatchClient.Run;
+import io.conclave.testkit.torture.WatchLog.Run;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;

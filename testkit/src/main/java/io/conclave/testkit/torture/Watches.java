@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 
 /**
  * A directory that clients write to and others watch, each at one member after another: by long
@@ -29,16 +30,13 @@ final class Watches implements Workload {
   private final Pace pace;
   private final long seed;
   private final Queue<KeyEvent> acknowledged = new ConcurrentLinkedQueue<>();
-  private final List<WatchClient> watchers = new ArrayList<>();
+  private final List<WatchLog> logs = Stream.generate(WatchLog::new).limit(WATCHERS).toList();
 
   Watches(List<URI> members, Duration timeout, Pace pace, long seed) {
     this.members = List.copyOf(members);
     this.timeout = timeout;
     this.pace = pace;
     this.seed = seed;
-    for (int number = 0; number < WATCHERS; number++) {
-      watchers.add(new WatchClient(members, number % 2 == 0, seed * 1_000 + 700 + number));
-    }
   }
 
   @Override
@@ -48,7 +46,11 @@ final class Watches implements Workload {
 
   @Override
   public List<Runnable> clients() {
-    List<Runnable> clients = new ArrayList<>(watchers);
+    List<Runnable> clients = new ArrayList<>();
+    for (int number = 0; number < WATCHERS; number++) {
+      long own = seed * 1_000 + 700 + number;
+      clients.add(new WatchClient(members, number % 2 == 0, logs.get(number), own));
+    }
     for (int number = 0; number < WRITERS; number++) {
       int client = number;
       clients.add(() -> write(client));
@@ -61,13 +63,9 @@ final class Watches implements Workload {
     return acknowledged.size();
   }
 
-  /** What watchers saw, for the report. */
-  String seen() {
-    long events = watchers.stream().mapToLong(WatchClient::events).sum();
-    long moves = watchers.stream().mapToLong(WatchClient::moves).sum();
-    long outrun = watchers.stream().mapToLong(watcher -> watcher.runs().size() - 1).sum();
-    return "%d events seen, %d times went on elsewhere, %d times outrun by the history"
-        .formatted(events, moves, outrun);
+  @Override
+  public Optional<String> details() {
+    return Optional.of(WatchLog.summary(logs));
   }
 
   /** Ends the watchers once all have seen an event that is written now. */
@@ -76,27 +74,18 @@ final class Watches implements Workload {
     try (var connections = new MemberConnections(members, timeout)) {
       Answer answer = connections.insist(attempt -> put("last", "last-" + attempt));
       if (!answer.isDone()) {
-        watchers.forEach(WatchClient::end);
         return Optional.of("the last event can't be written: " + answer);
       }
       acknowledged.add(KeyEvent.of(answer.body()));
-      for (WatchClient watcher : watchers) {
-        if (!watcher.awaitSeen(answer.modifiedIndex())) {
-          watchers.forEach(WatchClient::end);
-          return Optional.of(
-              "a watcher is at %d and does not come to see %d"
-                  .formatted(watcher.next(), answer.modifiedIndex()));
-        }
-      }
-      watchers.forEach(WatchClient::end);
-      return Optional.empty();
+      return WatchLog.awaitAll(logs, answer.modifiedIndex());
+    } finally {
+      logs.forEach(WatchLog::end);
     }
   }
 
   @Override
   public List<String> violations() {
-    return WatchCheck.check(
-        List.copyOf(acknowledged), watchers.stream().flatMap(w -> w.runs().stream()).toList());
+    return WatchCheck.check(List.copyOf(acknowledged), WatchLog.runs(logs));
   }
 
   @Override
@@ -104,14 +93,7 @@ final class Watches implements Workload {
     Files.write(
         directory.resolve("watched-writes.txt"),
         acknowledged.stream().map(KeyEvent::toString).toList());
-    for (int number = 0; number < WATCHERS; number++) {
-      List<String> lines = new ArrayList<>();
-      for (WatchClient.Run run : watchers.get(number).runs()) {
-        lines.add("from " + run.from());
-        run.events().forEach(event -> lines.add(event.toString()));
-      }
-      Files.write(directory.resolve("watch-" + number + ".txt"), lines);
-    }
+    WatchLog.keep(logs, directory, "watch-");
   }
 
   private void write(int client) {

@@ -28,6 +28,11 @@ interface Workload {
   /** How often clients learned that a thing was done. */
   long acknowledged();
 
+  /** Further figures for the report. */
+  default Optional<String> details() {
+    return Optional.empty();
+  }
+
   /**
    * Looks at everything after all faults are healed and all clients have ended.
    *

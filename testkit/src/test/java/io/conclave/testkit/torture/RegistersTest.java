@@ -23,7 +23,7 @@ final class RegistersTest {
 
   @TempDir private Path home;
   private final Registers registers =
-      new Registers(List.of(URI.create("http://127.0.0.1:1")), Duration.ofSeconds(1), pace(), 1);
+      Registers.v2(List.of(URI.create("http://127.0.0.1:1")), Duration.ofSeconds(1), pace(), 1);
 
   @Test
   void aRegisterThatKeepsItsWordIsNoViolation() {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Ninety seconds of conclave-torture; on failure everything stays below target. */
+/** Some ninety seconds of conclave-torture; on failure everything stays below target. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 class TortureTest {
@@ -21,22 +21,29 @@ class TortureTest {
 
   @Test
   void aClusterUnderFaultsKeepsItsWord() throws Exception {
-    torture(75, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
+    torture("all", 55, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
+  }
+
+  /** A short run with all faults may not reach these. */
+  @Test
+  void soDoesOneWhoseMembersAreReplaced() throws Exception {
+    torture("replace,leader-replace,partition-replace", 10, 3, 1, false);
   }
 
   @Test
   void soDoesOneThatSpeaksTls() throws Exception {
-    torture(15, 1, 1, true);
+    torture("all", 15, 1, 1, true);
   }
 
-  private static void torture(int seconds, int faultsMin, long acknowledgedMin, boolean tls)
+  private static void torture(
+      String faults, int seconds, int faultsMin, long acknowledgedMin, boolean tls)
       throws Exception {
     Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "torture");
     TorturePlan plan =
         new TorturePlan(
             3,
             Duration.ofSeconds(seconds),
-            Fault.parse(List.of("all")),
+            Fault.parse(List.of(faults.split(","))),
             200,
             System.nanoTime() & 0xffff,
             faultsMin,

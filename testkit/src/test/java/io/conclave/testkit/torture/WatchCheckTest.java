@@ -3,7 +3,7 @@ package io.conclave.testkit.torture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.testkit.torture.WatchClient.Run;
+import io.conclave.testkit.torture.WatchLog.Run;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

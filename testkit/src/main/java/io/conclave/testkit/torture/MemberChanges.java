@@ -1,0 +1,117 @@
+package io.conclave.testkit.torture;
+
+import io.conclave.raft.core.Bytes;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireHeader;
+import io.conclave.testkit.wire.WireRequest;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Removes and adds members through the members API. Requests go to each member in turn, since any
+ * of them may be down or cut off. For one thread.
+ */
+final class MemberChanges {
+  private static final String PATH = "/v2/members";
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration RETRY = Duration.ofMillis(100);
+  private static final Duration LIMIT = Duration.ofSeconds(120);
+
+  private final List<URI> members;
+  private final Runnable requireAlive;
+
+  /** A member that lags behind still lists these. */
+  private final Set<String> removedIds = new HashSet<>();
+
+  private int turn;
+
+  /** Returns its result, or nothing if it must be repeated. */
+  private interface Attempt<T> {
+    Optional<T> at(URI member) throws IOException;
+  }
+
+  /**
+   * @param requireAlive throws if a member has ended by itself
+   */
+  MemberChanges(List<URI> members, Runnable requireAlive) {
+    this.members = List.copyOf(members);
+    this.requireAlive = requireAlive;
+  }
+
+  /** The id of the member that has this peer URL. */
+  String id(URI peerUrl) throws TimeoutException, InterruptedException {
+    return repeat(
+        "list the member " + peerUrl,
+        member ->
+            send(member, WireRequest.get(PATH))
+                .body()
+                .path("members")
+                .valueStream()
+                .filter(found -> found.path("peerURLs").path(0).asText().equals(peerUrl.toString()))
+                .map(found -> found.path("id").asText())
+                .filter(id -> !removedIds.contains(id))
+                .findFirst());
+  }
+
+  /** Asks one member for the removal once, and returns whether that was acknowledged. */
+  boolean tryRemove(String id, URI member) {
+    try {
+      return remove(id, member).isPresent();
+    } catch (IOException unknown) {
+      return false;
+    }
+  }
+
+  /** Returns when the removal is committed, by this call or by an earlier request. */
+  void remove(String id) throws TimeoutException, InterruptedException {
+    removedIds.add(repeat("remove the member " + id, member -> remove(id, member)));
+  }
+
+  /** Returns when the addition is committed. A conflict means that an earlier attempt succeeded. */
+  void add(URI peerUrl) throws TimeoutException, InterruptedException {
+    WireRequest request =
+        new WireRequest(
+            "POST",
+            PATH,
+            List.of(new WireHeader("Content-Type", "application/json")),
+            Optional.of(Bytes.utf8("{\"peerURLs\":[\"" + peerUrl + "\"]}")));
+    repeat(
+        "add the member " + peerUrl,
+        member -> Optional.of(send(member, request).status()).filter(Set.of(201, 409)::contains));
+  }
+
+  private static Optional<String> remove(String id, URI member) throws IOException {
+    var request = new WireRequest("DELETE", PATH + "/" + id, List.of(), Optional.empty());
+    int status = send(member, request).status();
+    return status == 204 || status == 410 ? Optional.of(id) : Optional.empty();
+  }
+
+  private <T> T repeat(String what, Attempt<T> attempt)
+      throws TimeoutException, InterruptedException {
+    long deadline = System.nanoTime() + LIMIT.toNanos();
+    while (System.nanoTime() - deadline < 0) {
+      requireAlive.run();
+      try {
+        Optional<T> result = attempt.at(members.get(turn++ % members.size()));
+        if (result.isPresent()) {
+          return result.get();
+        }
+      } catch (IOException unknown) {
+        // The next member is asked.
+      }
+      Thread.sleep(RETRY);
+    }
+    throw new TimeoutException(
+        "the cluster does not %s after %d s without faults".formatted(what, LIMIT.toSeconds()));
+  }
+
+  private static Answer send(URI member, WireRequest request) throws IOException {
+    return Answer.of(WireConnection.exchange(member, request, ANSWER_TIMEOUT));
+  }
+}

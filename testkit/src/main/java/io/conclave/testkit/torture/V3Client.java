@@ -1,0 +1,66 @@
+package io.conclave.testkit.torture;
+
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.conclave.testkit.torture.V3Response.Outcome;
+import io.conclave.testkit.wire.WireRequest;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/**
+ * The connections of one v3 client to all members. Each request goes over gRPC or through the JSON
+ * gateway, at random. For one thread.
+ */
+final class V3Client implements AutoCloseable {
+  private final List<URI> members;
+  private final Duration timeout;
+  private final Random random;
+  private final MemberConnections gateways;
+  private final Map<Integer, GrpcChannel> channels = new HashMap<>();
+
+  V3Client(List<URI> members, Duration timeout, Random random) {
+    this.members = List.copyOf(members);
+    this.timeout = timeout;
+    this.random = random;
+    this.gateways = new MemberConnections(members, timeout);
+  }
+
+  /** Sends the request once, to a random member. */
+  V3Response call(WireRequest request) {
+    return call(random.nextInt(members.size()), request);
+  }
+
+  /** Sends the request once. */
+  V3Response call(int member, WireRequest request) {
+    try {
+      return V3Response.of(
+          random.nextBoolean() ? overGrpc(member, request) : gateways.exchange(member, request));
+    } catch (NotSent e) {
+      return new V3Response(Outcome.FAIL, MissingNode.getInstance());
+    } catch (IOException e) {
+      return new V3Response(Outcome.UNKNOWN, MissingNode.getInstance());
+    }
+  }
+
+  @Override
+  public void close() {
+    gateways.close();
+    channels.values().forEach(GrpcChannel::close);
+  }
+
+  private Answer overGrpc(int member, WireRequest request) throws IOException {
+    if (!channels.containsKey(member)) {
+      channels.put(member, new GrpcChannel(members.get(member), timeout));
+    }
+    try {
+      return channels.get(member).exchange(request);
+    } catch (IOException e) {
+      channels.remove(member).close();
+      throw e;
+    }
+  }
+}

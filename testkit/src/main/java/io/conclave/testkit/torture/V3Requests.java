@@ -1,0 +1,42 @@
+package io.conclave.testkit.torture;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.raft.core.Bytes;
+import io.conclave.testkit.wire.WireHeader;
+import io.conclave.testkit.wire.WireRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+
+/** Builds requests for the JSON gateway of the v3 API. The templates use ' for ". */
+final class V3Requests {
+  private V3Requests() {}
+
+  /**
+   * @param path below {@code /v3/}, such as {@code kv/txn}
+   * @param template of the JSON body, for {@link String#formatted}
+   */
+  static WireRequest post(String path, String template, Object... arguments) {
+    return new WireRequest(
+        "POST",
+        "/v3/" + path,
+        List.of(new WireHeader("Content-Type", "application/json")),
+        Optional.of(Bytes.utf8(template.formatted(arguments).replace('\'', '"'))));
+  }
+
+  /** The JSON fields that select all keys below a directory, without braces. */
+  static String below(String directory) {
+    return "'key':'%s','range_end':'%s'"
+        .formatted(encode(directory + "/"), encode(directory + "0"));
+  }
+
+  static String encode(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** The text of a field in base64; empty if the field is missing. */
+  static String decode(JsonNode field) {
+    return new String(Base64.getDecoder().decode(field.asText()), StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,151 @@
+package io.conclave.testkit.torture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.conclave.testkit.torture.KeyGroup.Entry;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Feeds watch responses to the clients, and expects the checks to find each kind of violation. */
+final class V3WatchesTest {
+  private static final KeyGroup GROUP = KeyGroup.named("a");
+  private static final URI MEMBER = URI.create("http://127.0.0.1:1");
+  private static final JsonNode COMPACTED_AT_20 = line("'canceled':true,'compact_revision':'20'");
+
+  private final V3Ledger ledger = new V3Ledger();
+  private final WatchLog log = new WatchLog();
+  private final List<String> seen = new ArrayList<>();
+  private final V3WatchClient client =
+      new V3WatchClient(List.of(MEMBER), log, ledger, seen::add, 1);
+
+  @Test
+  void wholeRevisionsInOrderAreNoViolation() {
+    ledger.applied(GROUP, "x", 5);
+    ledger.applied(GROUP, "", 8);
+    ledger.refused("z", refusal());
+    assertTrue(client.receive(line("'header':{'revision':'30'},'created':true")));
+    receive(Stream.concat(GROUP.entries("x", 5).stream(), GROUP.entries("", 8).stream()).toList());
+    receive(GROUP.entries("of unknown outcome", 11));
+    assertEquals(List.of(), violations());
+    assertEquals(12, log.next());
+  }
+
+  @Test
+  void aGapIsFound() {
+    ledger.applied(GROUP, "x", 5);
+    receive(GROUP.entries("y", 8));
+    assertViolation("missed by a watch");
+  }
+
+  @Test
+  void aDuplicateIsFound() {
+    receive(GROUP.entries("x", 5));
+    receive(GROUP.entries("x", 5));
+    assertViolation("out of order or twice");
+  }
+
+  @Test
+  void aRevisionThatIsSplitOverTwoResponsesIsFound() {
+    receive(GROUP.entries("x", 5).subList(0, 2));
+    assertViolation("half of a transaction");
+  }
+
+  @Test
+  void aRangeWithTwoValuesIsFound() {
+    List<Entry> mixed = new ArrayList<>(GROUP.entries("x", 5));
+    mixed.set(2, GROUP.entries("y", 8).get(2));
+    ledger.saw(mixed);
+    assertViolation("half of a transaction");
+  }
+
+  @Test
+  void aRefusedWriteThatWasAppliedIsFound() {
+    receive(GROUP.entries("x", 5));
+    ledger.refused("x", refusal());
+    assertViolation("the refused write of x was applied at revision 5");
+  }
+
+  @Test
+  void aWriteThatWasAppliedTwiceIsFound() {
+    receive(GROUP.entries("x", 5));
+    receive(GROUP.entries("x", 8));
+    assertViolation("value x has the revisions 5 and 8");
+  }
+
+  @Test
+  void anEventBehindItsProgressNotificationIsFound() {
+    assertTrue(client.receive(line("'header':{'revision':'9'}")));
+    receive(GROUP.entries("x", 8));
+    assertViolation("a watch that needs revision 10 received");
+  }
+
+  @Test
+  void aCompactionMayCancelAWatchThatIsBehind() {
+    ledger.applied(GROUP, "x", 5);
+    assertFalse(client.receive(COMPACTED_AT_20));
+    receive(GROUP.entries("y", 20));
+    assertEquals(List.of(), violations());
+  }
+
+  @Test
+  void aCompactionMustNotCancelAWatchThatNeedsNoCompactedRevision() {
+    receive(GROUP.entries("x", 19));
+    assertFalse(client.receive(COMPACTED_AT_20));
+    assertViolation("a watch that needs revision 20 was canceled");
+  }
+
+  @Test
+  void onlyASnapshotExcusesTheCancellationOfAnIdleWatch() {
+    AtomicLong snapshots = new AtomicLong(1);
+    var idle = new IdleWatchClient(MEMBER, snapshots::get, new Pace(1));
+    assertTrue(idle.receive(line("'created':true"), 1));
+    assertEquals(List.of(), idle.violations());
+    assertFalse(idle.receive(COMPACTED_AT_20, 1));
+    assertEquals(1, idle.violations().size());
+    snapshots.incrementAndGet();
+    assertEquals(List.of(), idle.violations());
+  }
+
+  private void receive(List<Entry> changes) {
+    String events =
+        changes.stream()
+            .map(
+                change ->
+                    "{'kv':{'key':'%s','value':'%s','mod_revision':'%d'}}"
+                        .formatted(
+                            V3Requests.encode(change.key()),
+                            V3Requests.encode(change.value()),
+                            change.revision()))
+            .collect(Collectors.joining(","));
+    assertTrue(client.receive(line("'events':[" + events + "]")));
+  }
+
+  private static JsonNode line(String fields) {
+    return Answer.parse(("{'result':{" + fields + "}}").replace('\'', '"'));
+  }
+
+  private static V3Response refusal() {
+    return new V3Response(V3Response.Outcome.FAIL, MissingNode.getInstance());
+  }
+
+  private List<String> violations() {
+    List<String> all = new ArrayList<>(seen);
+    all.addAll(ledger.violations());
+    all.addAll(WatchCheck.check(ledger.acknowledged(), WatchLog.runs(List.of(log))));
+    return all;
+  }
+
+  private void assertViolation(String part) {
+    List<String> found = violations();
+    assertTrue(found.stream().anyMatch(violation -> violation.contains(part)), found::toString);
+  }
+}
