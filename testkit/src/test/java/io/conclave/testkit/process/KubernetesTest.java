@@ -1,0 +1,268 @@
+package io.conclave.testkit.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.tls.TlsFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A real kube-apiserver on a member with the default heap, and with the flags and certificates that
+ * kubeadm generates. The programs are in {@code $KUBE_BIN}, which {@code .ci/run} sets. The test is
+ * skipped without them, unless {@code CONCLAVE_KUBERNETES_TESTS=required}.
+ */
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("campaign")
+final class KubernetesTest {
+  private static final Path PROGRAMS =
+      Path.of(System.getenv().getOrDefault("KUBE_BIN", "/usr/local/bin")).toAbsolutePath();
+
+  private static final int OBJECTS = 500;
+  private static final int OBJECT_BYTES = 200_000;
+  private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+
+  /** kubeadm refuses loopback. This address only appears in flags that the test replaces. */
+  private static final String NODE_ADDRESS = "192.0.2.1";
+
+  private static final Pattern FLAG = Pattern.compile("(?m)^ *- (--\\S+)$");
+  private static final Pattern PROBE = Pattern.compile("(?m)^ *path: (/(livez|readyz|health).*)$");
+
+  /** Flags for which the test has its own values: the name, the data directory and all URLs. */
+  private static final Pattern REPLACED = Pattern.compile("--(name=|data-dir=|.*://).*");
+
+  private final String token = UUID.randomUUID().toString();
+  private final URI metricsUrl = FreePorts.take().clientUrl();
+
+  @TempDir private Path home;
+  private String manifest;
+  private MemberProcess member;
+  private MemberProcess apiServer;
+  private HttpClient client;
+
+  @BeforeEach
+  void prepare() throws Exception {
+    assumeTrue(
+        Files.exists(PROGRAMS.resolve("kube-apiserver"))
+            || "required".equals(System.getenv("CONCLAVE_KUBERNETES_TESTS")),
+        "kube-apiserver is not in " + PROGRAMS);
+    manifest = generateManifest();
+    // The options come a second time, and so replace the small heap of other tests.
+    String options = "@" + LaunchCommand.projectRoot().resolve("deploy/jvm.options");
+    var secured = new LaunchCommand(LaunchCommand.member(List.of(options)).words(), "https");
+    member = MemberProcess.prepare(secured, "etcd", Files.createDirectory(home.resolve("etcd")));
+    var program = List.of(PROGRAMS.resolve("kube-apiserver").toString(), "{args}");
+    apiServer = MemberProcess.prepare(new LaunchCommand(program, "https"), "kube-apiserver", home);
+    var trust = TlsFiles.of("", "", pki("etcd/ca.crt")).read().context();
+    client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(trust).build();
+  }
+
+  @AfterEach
+  void stop() {
+    if (client != null) {
+      apiServer.close();
+      member.close();
+      client.shutdownNow();
+    }
+  }
+
+  @Test
+  void aHundredMegabytesOfObjectsAreListedBeforeAndAfterARestart() throws Exception {
+    startMember();
+    startApiServer("--watch-cache=false"); // so that the list is read from the member
+    for (int number = 0; number < OBJECTS; number++) {
+      create(number);
+    }
+    assertAllAreListed();
+
+    apiServer.kill();
+    member.kill();
+    startMember();
+    startApiServer("--watch-cache=true");
+    await(
+        apiServer,
+        apiServer.clientUrl().resolve(CONFIG_MAPS + "?resourceVersion=0&labelSelector=none"));
+    assertAllAreListed();
+    create(OBJECTS);
+    assertFalse(
+        apiServer.log().contains("RequestWatchProgress feature is not supported"),
+        "the API server rejects the reported version");
+  }
+
+  /** Lets kubeadm write the certificates, and returns its manifest for etcd. */
+  private String generateManifest() throws Exception {
+    String version = kubeadm("version", "--output=short").strip().split("[-+]")[0];
+    String config =
+        """
+        apiVersion: kubeadm.k8s.io/v1beta4
+        kind: InitConfiguration
+        localAPIEndpoint: {advertiseAddress: %s}
+        nodeRegistration: {name: node, criSocket: "unix://%s"}
+        ---
+        apiVersion: kubeadm.k8s.io/v1beta4
+        kind: ClusterConfiguration
+        certificatesDir: "%s"
+        kubernetesVersion: %s
+        """
+            .formatted(NODE_ADDRESS, home.resolve("absent.sock"), pki(""), version);
+    String flag = "--config=" + Files.writeString(home.resolve("kubeadm.yaml"), config);
+    for (String name : List.of("etcd-ca", "etcd-server", "etcd-peer", "apiserver-etcd-client")) {
+      kubeadm("init", "phase", "certs", name, flag);
+    }
+    return kubeadm("init", "phase", "etcd", "local", "--dry-run", flag);
+  }
+
+  private String kubeadm(String... arguments) throws Exception {
+    List<String> command = new ArrayList<>(List.of(PROGRAMS.resolve("kubeadm").toString()));
+    command.addAll(List.of(arguments));
+    Path output = home.resolve("kubeadm.out");
+    Path errors = home.resolve("kubeadm.err");
+    var builder =
+        new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
+    Path dryRun = Files.createDirectories(home.resolve("dry-run"));
+    builder.environment().put("KUBEADM_INIT_DRYRUN_DIR", dryRun.toString());
+    assertEquals(0, builder.start().waitFor(), Files.readString(errors));
+    return Files.readString(output);
+  }
+
+  private String pki(String file) {
+    return home.resolve("pki").resolve(file).toString();
+  }
+
+  /** Starts the member, and waits until the probes of the manifest pass. */
+  private void startMember() throws Exception {
+    List<String> flags = new ArrayList<>();
+    FLAG.matcher(manifest).results().forEach(flag -> flags.add(flag.group(1)));
+    flags.removeIf(REPLACED.asMatchPredicate());
+    assertTrue(flags.contains("--client-cert-auth=true"), manifest);
+    flags.add("--listen-metrics-urls=" + metricsUrl);
+    member.start(flags);
+    List<String> probes = PROBE.matcher(manifest).results().map(path -> path.group(1)).toList();
+    assertFalse(probes.isEmpty(), manifest);
+    for (String probe : probes) {
+      await(member, metricsUrl.resolve(probe));
+    }
+  }
+
+  /** The certificate of etcd is valid for 127.0.0.1, so the API server shows it too. */
+  private void startApiServer(String cacheFlag) throws Exception {
+    Path tokens = Files.writeString(home.resolve("tokens"), token + ",test,test,system:masters\n");
+    apiServer.start(
+        List.of(
+            cacheFlag,
+            "--request-timeout=5m",
+            "--etcd-servers=" + member.clientUrl(),
+            "--etcd-cafile=" + pki("etcd/ca.crt"),
+            "--etcd-certfile=" + pki("apiserver-etcd-client.crt"),
+            "--etcd-keyfile=" + pki("apiserver-etcd-client.key"),
+            "--bind-address=127.0.0.1",
+            "--advertise-address=127.0.0.1",
+            "--endpoint-reconciler-type=none",
+            "--secure-port=" + apiServer.clientUrl().getPort(),
+            "--tls-cert-file=" + pki("etcd/server.crt"),
+            "--tls-private-key-file=" + pki("etcd/server.key"),
+            "--token-auth-file=" + tokens,
+            "--service-cluster-ip-range=10.96.0.0/16",
+            "--service-account-issuer=" + apiServer.clientUrl(),
+            "--service-account-key-file=" + pki("etcd/peer.key"),
+            "--service-account-signing-key-file=" + pki("etcd/peer.key")));
+    await(apiServer, apiServer.clientUrl().resolve("/readyz"));
+    await(apiServer, apiServer.clientUrl().resolve("/api/v1/namespaces/default"));
+  }
+
+  private void await(MemberProcess process, URI url) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    while (!respondsWithSuccess(url)) {
+      process.requireAlive();
+      assertTrue(System.nanoTime() - deadlineNanos < 0, () -> url + " fails" + logs());
+      Thread.sleep(100);
+    }
+  }
+
+  private boolean respondsWithSuccess(URI url) throws InterruptedException {
+    try {
+      var request = request(url).timeout(Duration.ofSeconds(30)).build();
+      return client.send(request, BodyHandlers.discarding()).statusCode() == 200;
+    } catch (IOException notListening) {
+      return false;
+    }
+  }
+
+  private HttpRequest.Builder request(URI url) {
+    return HttpRequest.newBuilder(url).header("Authorization", "Bearer " + token);
+  }
+
+  private static String name(int number) {
+    return "map-%04d".formatted(number);
+  }
+
+  private static String value(int number) {
+    byte[] random = new byte[OBJECT_BYTES / 2];
+    new Random(number).nextBytes(random);
+    return HexFormat.of().formatHex(random);
+  }
+
+  private void create(int number) throws Exception {
+    String body =
+        "{\"metadata\":{\"name\":\"%s\"},\"data\":{\"value\":\"%s\"}}"
+            .formatted(name(number), value(number));
+    HttpRequest post =
+        request(apiServer.clientUrl().resolve(CONFIG_MAPS))
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString(body))
+            .build();
+    HttpResponse<String> response = client.send(post, BodyHandlers.ofString());
+    assertEquals(201, response.statusCode(), () -> response.body() + logs());
+  }
+
+  /** Lists without pages, and parses one object at a time. */
+  private void assertAllAreListed() throws Exception {
+    HttpRequest list = request(apiServer.clientUrl().resolve(CONFIG_MAPS)).build();
+    HttpResponse<InputStream> response = client.send(list, BodyHandlers.ofInputStream());
+    assertEquals(200, response.statusCode(), this::logs);
+    ObjectMapper json = new ObjectMapper();
+    int count = 0;
+    try (var parser = json.createParser(response.body())) {
+      while (parser.nextToken() != null) {
+        if (parser.isExpectedStartObjectToken()
+            && parser.getParsingContext().getParent().inArray()) {
+          JsonNode item = json.readTree(parser);
+          assertEquals(name(count), item.at("/metadata/name").asText());
+          assertTrue(value(count).equals(item.at("/data/value").asText()), name(count));
+          count++;
+        }
+      }
+    }
+    assertEquals(OBJECTS, count);
+  }
+
+  private String logs() {
+    return member.lastWords() + apiServer.lastWords();
+  }
+}
