@@ -93,6 +93,16 @@ final class LeaderTerm implements LeaseKeeper.Leader {
     return accepted;
   }
 
+  @Override
+  public long lastIndex() {
+    return core.lastPosition().index();
+  }
+
+  @Override
+  public long appliedIndex() {
+    return applied.index();
+  }
+
   /** Includes the empty entry that began the term, and so all entries of earlier terms. */
   @Override
   public boolean hasAppliedOwnEntries() {

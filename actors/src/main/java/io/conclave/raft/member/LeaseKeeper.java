@@ -21,6 +21,8 @@ import java.util.function.Consumer;
  * <p>While there are leases, it makes a linearizable read in each heartbeat interval. A completed
  * read proves that renewals were possible, and advances the {@link LeaseClock}; a gap between two
  * reads is a pause. So a leader that is cut off or frozen expires nothing, even before it notices.
+ * A read does not count while the log is stalled: the holder of a lease whose grant waits there
+ * cannot renew it yet.
  *
  * <p>A {@link LeaseRequest} needs such a read too, but no disk. Its renewals stay in memory until
  * the log accepts them, and always enter the log before the next {@link Command.ExpireLeases}. If
@@ -43,6 +45,12 @@ final class LeaseKeeper {
 
     /** Whether the applied tree shows everything that {@link #append} accepted. */
     boolean hasAppliedOwnEntries();
+
+    /** The index of the last entry in the log. */
+    long lastIndex();
+
+    /** The index of the last entry in the applied tree. */
+    long appliedIndex();
   }
 
   private final Leader leader;
@@ -62,6 +70,10 @@ final class LeaseKeeper {
 
   private boolean started;
   private boolean probing;
+  private long probedAt;
+
+  /** The end of the log when the clock last advanced. It stands still until this is applied. */
+  private long awaitedIndex;
 
   LeaseKeeper(Leader leader, LeaseTiming timing) {
     this.leader = leader;
@@ -79,12 +91,11 @@ final class LeaseKeeper {
       return;
     }
     if (tree.nextLeaseCheck().isEmpty()) {
-      clock = (started ? clock : tree.leaseClock()).runningUntil(leader.now());
-      started = true;
-      unlogged.clear();
+      idle(tree);
       return;
     }
-    if (!probing && (!started || leader.now() - clock.confirmedAt() >= timing.heartbeatMillis())) {
+    if (!probing && (!started || leader.now() - probedAt >= timing.heartbeatMillis())) {
+      probedAt = leader.now();
       probing = true;
       read(_ -> probing = false, () -> probing = false);
     }
@@ -93,6 +104,17 @@ final class LeaseKeeper {
       if (appendRenewals() && isClockDue(tree) && leader.append(new Command.ExpireLeases(clock))) {
         appendedClock = clock;
       }
+    }
+  }
+
+  /** Without leases no reads are needed, and a pause only matters to grants that are under way. */
+  private void idle(KeySpace tree) {
+    unlogged.clear();
+    if (leader.appliedIndex() == leader.lastIndex()) {
+      clock = tree.leaseClock().runningUntil(leader.now());
+      started = true;
+    } else {
+      confirmed(tree, leader.now());
     }
   }
 
@@ -164,9 +186,11 @@ final class LeaseKeeper {
 
   private long secondsLeft(Lease lease) {
     Long renewedAt = unlogged.getOrDefault(lease.id(), appended.get(lease.id()));
-    long deadline =
-        Math.max(clock.deadline(lease), renewedAt == null ? 0 : renewedAt + lease.millis());
-    return Math.max(0, deadline - leader.now()) / 1000;
+    long now = leader.now();
+    long pausedAt = Math.max(clock.confirmedAt() + timing.delayMillisMax(), lease.renewedAt());
+    long byClock = clock.deadline(lease) - Math.min(now, pausedAt);
+    long byRenewal = renewedAt == null ? 0 : renewedAt + lease.millis() - now;
+    return Math.max(0, Math.max(byClock, byRenewal)) / 1000;
   }
 
   private void read(Consumer<KeySpace> completed, Runnable failed) {
@@ -187,6 +211,10 @@ final class LeaseKeeper {
 
   /** A quorum has confirmed this leader, and {@code tree} holds all entries of earlier terms. */
   private void confirmed(KeySpace tree, long now) {
+    if (leader.appliedIndex() < awaitedIndex) {
+      return;
+    }
+    awaitedIndex = leader.lastIndex();
     long gap = now - clock.confirmedAt();
     if (!started) {
       started = true;

@@ -31,7 +31,7 @@ final class LeaseKeeperTest {
 
   private final class ScriptedLeader implements LeaseKeeper.Leader {
     private final List<Request.Reader> readers = new ArrayList<>();
-    private final List<Command> uncommitted = new ArrayList<>();
+    private final List<Runnable> uncommitted = new ArrayList<>();
     private int entries;
 
     @Override
@@ -46,8 +46,9 @@ final class LeaseKeeperTest {
 
     @Override
     public boolean append(Command command) {
+      long stamp = now;
       entries += hasSpace ? 1 : 0;
-      return hasSpace && uncommitted.add(command);
+      return hasSpace && uncommitted.add(() -> apply(command, stamp));
     }
 
     @Override
@@ -55,9 +56,19 @@ final class LeaseKeeperTest {
       return uncommitted.isEmpty();
     }
 
+    @Override
+    public long lastIndex() {
+      return entries;
+    }
+
+    @Override
+    public long appliedIndex() {
+      return entries - uncommitted.size();
+    }
+
     private void settle() {
       if (hasQuorum && commits) {
-        uncommitted.forEach(LeaseKeeperTest.this::apply);
+        uncommitted.forEach(Runnable::run);
         uncommitted.clear();
       }
       while (hasQuorum && !readers.isEmpty()) {
@@ -74,7 +85,11 @@ final class LeaseKeeperTest {
   }
 
   private void apply(Command command) {
-    tree = tree.apply(command, new Stamp(now, 0)).after();
+    apply(command, now);
+  }
+
+  private void apply(Command command, long stamp) {
+    tree = tree.apply(command, new Stamp(stamp, 0)).after();
   }
 
   private void pass(long millis) {
@@ -125,6 +140,17 @@ final class LeaseKeeperTest {
     hasQuorum = false;
     pass(30_000);
     hasQuorum = true;
+    assertExpiresIn(6_000);
+  }
+
+  @Test
+  void aGrantThatWaitsInAStalledLogDoesNotExpireOnArrival() {
+    apply(new Command.Revoke(LEASE));
+    pass(100);
+    commits = false;
+    leader.append(new Command.Grant(LEASE, 5));
+    pass(30_000);
+    commits = true;
     assertExpiresIn(6_000);
   }
 
