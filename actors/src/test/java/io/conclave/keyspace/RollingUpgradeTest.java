@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.tree.Command;
+import io.conclave.keyspace.tree.KeyOperation;
 import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
@@ -215,6 +216,24 @@ final class RollingUpgradeTest {
       restored.apply(new Command.Publish(new MemberId(id), "", List.of(), version), Stamp.ZERO);
     }
     assertTrue(restored.seal().wantsVersion(version));
+  }
+
+  /** Members split the log into different batches, and the raise takes no index. */
+  @Test
+  void theRevisionAfterARaiseDoesNotDependOnTheBatches() {
+    List<KeyOperation> puts =
+        List.of(
+            new KeyOperation.Put(Bytes.utf8("/a"), Bytes.EMPTY, false, false, false),
+            new KeyOperation.Put(Bytes.utf8("/b"), Bytes.EMPTY, false, false, false));
+    Command txn = new Command.Operate(new KeyOperation.Txn(List.of(), puts, List.of()));
+    KeySpace before = treeOf(KeySpaceBatch.REVISION_VERSION - 1).apply(txn, Stamp.ZERO).after();
+    Command raise = new Command.RaiseVersion(KeySpaceBatch.REVISION_VERSION);
+    Command compact = new Command.Compact(before.index());
+    KeySpace.Result apart = before.apply(raise, Stamp.ZERO).after().apply(compact, Stamp.ZERO);
+    KeySpaceBatch together = before.batch();
+    together.apply(raise, Stamp.ZERO);
+    assertEquals(apart.outcome(), together.apply(compact, Stamp.ZERO).outcome());
+    assertEquals(apart.after(), together.seal());
   }
 
   @Test

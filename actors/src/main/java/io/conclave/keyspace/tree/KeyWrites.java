@@ -66,6 +66,12 @@ final class KeyWrites {
    */
   void begin(Stamp stampOfEntry, int version) {
     now = stampOfEntry;
+    if (version != this.version) {
+      // Continue with the revision that a batch would have if it began with this entry.
+      rememberChanges();
+      revision = changes.revisionAt(index);
+      revisionEnd = index;
+    }
     this.version = version;
     omitsEvents = false;
     keepsRevisions = version >= KeySpaceBatch.OPERATE_VERSION;
