@@ -31,6 +31,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class ApplyingMember {
   public static final MemberId SELF = new MemberId(0x8e9e05c52164694dL);
   public static final long CLUSTER = 0xcdf818194e3a8c32L;
+
+  /** The setting with which a test keeps the cluster at an older command version. */
+  public static final String COMMAND_VERSION = "test.command-version";
+
   private static final Duration EXPIRY_CHECK = Duration.ofMillis(20);
 
   private final Publications published;
@@ -64,7 +68,12 @@ public final class ApplyingMember {
         context -> {
           var session = access.connect(() -> context.getSelf().tell(Turn.REQUESTS));
           var member = new ApplyingMember(published, feed);
-          member.begin(name, peerUrls, clientUrls);
+          var config = context.getSystem().settings().config();
+          int version =
+              config.hasPath(COMMAND_VERSION)
+                  ? config.getInt(COMMAND_VERSION)
+                  : CommandCodec.VERSION;
+          member.begin(name, peerUrls, clientUrls, version);
           return Behaviors.withTimers(
               timers -> {
                 timers.startTimerWithFixedDelay(Turn.TICK, EXPIRY_CHECK);
@@ -81,10 +90,10 @@ public final class ApplyingMember {
         });
   }
 
-  private void begin(String name, List<String> peerUrls, List<String> clientUrls) {
+  private void begin(String name, List<String> peerUrls, List<String> clientUrls, int version) {
     var self = new Membership.Member(SELF, name, peerUrls, false);
     apply(batch -> batch.applyBootstrap(Membership.of(List.of(self)), now()));
-    apply(new Command.Publish(SELF, name, clientUrls, CommandCodec.VERSION));
+    apply(new Command.Publish(SELF, name, clientUrls, version));
     apply(new Command.SetClusterVersion("2.3.0"));
     published.now().set(new ClusterNow(now(), System.nanoTime(), true));
     var leader = Role.LEADER;

@@ -43,6 +43,9 @@ public final class AuthCalls implements Calls {
   private static final long WRITE = 1;
   private static final long BOTH = 2;
 
+  /** Members below this command version reject every password for a hash with a secret. */
+  private static final int HASHED_PASSWORD_VERSION = 6;
+
   private static final String NO_USER = "etcdserver: user name not found";
   private static final String NO_ROLE = "etcdserver: role name not found";
   private static final String NOT_FOR_ROOT = "etcdserver: invalid auth management";
@@ -228,7 +231,10 @@ public final class AuthCalls implements Calls {
     boolean noPassword =
         isNew
             && asked.request.message("options").filter(set -> set.flag("no_password")).isPresent();
-    if (!noPassword && !asked.get("hashedPassword").isEmpty()) {
+    if (!noPassword && asked.get("password").isEmpty() && !asked.get("hashedPassword").isEmpty()) {
+      if (asked.tree.commandVersion() < HASHED_PASSWORD_VERSION) {
+        return failed(Code.UNAVAILABLE, asked.tree.whyNotYet(HASHED_PASSWORD_VERSION));
+      }
       return Passwords.adopt(asked.get("hashedPassword"))
           .map(hash -> change(asked, new AuthChange.SetPassword(asked.get("name"), hash, isNew)))
           .orElseGet(() -> failed(Code.INVALID_ARGUMENT, Passwords.UNUSABLE_HASH));

@@ -12,6 +12,7 @@ import io.conclave.http.grpc.GrpcClient;
 import io.conclave.http.grpc.GrpcStream;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.routes.TestServer;
+import io.conclave.raft.ApplyingMember;
 import io.conclave.raft.core.Bytes;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -243,6 +244,29 @@ final class AuthCallsTest {
       token("hal", "next");
     }
     assertEquals(400, authenticate("hal", "first").statusCode());
+  }
+
+  @Test
+  void aPasswordOverridesAHashAsInEtcd() throws Exception {
+    String both =
+        hashed("pat", bcrypt(Version.VERSION_2A, "hash")).replace("}", ",'password':'pw'}");
+    expect(200, "header", token("root", "pw"), "user/add", both);
+    token("pat", "pw");
+    assertEquals(400, authenticate("pat", "hash").statusCode());
+  }
+
+  @Test
+  void aHashIsRefusedWhileAnOlderMemberCouldNotCheckIt() throws Exception {
+    String upgrading = "conclave.http.v3 = on, " + ApplyingMember.COMMAND_VERSION + " = 5";
+    try (TestServer member = TestServer.start(upgrading)) {
+      String body = hashed("una", bcrypt(Version.VERSION_2A, "pw")).replace('\'', '"');
+      HttpResponse<String> response =
+          send(
+              HttpRequest.newBuilder(URI.create(member.url() + "/v3/auth/user/add"))
+                  .POST(BodyPublishers.ofString(body)));
+      assertEquals(503, response.statusCode(), response.body());
+      assertTrue(response.body().contains("last started with an older"), response.body());
+    }
   }
 
   @Test
