@@ -10,6 +10,7 @@ import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.node.flags.V3Flags;
 import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerPort;
@@ -126,6 +127,7 @@ final class Main {
     if (!settings.listenMetricsUrls().isEmpty()) {
       log.warn("--listen-metrics-urls has no effect: a proxy does not listen there");
     }
+    V3Flags.warnOfNoEffect(values, "a proxy leaves that to the members", log);
     settings.clientTls().check(settings.listenClientUrls(), log);
     DescriptorBudget.check();
     ListenCheck.check(settings.listenClientUrls());

@@ -108,10 +108,21 @@ final class V3CheckTest {
     assertTrue(log.lines().toString().contains("authentication is off"), log.lines()::toString);
   }
 
+  @Test
+  void dropV3DataWithoutASourceIsReported() throws StartRefused {
+    var log = new CapturedLog();
+    assertEquals(Optional.empty(), restore(List.of("--drop-v3-data"), log));
+    assertTrue(log.lines().toString().contains("--drop-v3-data has no effect"));
+  }
+
   private Optional<Restoring> restore(String sample, boolean drop, CapturedLog log)
       throws StartRefused {
-    List<String> flags =
-        List.of("--restore-from=" + samples.resolve(sample), "--drop-v3-data=" + drop);
+    return restore(
+        List.of("--restore-from=" + samples.resolve(sample), "--drop-v3-data=" + drop), log);
+  }
+
+  private static Optional<Restoring> restore(List<String> flags, CapturedLog log)
+      throws StartRefused {
     var values =
         ((CommandLine.Request.Start) CommandLine.read(flags, Map.of(), log.log())).values();
     return Restoring.begin(NodeSettings.from(values, log.log()), Content.NOTHING, log.log());

@@ -52,6 +52,9 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
       log.info("--restore-from is ignored: the data directory has a member already");
       return Optional.empty();
     }
+    if (given.isEmpty() && settings.dropV3Data()) {
+      log.warn("--drop-v3-data has no effect without --restore-from");
+    }
     return given.isPresent() ? Optional.of(read(given.get(), settings, log)) : Optional.empty();
   }
 

@@ -12,7 +12,7 @@ import java.util.Map;
  * Translates the flags of the v3 API into {@link V3Settings}. Every value that etcd starts with is
  * accepted. A value beyond our limits is replaced by the limit, with a warning.
  */
-final class V3Flags {
+public final class V3Flags {
   /** A request may have 50,000 fields, and a put with a lease takes five of them. */
   private static final int TXN_OPERATIONS_REACHABLE = 10_000;
 
@@ -24,6 +24,9 @@ final class V3Flags {
    * @throws StartRefused if the two spellings of the progress interval contradict each other
    */
   static Map<String, Object> settings(FlagValues values, StartupLog log) throws StartRefused {
+    if (values.text(Flag.V3).equals("off")) {
+      warnOfNoEffect(values, "--v3 is off", log);
+    }
     Map<String, Object> settings = new HashMap<>();
     if (values.isGiven(Flag.MAX_TXN_OPS)) {
       settings.put("conclave.http.txn-operations-max", txnOperationsMax(values, log));
@@ -44,6 +47,15 @@ final class V3Flags {
       settings.put("conclave.http.gateway", values.isOn(Flag.ENABLE_GRPC_GATEWAY));
     }
     return Map.copyOf(settings);
+  }
+
+  /** Logs a warning for each given flag of the v3 API, for a process that does not serve it. */
+  public static void warnOfNoEffect(FlagValues values, String reason, StartupLog log) {
+    for (Flag flag : Flag.values()) {
+      if (flag.section() == Flag.Section.V3 && values.isGiven(flag)) {
+        log.warn("--%s has no effect: %s".formatted(flag.flagName(), reason));
+      }
+    }
   }
 
   private static int txnOperationsMax(FlagValues values, StartupLog log) {

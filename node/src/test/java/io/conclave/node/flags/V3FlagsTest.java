@@ -64,6 +64,12 @@ final class V3FlagsTest {
   }
 
   @Test
+  void theLogNamesTheFlagsThatHaveNoEffectWithoutV3() throws StartRefused {
+    settings("--v3=off", "--max-txn-ops=1024");
+    assertEquals(List.of("W | node: --max-txn-ops has no effect: --v3 is off"), log.lines());
+  }
+
+  @Test
   void aTimeOfZeroSelectsTheDefault() throws StartRefused {
     assertEquals(DEFAULTS, settings("--watch-progress-notify-interval=0", "--auth-token-ttl=0"));
   }
