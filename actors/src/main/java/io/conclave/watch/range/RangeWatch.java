@@ -5,6 +5,7 @@ import io.conclave.keyspace.tree.KeyChange;
 import io.conclave.keyspace.tree.LazyList;
 import io.conclave.keyspace.tree.RevisionChanges;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
@@ -87,17 +88,35 @@ final class RangeWatch {
         behind = false;
         break;
       }
-      if (revision.get().bytes() > COPIED_BYTES_MAX) {
+      Optional<List<KeyChange>> copied = copyIfSmall(revision.get());
+      if (copied.isEmpty()) {
         found = found.isEmpty() ? readLarge(revision.get()) : found;
         break;
       }
-      int before = found.size();
-      wish.select(revision.get()).forEachRemaining(found::add);
-      bytes += found.size() > before ? revision.get().bytes() : 0;
+      for (KeyChange change : copied.get()) {
+        found.add(change);
+        bytes += change.key().length();
+      }
+      bytes += copied.get().isEmpty() ? 0 : revision.get().bytes();
       next = revision.get().revision() + 1;
     }
     quiet &= found.isEmpty();
     return found;
+  }
+
+  /** The size of a revision counts the name of a removed directory once, not for each key. */
+  private Optional<List<KeyChange>> copyIfSmall(RevisionChanges revision) {
+    if (revision.bytes() > COPIED_BYTES_MAX) {
+      return Optional.empty();
+    }
+    List<KeyChange> copied = new ArrayList<>();
+    long keyBytes = 0;
+    Iterator<KeyChange> wanted = wish.select(revision);
+    while (wanted.hasNext() && keyBytes <= COPIED_BYTES_MAX) {
+      copied.add(wanted.next());
+      keyBytes += copied.getLast().key().length();
+    }
+    return wanted.hasNext() ? Optional.empty() : Optional.of(copied);
   }
 
   private List<KeyChange> readLarge(RevisionChanges revision) {

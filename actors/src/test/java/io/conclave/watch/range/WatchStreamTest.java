@@ -307,4 +307,17 @@ final class WatchStreamTest {
     assertEquals(List.of(many), keys(large));
     assertEquals(List.of("/d/after"), told());
   }
+
+  /** The history stores the name of a directory once, but each event repeats it. */
+  @Test
+  void theKeysOfARemovedDirectoryWithALongNameAreNotCopied() {
+    String directory = "/" + "d".repeat(30_000);
+    IntStream.range(0, 100).forEach(number -> puts(directory + "/" + number));
+    watch(wish(0, KeyRange.ALL), 0);
+    apply(new Command.Delete(KeyPath.of(directory), true, true));
+    List<KeyChange> changes = ((Told.Changes) stream.next().orElseThrow()).changes();
+    assertTrue(changes instanceof LazyList);
+    assertEquals(100, keys(changes).size());
+    assertEquals(Optional.empty(), stream.next());
+  }
 }
