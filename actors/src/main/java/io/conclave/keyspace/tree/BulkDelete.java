@@ -15,6 +15,12 @@ import java.util.function.BiPredicate;
 final class BulkDelete {
   private static final Bytes SLASH = Bytes.utf8("/");
 
+  /**
+   * A range with less than a quarter of all keys is moved key by key. Otherwise each of the many
+   * deletes of one transaction could rebuild a directory that is much larger than its range.
+   */
+  private static final int REBUILT_SHARE_DIVISOR = 4;
+
   /** Whether a directory, whose keys begin with the given prefix, may hold a deleted key. */
   private final BiPredicate<Bytes, Directory> affects;
 
@@ -30,10 +36,24 @@ final class BulkDelete {
   }
 
   static Split ofRange(Directory root, KeyRange keys) {
+    if (new FlatWalk(root, keys).countRest() < root.keys() / REBUILT_SHARE_DIVISOR) {
+      return moveOneByOne(root, keys);
+    }
     return new BulkDelete(
             (prefix, directory) -> overlaps(keys, prefix),
             (prefix, file) -> keys.contains(prefix.concat(Bytes.adopt(file.name()))))
         .split(root, SLASH);
+  }
+
+  private static Split moveOneByOne(Directory root, KeyRange keys) {
+    TreeEdit kept = new TreeEdit(root);
+    TreeEdit deleted = new TreeEdit(Directory.EMPTY_ROOT);
+    for (FlatWalk walk = new FlatWalk(root, keys); walk.next(); ) {
+      Bytes key = walk.key();
+      kept.removeKey(key);
+      deleted.putKey(key, walk.file(), walk.file().createdIndex());
+    }
+    return new Split(kept.root(), deleted.root());
   }
 
   private static boolean overlaps(KeyRange keys, Bytes prefix) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.tree.KeyOperation.Bounds;
 import io.conclave.keyspace.tree.KeyOperation.Compare;
@@ -20,6 +21,7 @@ import io.conclave.keyspace.tree.KeyResult.Found;
 import io.conclave.keyspace.tree.KeyResult.KeyValue;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.Stamp;
+import java.lang.management.ManagementFactory;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -159,5 +161,22 @@ final class LargeRangesTest {
     assertTrue(batch.apply(delete, Stamp.ZERO).omitsEvents());
     assertFalse(batch.apply(new Command.Operate(put("/a", 0)), Stamp.ZERO).omitsEvents());
     assertTrue(batch.seal().history().from(FULL.index() + 1).isEmpty());
+  }
+
+  /** A transaction may have a hundred such deletes, and keep the tree before each of them. */
+  @Test
+  void aBulkDeleteOfFewKeysDoesNotRebuildTheirDirectory() {
+    KeyRange few = new KeyRange(Bytes.utf8("/many/0/999"), Bytes.utf8("/many/0/99:"));
+    List<KeyValue> expected = List.copyOf(read(FULL, Range.of(few)).keys());
+    BulkDelete.ofRange(FULL.root(), few); // loads the classes
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    BulkDelete.Split split = BulkDelete.ofRange(FULL.root(), few);
+    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
+
+    assertTrue(allocated < 500_000, allocated + " bytes");
+    assertEquals(expected, RangeReader.read(split.deleted(), Range.of(MANY), 1 << 20).keys());
+    assertEquals(KEYS - expected.size(), RangeReader.read(split.kept(), Range.of(MANY), 0).count());
+    assertEquals(expected, read(FULL, Range.of(few)).keys());
   }
 }
