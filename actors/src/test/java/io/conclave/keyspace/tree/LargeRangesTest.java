@@ -179,4 +179,11 @@ final class LargeRangesTest {
     assertEquals(KEYS - expected.size(), RangeReader.read(split.kept(), Range.of(MANY), 0).count());
     assertEquals(expected, read(FULL, Range.of(few)).keys());
   }
+
+  @Test
+  void theTreeBeforeABulkDeleteCountsWithItsOwnKeys() {
+    KeySpace after = operate(new DeleteRange(MANY, false)).after();
+    KeySpace old = after.at(FULL.revision()).orElseThrow();
+    assertTrue(ResultSize.oldTreeBytes(after, FULL.revision(), old) > Integer.BYTES * KEYS);
+  }
 }

@@ -148,8 +148,9 @@ public final class KeyCalls implements Calls {
 
   private CompletionStage<Reply> runWithPast(
       Credentials from, KeySpace tree, KeyOperation operation, Map<Long, KeySpace> trees) {
-    KeySpace oldest = trees.get(Collections.min(trees.keySet()));
-    long oldTreeBytes = ResultSize.oldTreeBytes(tree, Collections.min(trees.keySet()));
+    long oldestRevision = Collections.min(trees.keySet());
+    KeySpace oldest = trees.get(oldestRevision);
+    long oldTreeBytes = ResultSize.oldTreeBytes(tree, oldestRevision, oldest);
     if (operation instanceof KeyOperation.Range) {
       return Reply.now(
           readReply(
