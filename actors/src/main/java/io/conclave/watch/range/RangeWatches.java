@@ -40,6 +40,11 @@ public final class RangeWatches {
   /** Want to know of the next tree, whatever is in it. */
   private final Set<WatchStream> awaiting = new LinkedHashSet<>();
 
+  /** Streams that have sent only some fragments of a response. */
+  private final Set<WatchStream> fragmenting = new LinkedHashSet<>();
+
+  private long clusterTime;
+
   public boolean isEmpty() {
     return byKey.isEmpty() && byPrefix.isEmpty();
   }
@@ -64,6 +69,8 @@ public final class RangeWatches {
     long from = newest + 1;
     changes = tree.changes();
     newest = tree.revision();
+    clusterTime = tree.stamp().clusterTime();
+    List.copyOf(fragmenting).forEach(WatchStream::dropStalledFragments);
     if (isEmpty() || from > newest) {
       return;
     }
@@ -114,6 +121,19 @@ public final class RangeWatches {
 
   void wakeWithNext(WatchStream stream) {
     awaiting.add(stream);
+  }
+
+  /** The cluster time of the newest tree, in milliseconds. */
+  long clusterTime() {
+    return clusterTime;
+  }
+
+  void setFragmenting(WatchStream stream, boolean hasFragments) {
+    if (hasFragments) {
+      fragmenting.add(stream);
+    } else {
+      fragmenting.remove(stream);
+    }
   }
 
   /** It has no watches any more. */

@@ -6,7 +6,6 @@ import io.conclave.keyspace.tree.KeyChange;
 import io.conclave.keyspace.tree.KeyRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -28,6 +27,9 @@ public final class WatchStream {
   /** Limit on one fragment, unless it holds a single change. */
   private static final long FRAGMENT_BYTES_MAX = 1 << 20;
 
+  /** Cluster time after which a client that takes no fragment counts as stalled. */
+  private static final long STALLED_MILLIS = 10_000;
+
   private final RangeWatches all;
   private final Runnable wakeUp;
   private final Map<Long, RangeWatch> watches = new HashMap<>();
@@ -36,8 +38,11 @@ public final class WatchStream {
   /** Those that are behind, in the order in which they have their turns. */
   private final Queue<RangeWatch> behind = new ArrayDeque<>();
 
-  /** The remaining fragments of a long response. */
-  private Iterator<Told> fragments = Collections.emptyIterator();
+  /** The remaining fragments of a long response; null if there are none. */
+  private Fragments fragmentsOrNull;
+
+  /** The cluster time at which the last fragment was made. */
+  private long fragmentMillis;
 
   /** A fragment that could not be sent, and comes before the remaining ones. */
   private final Deque<Told> unsent = new ArrayDeque<>(1);
@@ -180,7 +185,7 @@ public final class WatchStream {
 
   public Optional<Told> next() {
     again = () -> {};
-    if (unsent.isEmpty() && fragments.hasNext()) {
+    if (unsent.isEmpty() && fragmentsOrNull != null) {
       unsent.add(nextFragment());
     }
     if (!unsent.isEmpty()) {
@@ -233,20 +238,43 @@ public final class WatchStream {
     if (!wish.fragments()) {
       return Optional.of(new Told.Changes(wish.id(), revision, found, wish.previous(), false));
     }
-    fragments = new Fragments(wish, revision, found.iterator());
+    setFragments(new Fragments(wish, revision, found.iterator()));
     return Optional.of(nextFragment());
   }
 
   private Told nextFragment() {
-    Told fragment = fragments.next();
-    if (!fragments.hasNext()) {
-      fragments = Collections.emptyIterator(); // it may hold a large revision
+    Told fragment = fragmentsOrNull.next();
+    fragmentMillis = all.clusterTime();
+    if (!fragmentsOrNull.hasNext()) {
+      setFragments(null); // it may hold a large revision
     }
     return fragment;
   }
 
+  private void setFragments(Fragments remainingOrNull) {
+    fragmentsOrNull = remainingOrNull;
+    all.setFragmenting(this, remainingOrNull != null);
+  }
+
+  /**
+   * Cancels a watch whose client has stopped reading in the middle of a revision that the history
+   * has released. Its fragments would keep all keys of that revision in memory.
+   */
+  void dropStalledFragments() {
+    if (fragmentsOrNull.revision < all.changes().firstRetained()
+        && all.clusterTime() - fragmentMillis > STALLED_MILLIS) {
+      Wish wish = fragmentsOrNull.wish;
+      setFragments(null);
+      unsent.clear();
+      if (watches.containsKey(wish.id())) {
+        endAsCompacted(wish.id());
+      }
+      wake();
+    }
+  }
+
   private void goBack(RangeWatch watch, long revision) {
-    fragments = Collections.emptyIterator();
+    setFragments(null);
     if (!watch.isBehind()) {
       behind.add(watch);
     }
@@ -301,7 +329,7 @@ public final class WatchStream {
     behind.clear();
     answers.clear();
     unsent.clear();
-    fragments = Collections.emptyIterator();
+    setFragments(null);
     again = () -> {};
     bytes = 0;
   }

@@ -320,4 +320,29 @@ final class WatchStreamTest {
     assertEquals(100, keys(changes).size());
     assertEquals(Optional.empty(), stream.next());
   }
+
+  /** The remaining fragments would keep all deleted keys in memory, outside of every budget. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fragmentsOutliveTheHistoryOnlyWhileTheClientReads(boolean reads) {
+    Bytes large = Bytes.adopt(new byte[1 << 20]);
+    for (int number = 0; number < 8; number++) {
+      apply(new Command.Operate(new Put(Bytes.utf8("/d/" + number), large, false, false, false)));
+    }
+    watch(new Wish(0, DIRECTORY, true, true, true, true, false), 0);
+    apply(new Command.Operate(new DeleteRange(DIRECTORY, false)));
+    long deletion = tree.revision();
+    assertEquals(List.of("-/d/0"), told());
+    puts("/other");
+    apply(new Command.Compact(tree.revision()));
+    for (long millis = 6_000; millis <= 24_000; millis += 6_000) {
+      tree = tree.apply(new Command.Sync(), new Stamp(millis, 0)).after();
+      watches.advance(tree);
+      if (reads) {
+        told();
+      }
+    }
+    assertTrue(tree.changes().firstRetained() > deletion);
+    assertEquals(reads, stream.next().orElseThrow() instanceof Told.Changes);
+  }
 }
