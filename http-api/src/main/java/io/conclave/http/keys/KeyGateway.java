@@ -205,15 +205,26 @@ public final class KeyGateway {
           new MemberReply.Failed<>(new Failure.Refused(Refusal.OVERLOADED)));
     }
     long begunNanos = System.nanoTime();
-    return gateways
+    // Not thenCompose: it stays on the member's thread if the other thread finishes first.
+    CompletableFuture<MemberReply<Outcome>> result = new CompletableFuture<>();
+    gateways
         .member()
         .propose(encoded, gateways.deadlineNanos(), clientHasGone)
-        .whenComplete((reply, never) -> count(reply, System.nanoTime() - begunNanos))
-        .thenCompose(
-            reply ->
-                bytesOf(reply) <= CONFIRMED_QUICK_BYTES_MAX
-                    ? CompletableFuture.completedFuture(reply)
-                    : CompletableFuture.supplyAsync(() -> reply, Thread::startVirtualThread));
+        .thenAccept(
+            reply -> {
+              count(reply, System.nanoTime() - begunNanos);
+              if (bytesOf(reply) <= CONFIRMED_QUICK_BYTES_MAX) {
+                result.complete(reply);
+              } else {
+                Thread.startVirtualThread(() -> result.complete(reply));
+              }
+            })
+        .exceptionally(
+            bug -> {
+              result.completeExceptionally(bug);
+              return null;
+            });
+    return result;
   }
 
   /** Why there is no room for what {@code command} adds to the keys; empty if there is. */
