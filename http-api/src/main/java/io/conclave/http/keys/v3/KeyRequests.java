@@ -20,11 +20,18 @@ import io.conclave.keyspace.tree.KeyRange;
 import io.conclave.raft.core.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Reads one request for keys, and refuses what etcd 3.4 refuses, in its words. */
 final class KeyRequests {
   /** Levels of transactions, whatever --max-txn-ops says: members read no deeper than 200. */
   private static final int DEPTH_MAX = 129;
+
+  /**
+   * Limit on the ranges of a request, including nested transactions. Each range may visit all keys,
+   * and copies up to 4 KiB of them before the memory for the response is reserved.
+   */
+  private static final int RANGES_MAX = 1_024;
 
   private static final List<String> REQUESTS =
       List.of("request_range", "request_put", "request_delete_range", "request_txn");
@@ -56,6 +63,12 @@ final class KeyRequests {
     if (depth(operation) > DEPTH_MAX) {
       throw invalid("the transaction is nested deeper than %d levels".formatted(DEPTH_MAX));
     }
+    int rangesMax = Math.max(RANGES_MAX, 2 * limits.txnOperationsMax());
+    if (ranges(operation) > rangesMax) {
+      throw invalid(
+          "the transaction and those nested in it have more than %d ranges; split it"
+              .formatted(rangesMax));
+    }
     if (operation instanceof Txn txn
         && (WrittenKeys.overlap(txn.success()) || WrittenKeys.overlap(txn.failure()))) {
       throw invalid("etcdserver: duplicate key given in txn request");
@@ -64,6 +77,15 @@ final class KeyRequests {
       throw invalid("etcdserver: request is too large");
     }
     return operation;
+  }
+
+  private static int ranges(KeyOperation operation) {
+    if (operation instanceof Txn txn) {
+      return Stream.concat(txn.success().stream(), txn.failure().stream())
+          .mapToInt(KeyRequests::ranges)
+          .sum();
+    }
+    return operation instanceof Range ? 1 : 0;
   }
 
   private static int depth(KeyOperation operation) {

@@ -8,6 +8,7 @@ import io.conclave.http.grpc.GrpcStream;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.V3Server;
 import io.conclave.raft.core.Bytes;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -99,5 +100,17 @@ final class KeyCallsTest {
         Message.of("WatchRequest").set("progress_request", Message.of("WatchProgressRequest")));
     assertEquals(current, revision(stream.next()));
     stream.close();
+  }
+
+  @Test
+  void nestingDoesNotMultiplyTheRangesOfATransactionWithoutLimit() throws Exception {
+    Message get = op("request_range", Message.of("RangeRequest").set("key", "/t"));
+    Message inner =
+        op("request_txn", Message.of("TxnRequest").setAll("success", Collections.nCopies(64, get)));
+    V3.call(
+        SERVICE + "Txn",
+        Message.of("TxnRequest").setAll("success", Collections.nCopies(16, inner)));
+    Message tooMany = Message.of("TxnRequest").setAll("success", Collections.nCopies(17, inner));
+    assertEquals("3", V3.client().call(SERVICE + "Txn", tooMany).status());
   }
 }
