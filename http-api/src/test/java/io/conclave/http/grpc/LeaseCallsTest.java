@@ -135,4 +135,18 @@ final class LeaseCallsTest {
     assertEquals(-1, timeToLive(lease).number("TTL"));
     assertFalse(post("/v3/kv/range", "{\"key\":\"L2xlYXNlL3Nob3J0\"}").contains("\"kvs\""));
   }
+
+  @Test
+  void aLongListOfLeasesIsComplete() throws Exception {
+    for (int id = 1; id <= 1_001; id++) {
+      Message grant = Message.of("LeaseGrantRequest").set("ID", 9_000_000 + id).set("TTL", 3_600);
+      V3.call("/etcdserverpb.Lease/LeaseGrant", grant);
+    }
+    Message list = V3.call("/etcdserverpb.Lease/LeaseLeases", Message.of("LeaseLeasesRequest"));
+    assertEquals(
+        1_001,
+        list.messages("leases").stream()
+            .filter(lease -> lease.number("ID") > 9_000_000 && lease.number("ID") <= 9_001_001)
+            .count());
+  }
 }

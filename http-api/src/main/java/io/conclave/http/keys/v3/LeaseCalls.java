@@ -16,6 +16,7 @@ import io.conclave.http.keys.v3.Reads.Permission;
 import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
+import io.conclave.keyspace.tree.LazyList;
 import io.conclave.keyspace.tree.Lease;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.raft.MemberReply;
@@ -37,6 +38,9 @@ public final class LeaseCalls implements Calls {
   /** Who may begin a lease may list them. */
   private static final Permission TO_LIST =
       (tree, caller) -> tree.allows(caller, new Command.Grant(0, 0));
+
+  /** The response for more leases is encoded while it is sent. */
+  private static final int COPIED_LEASES_MAX = 1_000;
 
   private final MemberGateways gateways;
   private final KeyGateway keys;
@@ -166,9 +170,10 @@ public final class LeaseCalls implements Calls {
     List<Lease> all = new ArrayList<>();
     tree.allLeases().forEach(all::add);
     all.sort(Comparator.comparingLong(tree.leaseClock()::deadline));
+    List<Lease> listed =
+        all.size() <= COPIED_LEASES_MAX ? all : new LazyList<>(all.size(), all::iterator);
     return Message.of("LeaseLeasesResponse")
         .setAll(
-            "leases",
-            all.stream().map(one -> Message.of("LeaseStatus").set("ID", one.id())).toList());
+            "leases", LazyList.map(listed, one -> Message.of("LeaseStatus").set("ID", one.id())));
   }
 }
