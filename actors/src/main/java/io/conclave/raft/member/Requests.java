@@ -71,7 +71,13 @@ final class Requests {
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */
   void applied(KeySpace tree) {
     if (!early.isEmpty() && !tree.isFounding(CommandCodec.VERSION)) {
-      takeEarly(_ -> true).forEach(request -> propose(request, tree));
+      for (Request.Propose request : takeEarly(_ -> true)) {
+        if (request.proposer().isAbandoned()) {
+          request.failed(new Failure.NotTaken(false, false));
+        } else {
+          propose(request, tree);
+        }
+      }
     }
   }
 
