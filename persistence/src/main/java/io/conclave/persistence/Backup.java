@@ -31,30 +31,34 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A whole key space in one file, with users, roles, TTLs and indexes: what a cluster is brought
- * back from. It has the format of a snapshot, and belongs to no member.
+ * A backup of the whole key space, with users, roles, TTLs and indexes, from which a cluster can be
+ * restored. A backup is one file in the snapshot format, and belongs to no particular member.
  *
- * @param tree as it was saved
- * @param position in the log of the cluster that it comes from
- * @param mark tells this backup from all others: founders must begin with the same
- * @param endedCluster the id of the cluster that ended with this state, or 0 if it had none: a new
- *     cluster goes on from here. Empty for a copy, after which there may be later indexes
+ * @param tree the saved key space
+ * @param position the position of {@code tree} in the log of the source cluster
+ * @param mark a fingerprint of the backup; all founders of a new cluster must start from the same
+ *     one
+ * @param endedCluster present if the source cluster ended with this state, so that a new cluster
+ *     continues from it: the id of that cluster, or 0 if it had none. Empty for a copy of a cluster
+ *     that may have issued later indexes
  */
 public record Backup(
     KeySpace tree, LogPosition position, String mark, Optional<Long> endedCluster) {
-  /** Name of the backup in the place of a member's data directory, below {@code member}. */
+  /** File name of a backup that is stored as a data directory, relative to {@code member}. */
   public static final String FILE = "backup.snapshot";
 
-  /** What is made for a client; it loses this name before the client gets the first byte. */
+  /** Temporary name of a backup for a client. The name is removed before the first byte is sent. */
   private static final String UNSENT = "backup.sending";
 
-  /** A running member changes its files; nobody needs more attempts to read them in between. */
+  /**
+   * Maximum number of attempts to read the files of a running member, which may change meanwhile.
+   */
   private static final int ATTEMPTS = 20;
 
   /**
-   * Reads a backup and checks every byte.
+   * Reads a backup and verifies every byte.
    *
-   * @throws IOException whose message says what is wrong with the file
+   * @throws IOException with a message that describes what is wrong with the file
    */
   public static Backup read(Path file) throws IOException {
     var reader = new TreeCodec.Reader();
@@ -77,9 +81,9 @@ public record Backup(
   }
 
   /**
-   * Reads a backup for its checksums only, in little memory.
+   * Verifies the checksums of a backup without loading its tree, so it needs little memory.
    *
-   * @throws IOException whose message says what is wrong with the file
+   * @throws IOException with a message that describes what is wrong with the file
    */
   public static void verify(Path file) throws IOException {
     try {
@@ -90,8 +94,10 @@ public record Backup(
   }
 
   /**
-   * @param state what stands beside the tree. In a backup {@link HardState#INITIAL} says that it is
-   *     a copy; versions that don't know another one take every backup for a copy
+   * Wraps a tree for {@link SnapshotWriter}.
+   *
+   * @param state the hard state to store with the tree. In a backup, {@link HardState#INITIAL}
+   *     marks a copy; versions that know no other value treat every backup as a copy
    */
   private static SnapshotHandle handle(KeySpace tree, LogPosition position, HardState state) {
     var meta =
@@ -115,11 +121,12 @@ public record Backup(
   }
 
   /**
-   * Saves a running member's tree in its data directory. The file is read back, and not forced.
+   * Writes the tree of a running member to a temporary backup in its data directory. The file is
+   * read back and verified, but not synced.
    *
-   * @param directory of the member
-   * @param reserveBytes what stays free on its disk
-   * @return open for reading; the file has no name any more, and is gone when it is closed
+   * @param directory the member's data directory
+   * @param reserveBytes the space that must stay free on that disk
+   * @return the file, open for reading; it is already unlinked, and disappears when it is closed
    */
   public static FileChannel ofRunning(
       KeySpace tree, LogPosition position, Path directory, long reserveBytes) throws IOException {
@@ -136,18 +143,20 @@ public record Backup(
     }
   }
 
-  /** Deletes what a process left that ended while it made a backup; to be called at its start. */
+  /**
+   * Deletes the temporary file of a process that ended while making a backup. Called at startup.
+   */
   static void forgetUnsent(Path directory) {
     directory.resolve(UNSENT).toFile().delete();
   }
 
   /**
-   * Reads what a member has on its disk, and changes nothing; the member may be running. All
-   * entries count, since each may have been acknowledged.
+   * Builds a backup from a member's files without changing them; the member may be running. All log
+   * entries are applied, committed or not, because each may have been acknowledged.
    *
-   * @param member the directory of that name in the data directory
-   * @param journal where its journal is
-   * @throws IOException if there are no data, or they are damaged
+   * @param member the {@code member} subdirectory of the data directory
+   * @param journal the member's journal directory
+   * @throws IOException if there is no data, or it is damaged
    */
   public static Backup ofMember(Path member, Path journal) throws IOException {
     String before = "";
@@ -156,7 +165,7 @@ public record Backup(
         return readMember(member, journal);
       } catch (IOException | JournalDamage | MalformedData failure) {
         String problem = String.valueOf(failure.getMessage());
-        if (attempt == ATTEMPTS || problem.equals(before)) { // nothing has changed: it is so
+        if (attempt == ATTEMPTS || problem.equals(before)) { // the same error twice is permanent
           throw new IOException(
               failure instanceof DamagedData damage ? damage.finding() : problem, failure);
         }
@@ -166,12 +175,12 @@ public record Backup(
   }
 
   /**
-   * Copies what a member has on disk into a data directory of its own, which a new cluster can
-   * begin with. The member may be running.
+   * Copies a member's data into a new data directory, from which a new cluster can start. The
+   * member may be running.
    *
-   * @param journal if it is not in the data directory
-   * @param copy may not be there yet
-   * @throws IOException in one sentence, for people
+   * @param journal the journal directory, if it is outside the data directory
+   * @param copy the new data directory; it must not contain a {@code member} directory yet
+   * @throws IOException with a one-sentence message for the user
    */
   public static void ofDirectory(Path dataDirectory, Optional<Path> journal, Path copy)
       throws IOException {
@@ -191,10 +200,10 @@ public record Backup(
   }
 
   /**
-   * Saves this backup as a data directory of its own, which a new cluster can begin with.
+   * Saves this backup as a new data directory, from which a new cluster can start.
    *
-   * @param copy may not be there yet
-   * @throws IOException in one sentence, for people
+   * @param copy the new data directory; it must not contain a {@code member} directory yet
+   * @throws IOException with a one-sentence message for the user
    */
   public void writeTo(Path copy) throws IOException {
     refuseExisting(copy);
@@ -203,7 +212,7 @@ public record Backup(
     try {
       write(target.resolve(FILE));
     } catch (IOException failed) {
-      target.toFile().delete(); // empty, it would be in the way of the next attempt
+      target.toFile().delete(); // the empty directory would block the next attempt
       throw failed;
     }
   }
@@ -225,7 +234,7 @@ public record Backup(
         fold = new JournalFold(loaded, newest.owner().hardState(), cut);
         break;
       } catch (DamagedData damaged) {
-        if (name.installed()) { // as at a start: see SnapshotDirectory.load
+        if (name.installed()) { // the same rule as in SnapshotDirectory.load
           throw damaged;
         }
       }
@@ -257,12 +266,12 @@ public record Backup(
     return new Backup(applied.tree(), applied.position(), "", Optional.empty());
   }
 
-  /** The same for a cluster that may have gone on since. */
+  /** Returns this backup marked as a copy, whose source cluster may have kept running. */
   public Backup asCopy() {
     return new Backup(tree, position, mark, Optional.empty());
   }
 
-  /** For people: {@code 43 keys (index 57, last change 2026-01-31T12:00:00Z)}. */
+  /** Describes the backup: {@code 43 keys (index 57, last change 2026-01-31T12:00:00Z)}. */
   public String summary() {
     long keys = 0;
     for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
@@ -276,7 +285,7 @@ public record Backup(
             Instant.ofEpochMilli(tree.stamp().wallTime()).truncatedTo(ChronoUnit.SECONDS));
   }
 
-  /** Saves this backup; the file is forced and read back before it gets its name. */
+  /** Saves this backup. The file is synced and verified before it is renamed to {@code target}. */
   public void write(Path target) throws IOException {
     HardState end =
         endedCluster
@@ -286,11 +295,12 @@ public record Backup(
   }
 
   /**
-   * Makes this backup the beginning of a new cluster's log, for one of its founders.
+   * Installs this backup as the initial snapshot of one founder of a new cluster.
    *
-   * @param founders the same at each of them
-   * @param member the directory of that name in the founder's data directory; has no snapshots
-   * @param journal must be empty
+   * @param founders the new cluster's membership; it must be the same on every founder
+   * @param member the {@code member} subdirectory of the founder's data directory, without
+   *     snapshots
+   * @param journal the founder's journal directory, which must hold no events
    */
   public void restore(Membership founders, Path member, Path journal) throws IOException {
     if (JournalFileCheck.read(journal, SegmentReader.EventVisitor.NONE).last() > 0) {

@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The content of one log record: a LevelDB write batch, that is LevelDB's own sequence number, a
- * count, and as many puts. LevelDB numbers every put of a database from 1 on, so a batch that
- * doesn't continue the number of the one before shows a lost record.
+ * Encodes and parses a LevelDB write batch, which is the content of one log record: LevelDB's own
+ * sequence number, a count, and that many puts. LevelDB numbers the puts of a database
+ * consecutively from 1, so a gap between two batches reveals a lost record.
  */
 final class BatchFormat {
   static final int HEADER_BYTES = 12;
@@ -22,7 +22,7 @@ final class BatchFormat {
 
   private BatchFormat() {}
 
-  /** LevelDB's number of the first put, or -1 if {@code batch} is too short to have one. */
+  /** Returns LevelDB's sequence number of the first put, or -1 if {@code batch} is too short. */
   static long number(ByteBuffer batch) {
     return batch.remaining() < HEADER_BYTES ? -1 : little(batch).getLong(0);
   }
@@ -31,7 +31,7 @@ final class BatchFormat {
     return batch.remaining() < HEADER_BYTES ? -1 : little(batch).getInt(8);
   }
 
-  /** Shows all puts in order; false if the batch is not well formed. */
+  /** Passes all puts to {@code visitor} in order. Returns false if the batch is malformed. */
   static boolean visit(ByteBuffer batch, PutVisitor visitor) throws IOException {
     int count = count(batch);
     ByteBuffer rest = batch.duplicate();
@@ -50,12 +50,12 @@ final class BatchFormat {
     return count > 0 && !rest.hasRemaining();
   }
 
-  /** Bytes that a put of these lengths takes in a batch. */
+  /** Returns the encoded size of a put with the given key and value lengths, in bytes. */
   static long putBytes(int keyLength, int valueLength) {
     return 1L + varintBytes(keyLength) + keyLength + varintBytes(valueLength) + valueLength;
   }
 
-  /** A batch of one put, as LevelDB would write it. */
+  /** Encodes a batch of one put, exactly as LevelDB would write it. */
   static byte[] encode(long number, byte[] key, byte[] value) {
     int length = Math.toIntExact(HEADER_BYTES + putBytes(key.length, value.length));
     ByteBuffer batch = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);

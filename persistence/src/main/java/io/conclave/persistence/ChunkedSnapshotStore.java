@@ -19,9 +19,9 @@ import scala.concurrent.ExecutionContext;
 import scala.concurrent.Future;
 
 /**
- * Pekko Persistence's snapshot store on files of our own. Saving takes a {@link SnapshotHandle} and
- * streams its tree; loading gives a {@link Loaded}. Which files are kept is decided by {@link
- * SnapshotDirectory} alone.
+ * The Pekko Persistence snapshot store plugin, backed by {@link SnapshotFile}s. Saving takes a
+ * {@link SnapshotHandle} and streams its tree; loading returns a {@link Loaded}. Only {@link
+ * SnapshotDirectory} decides which files are kept.
  */
 public final class ChunkedSnapshotStore extends SnapshotStore {
   private final SnapshotDirectory directory;
@@ -67,7 +67,7 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
         });
   }
 
-  /** The same, which tells how long it took beside the file that it is written to. */
+  /** Wraps {@code tree} to record its encoding time, excluding the time spent writing the file. */
   private SnapshotHandle.Tree timed(SnapshotHandle.Tree tree) {
     return pieces -> {
       long begunNanos = System.nanoTime();
@@ -84,15 +84,18 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
   }
 
   /**
-   * Called after a failed save, which has left nothing. Finished files of the same sequence number
-   * are other snapshots, and good.
+   * Does nothing. Pekko calls this after a failed save, which leaves no file behind. Finished files
+   * with the same sequence number are other, valid snapshots.
    */
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
     return Futures.successful(null);
   }
 
-  /** The disk is nearly full. Which files are needless is not for the criteria to say. */
+  /**
+   * Deletes the snapshots that recovery does not need, and ignores {@code criteria}. {@link
+   * RaftJournal} requests this when the disk is nearly full.
+   */
   @Override
   public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
     return onFiles(

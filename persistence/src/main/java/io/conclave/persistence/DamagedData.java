@@ -3,8 +3,9 @@ package io.conclave.persistence;
 import java.io.IOException;
 
 /**
- * What is on disk can't be what this member wrote and acknowledged. The message says what was found
- * and what to do; the process must not serve from such a directory (exit code 11).
+ * Signals that the files on disk cannot be what this member wrote and acknowledged. The message
+ * describes the damage and what to do. The process must not serve from such a directory (exit code
+ * 11).
  */
 public final class DamagedData extends IOException {
   private static final long serialVersionUID = 1L;
@@ -25,7 +26,7 @@ public final class DamagedData extends IOException {
     this.finding = finding;
   }
 
-  /** What was found, without the advice. */
+  /** Returns the description of the damage, without the advice. */
   String finding() {
     return finding;
   }

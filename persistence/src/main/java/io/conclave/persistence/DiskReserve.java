@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Watches the free space of the file systems that hold the member's data. LevelDB writes through a
- * memory map, where a full disk is not an error but a signal that kills the process (SIGBUS), so
- * space is asked for before it is used. Safe for any thread; one check costs a microsecond or two.
+ * Checks the free space of the file systems that hold the member's data. LevelDB writes through a
+ * memory map, where a full disk raises a fatal signal (SIGBUS) instead of an error, so the space is
+ * checked before each write. Thread-safe; one check costs a microsecond or two.
  */
 public final class DiskReserve {
   private final List<FileStore> stores;
@@ -23,14 +23,15 @@ public final class DiskReserve {
     this.reserveBytes = reserveBytes;
   }
 
-  /**
-   * @param directory must exist
-   */
+  /** Creates a reserve for the file system of {@code directory}, which must exist. */
   public static DiskReserve of(Path directory, long reserveBytes) throws IOException {
     return new DiskReserve(List.of(Files.getFileStore(directory)), reserveBytes);
   }
 
-  /** For the data directory and another one, which may lie on another disk; makes the latter. */
+  /**
+   * Creates a reserve for the data directory and for {@code other}, which may be on another disk
+   * and is created if it is missing.
+   */
   static DiskReserve of(Path directory, Path other, long reserveBytes) {
     try {
       DurableFiles.createDirectories(other);
@@ -45,7 +46,7 @@ public final class DiskReserve {
     return reserveBytes;
   }
 
-  /** Bytes that this process may still write; 0 if a file system doesn't say. */
+  /** Returns the usable bytes of the fullest file system, or 0 if one cannot be queried. */
   public long usableBytes() {
     long least = Long.MAX_VALUE;
     try {
@@ -58,7 +59,7 @@ public final class DiskReserve {
     }
   }
 
-  /** The directory that somebody has deleted; then nothing can be said about its disk. */
+  /** Returns a directory that was deleted while in use, so that its disk cannot be queried. */
   Optional<String> missingDirectory() {
     for (FileStore store : stores) {
       try {
@@ -66,18 +67,18 @@ public final class DiskReserve {
       } catch (NoSuchFileException gone) {
         return Optional.of(gone.getFile());
       } catch (IOException unknown) {
-        // It may come back.
+        // Other errors may be temporary.
       }
     }
     return Optional.empty();
   }
 
-  /** True while new writes must be refused; it becomes false by itself once there is space. */
+  /** Returns true while free space is below the reserve, so that new writes must be refused. */
   public boolean isLow() {
     return usableBytes() < reserveBytes;
   }
 
-  /** True if {@code bytes} can be written now, even if that eats into the reserve. */
+  /** Returns true if {@code bytes} can be written now, even if that uses part of the reserve. */
   boolean fits(long bytes) {
     return usableBytes() >= bytes;
   }

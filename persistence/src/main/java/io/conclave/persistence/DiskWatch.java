@@ -5,7 +5,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the log when the disk gets nearly full and when there is room again. For any thread. */
+/**
+ * Checks whether the disk has space for writes, and logs when it becomes nearly full and when it
+ * has space again. Thread-safe.
+ */
 final class DiskWatch {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
 

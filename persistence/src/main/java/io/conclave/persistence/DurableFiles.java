@@ -24,8 +24,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Changes of files and directories that survive a loss of power once the method has returned. Keys
- * and values are nobody else's business, so that files get mode 0600 and directories 0700.
+ * File and directory operations that survive a power loss once they have returned, unless a method
+ * says otherwise. Keys and values are confidential, so files get mode 0600 and directories 0700.
  */
 public final class DurableFiles {
   private static final Set<PosixFilePermission> FILE_MODE =
@@ -36,21 +36,23 @@ public final class DurableFiles {
 
   private DurableFiles() {}
 
-  /** Forces content and length of {@code file}. */
+  /** Syncs the content and length of {@code file} to disk. */
   public static void force(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, WRITE)) {
       channel.force(true);
     }
   }
 
-  /** Forces the names in {@code directory}: what was created, renamed or deleted there. */
+  /**
+   * Syncs the entries of {@code directory}, which makes creations, renames and deletions durable.
+   */
   public static void forceDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, READ)) {
       channel.force(true);
     }
   }
 
-  /** Creates {@code directory} and its missing parents, and forces every name that is new. */
+  /** Creates {@code directory} and its missing parents, and syncs every new directory entry. */
   public static void createDirectories(Path directory) throws IOException {
     Path absolute = directory.toAbsolutePath();
     if (Files.isDirectory(absolute)) {
@@ -60,7 +62,7 @@ public final class DurableFiles {
     try {
       createDirectory(absolute);
     } catch (FileAlreadyExistsException exists) {
-      // Another process that wants it, too, may have been quicker.
+      // Another process may have created it first.
       if (!Files.isDirectory(absolute)) {
         throw exists;
       }
@@ -68,36 +70,37 @@ public final class DurableFiles {
     forceDirectory(absolute.getParent());
   }
 
-  /** Creates {@code directory}; its name is not forced. */
+  /** Creates {@code directory} without syncing its parent. */
   static void createDirectory(Path directory) throws IOException {
     Files.createDirectory(directory, NEW_DIRECTORY);
   }
 
-  /** Opens {@code file} for writing, as it is or new. */
+  /** Opens {@code file} for writing. It is created if missing, and not truncated. */
   public static FileChannel open(Path file) throws IOException {
     return FileChannel.open(file, Set.of(CREATE, WRITE), NEW_FILE);
   }
 
-  /** Opens {@code file} for writing from its start, empty. */
+  /** Opens {@code file} for writing. It is created if missing, and truncated otherwise. */
   static FileChannel rewrite(Path file) throws IOException {
     return FileChannel.open(file, Set.of(CREATE, WRITE, TRUNCATE_EXISTING), NEW_FILE);
   }
 
-  /** Takes {@code file}, which another library has made, from everybody else. */
+  /** Restricts {@code file}, which another library has created, to its owner (mode 0600). */
   static void restrict(Path file) throws IOException {
     Files.setPosixFilePermissions(file, FILE_MODE);
   }
 
   /**
-   * Renames {@code temporary} to {@code target}, in the same directory, replacing what is there: a
-   * reader finds the old file or the new one, whole. The content must have been forced before.
+   * Atomically renames {@code temporary} to {@code target} in the same directory, replacing any
+   * existing file: a reader sees either the whole old file or the whole new one. The caller must
+   * have synced the content.
    */
   public static void replace(Path temporary, Path target) throws IOException {
     Files.move(temporary, target, ATOMIC_MOVE, REPLACE_EXISTING);
     forceDirectory(target.toAbsolutePath().getParent());
   }
 
-  /** Makes {@code content} the whole content of {@code target}, atomically. */
+  /** Atomically and durably replaces the content of {@code target}. */
   public static void write(Path target, Bytes content) throws IOException {
     Path temporary = temporary(target);
     try (FileChannel channel = rewrite(temporary)) {
@@ -107,7 +110,7 @@ public final class DurableFiles {
     replace(temporary, target);
   }
 
-  /** The same without waiting for the disk: after a loss of power the old content may be back. */
+  /** Like {@link #write}, but without syncing: a power loss may bring the old content back. */
   static void writeUnsynced(Path target, Bytes content) throws IOException {
     Path temporary = temporary(target);
     try (FileChannel channel = rewrite(temporary)) {
@@ -120,7 +123,7 @@ public final class DurableFiles {
     return target.resolveSibling(target.getFileName() + ".tmp");
   }
 
-  /** Deletes {@code directory} and everything in it; fine if it is not there. */
+  /** Deletes {@code directory} recursively. Does nothing if it does not exist. */
   public static void deleteTree(Path directory) throws IOException {
     for (Path entry : list(directory)) {
       if (Files.isDirectory(entry)) {

@@ -9,20 +9,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads the journal's files and refuses what this member can't have written and acknowledged. It is
- * the only reader: LevelDB writes the segments and never opens one again, because opening rewrites
- * the log and passes over what it can't read.
+ * Reads the journal's files and rejects anything that this member cannot have written and
+ * acknowledged. This is the only reader of the journal: LevelDB writes the segments but never
+ * reopens one, because opening rewrites the log and skips unreadable records.
  *
- * <p>How segments hang together: each header names the segment that was the newest when it was
- * made; the first write of a segment names the last event before it; a segment is closed before the
- * next one takes events, and the next one is on disk before it is closed. So a hole shows wherever
- * it is, except where the newest events went together with every trace of them: that is what {@link
- * WitnessNote} is for.
+ * <p>The segments form a chain. Each header names the segment that was the newest when it was
+ * created. The first write of a segment names the last event before it. A segment is closed before
+ * the next one receives events, and the next one is on disk before it is closed. So every gap is
+ * detected, unless the newest events vanished without a trace; {@link WitnessNote} covers that
+ * case.
  */
 final class JournalFileCheck {
   private JournalFileCheck() {}
 
-  /** Refuses a journal that ends before what the note says was synced. */
+  /** Throws if the journal ends before the event that the witness note records as synced. */
   static void compare(JournalFiles files, Optional<WitnessNote> note) throws DamagedData {
     if (note.isPresent() && note.get().durableSeq() > files.last()) {
       throw new DamagedData(
@@ -34,7 +34,7 @@ final class JournalFileCheck {
     }
   }
 
-  /** Reads all segments of {@code journal}, oldest first, and shows every event in order. */
+  /** Reads all segments of {@code journal}, oldest first, and passes each event to the visitor. */
   static JournalFiles read(Path journal, EventVisitor visitor) throws IOException {
     List<Segment> segments = new ArrayList<>();
     Path unfinished = null;

@@ -5,23 +5,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the journal's directory holds, after it was read and found whole.
+ * The content of the journal directory, after {@link JournalFileCheck} has verified it.
  *
- * @param segments those with a header, ascending by number
- * @param unfinished a directory whose making was interrupted before its header was on disk
- * @param highestNumber of any segment directory, 0 if there is none
+ * @param segments the segments that have a header, in ascending order of number
+ * @param unfinished a segment directory whose creation was interrupted before its header was on
+ *     disk
+ * @param highestNumber the highest number of any segment directory, or 0 if there is none
  */
 record JournalFiles(List<Segment> segments, Optional<Path> unfinished, long highestNumber) {
   JournalFiles {
     segments = List.copyOf(segments);
   }
 
-  /** Segments that hold events, ascending. */
+  /** Returns the segments that hold events, in ascending order. */
   List<Segment> written() {
     return segments.stream().filter(Segment::hasEvents).toList();
   }
 
-  /** Segments that were made ahead and never used, ascending. */
+  /** Returns the segments that were created in advance and never used, in ascending order. */
   List<Segment> unused() {
     return segments.stream().filter(segment -> !segment.hasEvents()).toList();
   }
@@ -35,7 +36,7 @@ record JournalFiles(List<Segment> segments, Optional<Path> unfinished, long high
     return segments.stream().findFirst().map(segment -> segment.header().journalId());
   }
 
-  /** Sequence number of the newest event, 0 if there was never one. */
+  /** Returns the sequence number of the newest event, or 0 if there has never been one. */
   long last() {
     return newest().map(Segment::last).orElse(0L);
   }

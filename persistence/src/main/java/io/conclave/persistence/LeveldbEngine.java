@@ -14,7 +14,7 @@ import org.iq80.leveldb.DBFactory;
 import org.iq80.leveldb.Options;
 import org.iq80.leveldb.impl.Iq80DBFactory;
 
-/** Who writes the segments: LevelDB's native library, or its Java port where there is none. */
+/** The LevelDB implementation that writes the segments: the native library or its Java port. */
 enum LeveldbEngine {
   NATIVE {
     @Override
@@ -24,9 +24,10 @@ enum LeveldbEngine {
   },
 
   /**
-   * The port is safe under two conditions. Its memory-mapped writer drops the sync at every MiB, so
-   * that one is switched off; its file writer ignores short writes, so the segment compares the
-   * log's length after every write ({@link #checksLength}).
+   * The Java port, for machines without the native library. It needs two precautions. Its
+   * memory-mapped writer loses the sync at every MiB, so that writer is disabled. Its file writer
+   * ignores short writes, so the segment checks the log's length after every write ({@link
+   * #checksLength}).
    */
   JAVA {
     @Override
@@ -41,10 +42,10 @@ enum LeveldbEngine {
 
   /**
    * Loads the engine that {@code setting} names: {@code native}, {@code java}, or {@code auto} for
-   * the first that works here.
+   * the first of these that works on this machine.
    *
-   * @param libraryDirectory where the native library is unpacked; a temporary directory is often
-   *     mounted so that nothing in it can be executed
+   * @param libraryDirectory where the native library is unpacked; the system's temporary directory
+   *     is often mounted {@code noexec}
    */
   static LeveldbEngine load(String setting, Path libraryDirectory) throws IOException {
     if (setting.equals("java")) {

@@ -14,12 +14,13 @@ import org.iq80.leveldb.WriteBatch;
 import org.iq80.leveldb.WriteOptions;
 
 /**
- * A segment while it is written: a LevelDB database that only ever gets appended to. Every method
- * that writes returns after the sync. After a failed write the instance refuses all others: LevelDB
- * may let later ones succeed and lose them (google/leveldb pull request 578). Not thread-safe.
+ * A journal segment that is open for writing: an append-only LevelDB database. Every write method
+ * returns after the sync. After a failed write the instance rejects all further writes, because
+ * LevelDB may report success for them and then lose them (google/leveldb pull request 578). Not
+ * thread-safe.
  */
 final class LeveldbSegment implements Closeable {
-  /** An event on its way to disk; the array belongs to the receiver from then on. */
+  /** An event to append. The caller must not modify {@code payload} afterwards. */
   record Event(long sequenceNr, byte[] payload) {}
 
   private static final WriteOptions SYNC = new WriteOptions().sync(true);
@@ -41,9 +42,9 @@ final class LeveldbSegment implements Closeable {
   }
 
   /**
-   * Makes a segment that survives a loss of power: header written, then files, directory and parent
-   * forced, because LevelDB of 2013 forces neither names nor its manifest. What an attempt that
-   * failed left under the same number is replaced.
+   * Creates a segment that survives a power loss. It writes the header, then syncs the files, the
+   * directory and its parent, because the LevelDB of 2013 syncs neither directory entries nor its
+   * manifest. Leftovers of a failed attempt with the same number are replaced.
    */
   static LeveldbSegment create(
       Path journal, LeveldbEngine engine, Mark.Header header, int writeBufferBytes)
@@ -75,7 +76,7 @@ final class LeveldbSegment implements Closeable {
     return header.number();
   }
 
-  /** Length of the log so far. */
+  /** Returns the current length of the LevelDB log file, in bytes. */
   long bytes() {
     return bytes;
   }
@@ -84,20 +85,20 @@ final class LeveldbSegment implements Closeable {
     return last >= 0;
   }
 
-  /** Sequence number of the newest event; only if there is one. */
+  /** Returns the sequence number of the newest event. The segment must hold one. */
   long last() {
     require(hasEvents(), "segment %d holds no event", number());
     return last;
   }
 
-  /** Whether there is nothing to seal, or nothing may be written any more. */
+  /** Returns true if there is nothing to seal, or the segment accepts no more writes. */
   boolean isSealed() {
     return sealed || failed;
   }
 
   /**
-   * Appends {@code events}, contiguous and not empty, in one synced batch: after a crash all of
-   * them are there or none.
+   * Appends {@code events}, which must be contiguous and not empty, in one synced batch. After a
+   * crash either all of them are present or none.
    */
   void append(List<Event> events) throws IOException {
     long first = events.getFirst().sequenceNr();
@@ -107,13 +108,13 @@ final class LeveldbSegment implements Closeable {
     sealed = false;
   }
 
-  /** Notes that everything up to the newest event is synced, so that damage to it will show. */
+  /** Writes a mark that all events so far are synced, so that later damage to them is detected. */
   void seal() throws IOException {
     write(List.of(new Mark.Seal(last())), List.of());
     sealed = true;
   }
 
-  /** Ends the segment. The one that follows must be on disk already. */
+  /** Writes the closed mark, which ends the segment. The next segment must already be on disk. */
   void finish() throws IOException {
     write(List.of(new Mark.Closed(last())), List.of());
     failed = true;

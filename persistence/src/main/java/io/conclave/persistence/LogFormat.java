@@ -5,9 +5,9 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * The block format of LevelDB's log files: records are cut into fragments that never cross a block
- * of 32 KiB; each fragment has a masked CRC32C, a length and a type. A rest of a block too short
- * for a header is zeros.
+ * The block format of LevelDB's log files. Records are split into fragments that never cross the
+ * boundary of a 32 KiB block; each fragment has a masked CRC32C, a length and a type. If the
+ * remainder of a block is too short for a header, it is filled with zeros.
  *
  * @see <a href="https://github.com/google/leveldb/blob/main/doc/log_format.md">log_format.md</a>
  */
@@ -28,13 +28,13 @@ final class LogFormat {
     return BLOCK_BYTES - (int) (offset % BLOCK_BYTES);
   }
 
-  /** Where the next fragment begins if the one before it ends at {@code offset}. */
+  /** Returns the offset of the next fragment, if the previous one ends at {@code offset}. */
   static long next(long offset) {
     int left = leftInBlock(offset);
     return left < HEADER_BYTES ? offset + left : offset;
   }
 
-  /** The CRC as it stands in the file, over the type and the fragment's content. */
+  /** Returns the masked CRC of a fragment's type and content, as it is stored in the file. */
   static int crc(int type, byte[] array, int from, int length) {
     CRC32C crc = new CRC32C();
     crc.update(type);
@@ -43,7 +43,9 @@ final class LogFormat {
     return Integer.rotateRight(value, 15) + MASK_DELTA;
   }
 
-  /** Where the log ends after a record of {@code length} bytes was appended at {@code offset}. */
+  /**
+   * Returns the end of the log after appending a record of {@code length} bytes at {@code offset}.
+   */
   static long advance(long offset, long length) {
     long at = offset;
     long left = length;
@@ -56,7 +58,7 @@ final class LogFormat {
     return at;
   }
 
-  /** The bytes that append {@code record} to a log that ends at {@code offset}. */
+  /** Frames {@code record} as fragments, for appending to a log that ends at {@code offset}. */
   static ByteBuffer frame(byte[] record, long offset) {
     long end = advance(offset, record.length);
     ByteBuffer framed =

@@ -13,29 +13,32 @@ import java.util.function.Predicate;
 
 /**
  * Reads one LevelDB log file from the first record to the last, a block at a time. Unlike LevelDB's
- * own reader it passes nothing over: it tells a clean end from a broken record, and whether valid
- * records follow the broken one.
+ * own reader it skips nothing: it distinguishes a clean end from a broken record, and can check
+ * whether valid records follow a broken one.
  */
 final class LogReader implements Closeable {
-  /** Longest record that is put together; far above any request that is ever written. */
+  /** Maximum size of a reassembled record, in bytes; far above any request that is ever written. */
   static final int RECORD_BYTES_MAX = 256 << 20;
 
-  /** So many times its length is put together at most, whatever a client has made up. */
+  /**
+   * Limit on the bytes that {@link #recordBeginsAfter} reassembles, as a multiple of the file size.
+   * It bounds the work even if a client has crafted values that look like records.
+   */
   private static final int JOINED_IN_SEARCH = 4;
 
-  /** What stands at some place of the log. */
+  /** The result of reading at one offset of the log. */
   sealed interface Item {
     /**
-     * A whole record.
+     * A complete record.
      *
-     * @param content valid until the next call only
+     * @param content the record's bytes, valid only until the reader is called again
      */
     record Found(long start, ByteBuffer content) implements Item {}
 
-    /** Nothing but zeros from {@code start} to the end of the file. */
+    /** The clean end of the log: only zeros follow from {@code start} to the end of the file. */
     record End(long start) implements Item {}
 
-    /** No whole record begins at {@code start}, but there are bytes. */
+    /** Non-zero bytes at {@code start} that do not form a complete record. */
     record Broken(long start, String reason) implements Item {}
   }
 
@@ -53,7 +56,7 @@ final class LogReader implements Closeable {
     this.size = channel.size();
   }
 
-  /** The next item; after {@code End} or {@code Broken} there is no next one. */
+  /** Reads the next item. Must not be called again after {@code End} or {@code Broken}. */
   Item next() throws IOException {
     at = LogFormat.next(at);
     long start = at;
@@ -93,11 +96,12 @@ final class LogReader implements Closeable {
   }
 
   /**
-   * True if a whole record stands anywhere behind {@code broken}, which means that the broken one
-   * was not the last. It is looked for at every byte, because a broken length hides where the next
-   * one begins; so also in values, which clients choose.
+   * Returns true if a complete record exists anywhere after the offset {@code broken}, which means
+   * that the broken record was not the last. The search tries every byte offset, because a damaged
+   * length hides the start of the next record. It therefore also covers values, which clients
+   * control.
    *
-   * @param ours whether it is a record of this journal
+   * @param ours tests whether a candidate is a record of this journal
    */
   boolean recordBeginsAfter(long broken, Predicate<ByteBuffer> ours) throws IOException {
     long offset = LogFormat.next(broken + 1);
@@ -111,7 +115,7 @@ final class LogReader implements Closeable {
       }
       boolean begins = type == LogFormat.FULL || type == LogFormat.FIRST;
       int fragment = LogFormat.HEADER_BYTES + length(offset);
-      // Only the end of a block parts a record.
+      // A record is split only at the end of a block.
       boolean whole = type == LogFormat.FULL || fragment == LogFormat.leftInBlock(offset);
       if (begins && whole && joinable > 0) {
         at = offset;
@@ -130,7 +134,7 @@ final class LogReader implements Closeable {
     channel.close();
   }
 
-  /** What is wrong with the fragment at {@code offset}, or null; loads its block. */
+  /** Loads the block at {@code offset}, and returns the defect of the fragment there, or null. */
   private String flawAt(long offset) throws IOException {
     if (offset + LogFormat.HEADER_BYTES > size) {
       return "the file ends inside a record";

@@ -2,7 +2,7 @@ package io.conclave.persistence;
 
 import java.io.IOException;
 
-/** There is no room for a write. Nothing of it was written, so it may be tried again. */
+/** Signals that the disk has no space for a write. Nothing was written, so it may be retried. */
 final class NoSpace extends IOException {
   private static final long serialVersionUID = 1;
 

@@ -11,13 +11,13 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The settings below {@code conclave.persistence}; their meaning is told in this module's {@code
- * reference.conf}.
+ * The settings under {@code conclave.persistence}, which this module's {@code reference.conf}
+ * documents.
  *
- * @param directory data directory of the member; what is not told otherwise lies below it
- * @param journalDirectory of the segments; may lie on another disk
- * @param segmentBytes after which a segment is closed
- * @param maxSnapshots verified files to keep while there is room; 0 for all
+ * @param directory the member's data directory; all files are below it unless configured otherwise
+ * @param journalDirectory the directory of the journal segments; it may be on another disk
+ * @param segmentBytes the size at which a segment is closed
+ * @param maxSnapshots the number of verified snapshots to keep while there is space; 0 keeps all
  */
 public record PersistenceSettings(
     Path directory,
@@ -28,7 +28,7 @@ public record PersistenceSettings(
     int maxSnapshots)
     implements Extension {
 
-  /** The one persistent actor that this journal serves. */
+  /** Persistence id of the only persistent actor that the journal serves. */
   static final String PERSISTENCE_ID = "raft";
 
   private static final Id ID = new Id();
@@ -37,7 +37,10 @@ public record PersistenceSettings(
   private static final int KIBIBYTE = 1 << 10;
   private static final int MEBIBYTE = 1 << 20;
 
-  /** Those of {@code system}, read once: Pekko makes the plugins itself and hands them nothing. */
+  /**
+   * Returns the settings of {@code system}, which are read once. They are an extension because
+   * Pekko instantiates the plugins itself and passes them no settings.
+   */
   public static PersistenceSettings of(ClassicActorSystemProvider system) {
     return ID.get(system);
   }
@@ -79,7 +82,7 @@ public record PersistenceSettings(
     return directory.resolve("witness");
   }
 
-  /** Large enough that LevelDB never turns a segment into tables while it is written. */
+  /** Returns a write buffer size so large that LevelDB never compacts a segment into tables. */
   int writeBufferBytes() {
     return 2 * segmentBytes + 2 * Sizes.JOURNAL_WRITE_MAX;
   }

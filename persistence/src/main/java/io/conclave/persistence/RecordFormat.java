@@ -6,36 +6,40 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Keys and values of a segment. An event's key is its sequence number, its value the event's bytes
- * and a CRC; a mark's key is one letter. Every CRC but the header's is salted with the random id of
- * the journal, so that no bytes of another journal, and none that a client can choose, pass as
- * ours. Numbers are big-endian. The format may only grow: {@link #VERSION} is in each header.
+ * Encodes and decodes the LevelDB keys and values of a segment. An event's key is its sequence
+ * number, and its value is the payload plus a CRC; a mark's key is one letter. Every CRC except the
+ * header's is salted with the journal's random id, so that neither bytes of another journal nor
+ * bytes chosen by a client pass as records of this one. Numbers are big-endian. The format may only
+ * grow: each header contains {@link #VERSION}.
  */
 final class RecordFormat {
   static final byte VERSION = 1;
 
   private static final int CRC_BYTES = 4;
 
-  /** What a segment says about itself between the events. */
+  /** A metadata record that a segment stores between its events. */
   sealed interface Mark {
     /**
-     * First record of every segment.
+     * The first record of every segment.
      *
-     * @param previous number of the segment that was the newest when this one was made; 0 for none
+     * @param previous the number of the newest segment when this one was created, or 0 if there was
+     *     none
      */
     record Header(long journalId, long number, long previous) implements Mark {}
 
     /**
-     * In one batch with the first event of the segment.
+     * Links a segment to its predecessor. Written in the same batch as the segment's first event.
      *
-     * @param lastBefore sequence number of the last event in front of the segment
+     * @param lastBefore the sequence number of the last event before this segment
      */
     record Begin(long lastBefore) implements Mark {}
 
-    /** Everything up to {@code last} is synced; written when nothing was appended for a while. */
+    /** Records that all events up to {@code last} are synced. Written when the journal is idle. */
     record Seal(long last) implements Mark {}
 
-    /** The segment ends with {@code last}; a later one goes on. */
+    /**
+     * Records that the segment ends with event {@code last}, and that a later segment continues.
+     */
     record Closed(long last) implements Mark {}
   }
 
@@ -52,7 +56,9 @@ final class RecordFormat {
     return value;
   }
 
-  /** The event's bytes if {@code value} is what {@link #eventValue} made, else empty. */
+  /**
+   * Returns the payload of a {@code value} made by {@link #eventValue}, or empty if it is invalid.
+   */
   static Optional<ByteBuffer> eventPayload(long journalId, long sequenceNr, ByteBuffer value) {
     int length = value.remaining() - CRC_BYTES;
     if (length < 0) {
@@ -90,9 +96,9 @@ final class RecordFormat {
   }
 
   /**
-   * The mark that {@link #markKey} and {@link #markValue} wrote, or empty if they didn't.
+   * Decodes a mark written by {@link #markKey} and {@link #markValue}; empty if it is invalid.
    *
-   * @param journalId any number while the header is not known yet
+   * @param journalId the salt of the CRC; any value while the header is not known yet
    */
   static Optional<Mark> mark(long journalId, ByteBuffer key, ByteBuffer value) {
     if (key.remaining() != 1) {

@@ -4,7 +4,10 @@ import io.conclave.persistence.SegmentReader.EventVisitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Passes on the wanted part of the events and refuses a hole before anybody sees what follows. */
+/**
+ * An event visitor that forwards at most {@code max} events in the range {@code from} to {@code
+ * to}. At a gap it throws {@link DamagedData}, before any later event is forwarded.
+ */
 final class Replay implements EventVisitor {
   private final long to;
   private final EventVisitor visitor;

@@ -13,15 +13,15 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What one segment of the journal holds, as read from its files.
+ * Describes one journal segment, as {@link SegmentReader} found it on disk.
  *
- * @param lastBefore sequence number in front of the first event; meaningless without events
- * @param last sequence number of the newest event, or {@code lastBefore} if there is none
- * @param closed it ends with the closed mark
- * @param newest where the newest record begins in {@code log}
- * @param end where the next one would begin
- * @param nextNumber LevelDB's own number for the next put
- * @param flaw what is wrong with the bytes behind {@code end}, if they are not zeros
+ * @param lastBefore the sequence number before the first event; meaningless without events
+ * @param last the sequence number of the newest event, or {@code lastBefore} if there is none
+ * @param closed whether the segment ends with the closed mark
+ * @param newest the offset of the newest record in {@code log}
+ * @param end the offset at which the next record would begin
+ * @param nextNumber LevelDB's own sequence number for the next put
+ * @param flaw the defect of the bytes after {@code end}, if they are not all zeros
  */
 record Segment(
     Path log,
@@ -47,12 +47,13 @@ record Segment(
   }
 
   /**
-   * Ends it after an earlier process left it: cuts off the batch that was being written and adds
-   * the closed mark if there is none. LevelDB is not asked, because opening a database rewrites its
-   * log.
+   * Closes a segment that an earlier process left behind: truncates the batch that was being
+   * written, and appends the closed mark if it is missing. This bypasses LevelDB, because opening a
+   * database rewrites its log.
    *
-   * <p>The newest record is written once more. That process may have ended because the sync of it
-   * failed, and then the kernel still shows it, takes it for synced, and forgets it one day.
+   * <p>The newest record is written again. The earlier process may have exited because the sync of
+   * that record failed. The kernel then still returns the record from its cache and considers it
+   * synced, but eventually drops it.
    */
   void close() throws IOException {
     Mark mark = new Mark.Closed(last);
@@ -83,7 +84,8 @@ record Segment(
   }
 
   /**
-   * The log file in {@code directory}; LevelDB starts a second one only if we outgrew its buffer.
+   * Returns the log file in {@code directory}. LevelDB starts a second log only if its write buffer
+   * overflows, so more than one counts as damage.
    */
   static Optional<Path> log(Path directory) throws IOException {
     List<Path> logs =

@@ -7,13 +7,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Reads one segment from its header to its end and checks all that can be checked within it. */
+/** Reads one segment from its header to its end, and runs all checks that need no other segment. */
 final class SegmentReader {
   /** Receives events in order of their sequence numbers. */
   interface EventVisitor {
-    /**
-     * @param payload valid during the call only
-     */
+    /** Receives one event; {@code payload} is valid only during the call. */
     void event(long sequenceNr, ByteBuffer payload) throws IOException;
 
     EventVisitor NONE = (sequenceNr, payload) -> {};
@@ -36,9 +34,9 @@ final class SegmentReader {
   /**
    * Reads the segment in {@code directory}.
    *
-   * @return empty if there is no header and nothing behind it: a segment that was just being made
-   * @throws DamagedData if a record is broken and others follow it, or a whole one is not what
-   *     belongs there
+   * @return empty if the segment has neither a header nor later records: its creation was
+   *     interrupted
+   * @throws DamagedData if other records follow a broken one, or a complete record is out of place
    */
   static Optional<Segment> read(Path directory, EventVisitor visitor) throws IOException {
     Optional<Path> log = Segment.log(directory);
@@ -129,8 +127,8 @@ final class SegmentReader {
   }
 
   /**
-   * Judges what looks like a record behind a broken one. A value can hold anything that a client
-   * made up, but not our salted checksums.
+   * Checks whether a candidate found after a broken record is a real record of this journal. A
+   * client can put any bytes into a value, but cannot forge the salted checksums.
    */
   private boolean isOurs(ByteBuffer content) {
     if (BatchFormat.number(content) <= nextNumber) {

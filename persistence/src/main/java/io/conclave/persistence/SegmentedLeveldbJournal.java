@@ -29,19 +29,21 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.runtime.BoxedUnit;
 
 /**
- * Pekko Persistence's journal on segments of LevelDB, for one persistent actor whose events are
- * byte arrays. A write is one synced batch, done where nobody else waits; it succeeds as a whole or
- * fails, and is never rejected, which would leave a hole. After a failure nothing is written any
- * more: the process has to end. A write for which there is no room is not begun: it waits until
- * there is, and nothing else waits for it.
+ * The Pekko Persistence journal plugin, backed by a {@link SegmentedLog}. It serves one persistent
+ * actor whose events are byte arrays.
+ *
+ * <p>A write is one synced batch, executed on the plugin's own thread. It succeeds or fails as a
+ * whole, and is never rejected, because a rejection would leave a gap. After a failure nothing more
+ * is written, and the process must exit. A write that does not fit on the disk is not started: it
+ * is retried until there is space, without blocking other requests.
  */
-@SuppressWarnings("this-escape") // open for a test only; context() is what any actor may use
+@SuppressWarnings("this-escape") // non-final only for a test; any actor may call context()
 public class SegmentedLeveldbJournal extends AsyncWriteJournal {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentedLeveldbJournal.class);
 
   /**
-   * Time without a write after which a mark says that all before it is synced. From then on damage
-   * to the newest write shows at the next start. Costs one sync, and only when idle.
+   * Idle time after which a seal records that all events are synced. From then on, the next start
+   * detects damage to the newest write. It costs one sync, and only when the journal is idle.
    */
   private static final Duration SEAL_AFTER = Duration.ofMillis(20);
 
@@ -62,7 +64,10 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
   private Optional<WaitingWrite> waiting = Optional.empty();
   private boolean retryScheduled;
 
-  /** Opens the files. What goes wrong is told with each request: throwing here would hang them. */
+  /**
+   * Opens the journal. An error is stored and returned to every request, because throwing here
+   * would leave the requests hanging.
+   */
   @Override
   public void preStart() {
     try {
@@ -76,7 +81,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     }
   }
 
-  /** The free space that is asked for before each write. */
+  /** Returns the reserve that is checked for free space before each write. */
   DiskReserve reserve(PersistenceSettings settings) throws IOException {
     return DiskReserve.of(settings.journalDirectory(), settings.diskReserveBytes());
   }
@@ -122,7 +127,9 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     return asScala(write.done());
   }
 
-  /** Whether it is over, well or not; otherwise it has to wait. */
+  /**
+   * Tries the write. Returns true if it succeeded or failed, and false if it must wait for space.
+   */
   private boolean attempt(WaitingWrite write) {
     try {
       append(write);
@@ -161,7 +168,9 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     }
   }
 
-  /** Who recovers has not heard of a write that waits, so it must never be done. */
+  /**
+   * Fails the write that waits for space. A recovering actor is unaware of it, so it must not run.
+   */
   private void forgetWaiting() {
     waiting.ifPresent(
         write -> write.done().completeExceptionally(new IOException("its writer is gone")));
@@ -310,9 +319,9 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
   }
 
   /**
-   * A write for which there was no room yet.
+   * A write that is not finished, and may have to wait for disk space.
    *
-   * @param done completed with what Pekko takes for success, an empty list, or with the failure
+   * @param done completed with an empty list, which means success to Pekko, or with the failure
    */
   private record WaitingWrite(
       List<Event> events, CompletableFuture<Iterable<Optional<Exception>>> done) {

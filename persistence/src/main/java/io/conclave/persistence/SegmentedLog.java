@@ -26,13 +26,17 @@ import scala.concurrent.ExecutionContext;
 import scala.concurrent.Future;
 
 /**
- * The journal as a chain of segments, of which the newest is written. A start begins a new one and
- * closes the one before it; from then on the next one is made ahead, so that changing over costs a
- * sync and no more. Called by one thread; what takes time goes to a background executor, which must
- * run its tasks one after the other.
+ * The journal as a chain of segments, of which only the newest is written. Each start begins a new
+ * segment and closes the previous one. After that the next segment is always created in advance, so
+ * that switching to it costs only one sync.
+ *
+ * <p>Must be called from one thread. Slow work runs on a background executor, which must execute
+ * its tasks sequentially.
  */
 final class SegmentedLog implements Closeable {
-  /** LevelDB extends its log by up to this much at once, and a new segment takes less. */
+  /**
+   * Maximum amount by which LevelDB extends its log at once, in bytes. A new segment takes less.
+   */
   private static final long GROWTH_BYTES = 2 << 20;
 
   private static final String DROPPED = ".dropped";
@@ -41,8 +45,8 @@ final class SegmentedLog implements Closeable {
   private final ExecutionContext background;
 
   /**
-   * Segments that can go, oldest first; used in the background only. One that can't be dropped now
-   * is tried again before any later one goes, or the journal would have a gap.
+   * Segments to delete, oldest first; accessed only by the background executor. A failed deletion
+   * is retried before any later segment is deleted, or the journal would have a gap.
    */
   private final Queue<Path> needless = new ArrayDeque<>();
 
@@ -72,9 +76,9 @@ final class SegmentedLog implements Closeable {
   }
 
   /**
-   * Reads and checks the journal, closes its newest segment and begins another.
+   * Reads and verifies the journal, closes its newest segment and begins a new one.
    *
-   * @param reserve asked for the free space of the journal's disk
+   * @param reserve reports the free space on the journal's disk
    * @throws DamagedData if acknowledged events are missing or broken
    */
   static SegmentedLog open(
@@ -99,7 +103,9 @@ final class SegmentedLog implements Closeable {
     return log;
   }
 
-  /** The order matters: a closed segment must always have a successor on disk. */
+  /**
+   * Creates a new segment, and only then closes the old: a closed one needs a successor on disk.
+   */
   private void begin(JournalFiles files) throws IOException {
     if (files.unfinished().isPresent()) {
       drop(files.unfinished().get());
@@ -122,8 +128,8 @@ final class SegmentedLog implements Closeable {
   /**
    * Makes {@code events} durable, all or none. They must be contiguous and follow {@link #last}.
    *
-   * @throws NoSpace if nothing was written for want of room; they may be appended later
-   * @throws IOException if they may have been written in part; nothing may be appended any more
+   * @throws NoSpace if nothing was written for lack of disk space; the call may be retried
+   * @throws IOException if the events may have been written in part; no further append is allowed
    */
   void append(List<Event> events) throws IOException {
     long first = events.getFirst().sequenceNr();
@@ -144,8 +150,8 @@ final class SegmentedLog implements Closeable {
   }
 
   /**
-   * Seals the newest event unless that was done. On a full disk it does not try, since the events
-   * are safe without a seal, and the process is not after a write that finds no room.
+   * Seals the newest event unless it is sealed already. This is skipped on a full disk: the events
+   * are safe without a seal, but a write that finds no space would kill the process.
    *
    * @return whether the newest event is sealed now
    */
@@ -157,8 +163,9 @@ final class SegmentedLog implements Closeable {
   }
 
   /**
-   * Shows the events from {@code from} to {@code to}, at most {@code max}, as they are in the
-   * files. Runs in the background, because dropping and making segments would disturb it.
+   * Reads at most {@code max} events from {@code from} to {@code to} from the files, and passes
+   * them to the visitor. Runs on the background executor, so that no segment is created or deleted
+   * meanwhile.
    */
   Future<Void> replay(long from, long to, long max, EventVisitor visitor) {
     return inBackground(
@@ -169,7 +176,7 @@ final class SegmentedLog implements Closeable {
         });
   }
 
-  /** Drops the segments that hold nothing above {@code sequenceNr}, and never the newest event. */
+  /** Deletes the segments with no event above {@code sequenceNr}, but never the newest event. */
   Future<Void> dropUpTo(long sequenceNr) {
     List<Path> gone = new ArrayList<>();
     long newest = active.hasEvents() || closed.isEmpty() ? Long.MAX_VALUE : closed.getLast().last();
@@ -188,7 +195,7 @@ final class SegmentedLog implements Closeable {
         });
   }
 
-  /** Seals and frees everything. */
+  /** Seals the newest event and closes the open segments. */
   @Override
   public void close() throws IOException {
     try {

@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finished snapshot files that other members fetch. A file is read whole and checked before its
- * first byte leaves, and stays open while it is fetched: whoever deletes it meanwhile, because
- * newer ones are there, takes only its name away. Safe for any thread.
+ * Serves finished snapshot files to other members. A file is verified completely before its first
+ * byte is sent. It stays open during the transfer, so deleting it in favour of newer snapshots only
+ * unlinks it. Thread-safe.
  */
 final class ServedSnapshots {
   private static final Logger LOG = LoggerFactory.getLogger(ServedSnapshots.class);
 
-  /** A transfer that is silent for longer is over long since. */
+  /** Idle time after which a transfer is considered over and its file is closed. */
   static final long IDLE_SECONDS = 30;
 
   private final Path directory;
@@ -48,7 +48,11 @@ final class ServedSnapshots {
     this.directory = directory;
   }
 
-  /** Empty if there is no such file (any more), or it is damaged. */
+  /**
+   * Returns the offer for the snapshot at {@code position}, or empty if there is no such file.
+   *
+   * @throws IOException if the file is damaged or unreadable
+   */
   synchronized Optional<SnapshotOffer> offer(LogPosition position) throws IOException {
     return opened(position).map(found -> found.file.sent());
   }

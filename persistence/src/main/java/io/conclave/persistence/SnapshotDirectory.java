@@ -16,21 +16,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshot files of a member. A file gets its name only after it was forced, read back and
- * found right, so that a save that fails harms nothing. One save at a time.
+ * Saves, loads and deletes the snapshot files of a member. A file gets its final name only after it
+ * has been synced and verified, so a failed save does no harm. Only one save may run at a time.
  *
- * <p>A save leaves the journal its reserve on the disk: before it gets there, older files make
- * room, and if that is not enough, it fails.
+ * <p>A save never uses the disk space that is reserved for the journal. It deletes older snapshots
+ * first, and fails if that does not free enough.
  */
 final class SnapshotDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotDirectory.class);
 
-  /** The newest may turn out damaged, so there is always another one. */
+  /** Minimum number of snapshots to keep, so that there is a fallback if the newest is damaged. */
   private static final int KEPT_MIN = 2;
 
   /**
-   * What a save leaves free beside the reserve: a segment that the journal fills meanwhile, else
-   * writes would be refused until the save is over.
+   * Space that a save leaves free in addition to the reserve, for a segment that the journal fills
+   * meanwhile. Without it, writes would be refused until the save is over.
    */
   static final long MARGIN_BYTES = 20 << 20;
 
@@ -38,15 +38,15 @@ final class SnapshotDirectory {
   private final int kept;
   private final DiskReserve reserve;
 
-  /** Names of files that were read and found right in this process. */
+  /** Names of the files that this process has read and verified. */
   private final Set<SnapshotName> verified = ConcurrentHashMap.newKeySet();
 
-  /** What recovery begins with. */
+  /** A loaded snapshot, from which recovery starts. */
   record Loaded(SnapshotFile file, KeySpace tree) {}
 
   /**
-   * @param maxSnapshots files to keep while there is room; 0 for all
-   * @param reserve of the disk that the directory is on
+   * @param maxSnapshots the number of files to keep while there is space; 0 keeps all
+   * @param reserve the reserve of the disk that holds {@code directory}
    */
   SnapshotDirectory(Path directory, int maxSnapshots, DiskReserve reserve) {
     this.directory = directory;
@@ -55,13 +55,13 @@ final class SnapshotDirectory {
   }
 
   /**
-   * The file with the highest index that verifies, among those that recovery may begin with. A save
-   * that is under way loses its file, and fails: the journal goes on from what is found now, and
-   * would contradict it.
+   * Loads the valid snapshot with the highest index among those whose cut is at most {@code
+   * cutMax}. A save in progress loses its temporary file and fails, because the journal continues
+   * from the snapshot loaded now and would contradict that save.
    *
-   * @throws DamagedData if the newest is damaged and came from another member: an older one would
-   *     silently take this member back behind what it acknowledged
-   * @throws IOException if that one can't be read, which says nothing about what is in it
+   * @throws DamagedData if the newest snapshot is damaged and came from another member: falling
+   *     back to an older one would silently lose entries that this member acknowledged
+   * @throws IOException if such a snapshot cannot be read, which does not mean that it is damaged
    */
   Optional<Loaded> load(long cutMax) throws IOException {
     deleteTemporary(directory);
@@ -93,7 +93,9 @@ final class SnapshotDirectory {
   }
 
   /**
-   * @throws NoSpace if the disk has no room for it
+   * Saves a snapshot, then deletes the old ones beyond the number to keep.
+   *
+   * @throws NoSpace if the disk has no space for the snapshot
    */
   void save(SnapshotHandle handle) throws IOException {
     DurableFiles.createDirectories(directory);
@@ -106,7 +108,7 @@ final class SnapshotDirectory {
     dropOld();
   }
 
-  /** Drops older snapshots for it if need be. */
+  /** Ensures that {@code bytes} fit on the disk, deleting older snapshots if necessary. */
   void requireRoom(long bytes) throws IOException {
     for (int keep = KEPT_MIN; !reserve.fits(bytes); keep--) {
       if (keep == 0) {
@@ -117,16 +119,18 @@ final class SnapshotDirectory {
   }
 
   /**
-   * Deletes what no recovery needs: all but the two newest snapshots that are right, and what came
-   * of other members' snapshots that are not newer.
+   * Deletes the files that no recovery needs: all snapshots older than the two newest valid ones,
+   * and partial downloads that are not newer than the newest valid one.
    */
   void dropNeedless() throws IOException {
     dropAllBut(KEPT_MIN);
   }
 
   /**
-   * @param keep 1 leaves nothing in case the newest turns out damaged, so that is read once more;
-   *     only for while the next one is written, because without that the journal grows for ever
+   * Deletes the snapshots older than the {@code keep} newest valid ones.
+   *
+   * @param keep a value of 1 leaves no fallback, so the remaining snapshot is verified again. Use
+   *     it only to make space for the next snapshot, without which the journal would grow for ever
    */
   private void dropAllBut(int keep) throws IOException {
     List<SnapshotName> good = new ArrayList<>();
@@ -148,7 +152,7 @@ final class SnapshotDirectory {
       verified.add(name);
       return true;
     } catch (IOException unreadable) {
-      return false; // it stays, as at a start
+      return false; // the file is kept, as at startup
     }
   }
 
@@ -157,7 +161,7 @@ final class SnapshotDirectory {
     verified.remove(name);
   }
 
-  /** Deletes what a save that was interrupted has left. */
+  /** Deletes the temporary files of interrupted saves. */
   static void deleteTemporary(Path directory) throws IOException {
     for (Path file : DurableFiles.list(directory)) {
       String name = file.getFileName().toString();
@@ -177,7 +181,7 @@ final class SnapshotDirectory {
     return file;
   }
 
-  /** Keeps the newest files, as soon as two of these were found right in this process. */
+  /** Deletes the files beyond the number to keep, once two of the kept ones have been verified. */
   private void dropOld() {
     try {
       List<SnapshotName> newestFirst = names(directory).reversed();
@@ -193,7 +197,7 @@ final class SnapshotDirectory {
     }
   }
 
-  /** Of the finished files, oldest first. */
+  /** Returns the names of the finished snapshot files, oldest first. */
   static List<SnapshotName> names(Path directory) throws IOException {
     return DurableFiles.list(directory).stream()
         .map(SnapshotName::of)

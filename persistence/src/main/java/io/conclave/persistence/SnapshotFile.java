@@ -9,15 +9,22 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A finished snapshot file. In order: magic and version; the part that can be sent to others, which
- * is the meta data, the tree in pieces and their number; the part of its owner; the manifest, which
- * tells where the first part lies and its CRC32C. Without a manifest a file is not finished.
+ * Describes a finished snapshot file, and defines its format. The file contains, in this order:
  *
- * <p>All behind the version is pieces: a kind, a length, a CRC32C over the piece's place in the
- * file, its kind and its content. So a piece that was moved, left out or repeated shows like a
- * flipped bit.
+ * <ol>
+ *   <li>the magic string and the version;
+ *   <li>the transferable part, which can be sent to other members: the metadata, the tree in
+ *       pieces, and the number of pieces;
+ *   <li>the {@link SnapshotOwner} section;
+ *   <li>the manifest, with the offset, length and CRC32C of the transferable part. A file without a
+ *       manifest is unfinished.
+ * </ol>
  *
- * @param sent what can be sent, with its length and CRC32C
+ * <p>Everything after the version is a sequence of pieces. Each has a kind, a length, and a CRC32C
+ * over its ordinal in the file, its kind and its content. So a moved, missing or repeated piece is
+ * detected like a flipped bit.
+ *
+ * @param sent the metadata, length and CRC32C of the transferable part
  */
 record SnapshotFile(Path path, SnapshotOffer sent, SnapshotOwner owner) {
   static final byte META = 1;
@@ -26,16 +33,16 @@ record SnapshotFile(Path path, SnapshotOffer sent, SnapshotOwner owner) {
   static final byte OWNER = 4;
   static final byte MANIFEST = 5;
 
-  /** Of each piece, in front of its content. */
+  /** Size of the header before the content of each piece, in bytes. */
   static final int HEADER_BYTES = 9;
 
-  /** Most bytes of one piece; the membership of the largest cluster fits as well. */
+  /** Maximum content of one piece, in bytes. The membership of the largest cluster fits in one. */
   static final int CONTENT_BYTES_MAX = 1 << 20;
 
   private static final String MAGIC = "CONCLAVE";
   private static final byte VERSION = 1;
 
-  /** Offset of the part that can be sent. */
+  /** File offset of the transferable part. */
   static final int BEGIN = MAGIC.length() + 1;
 
   SnapshotMeta meta() {
@@ -46,7 +53,7 @@ record SnapshotFile(Path path, SnapshotOffer sent, SnapshotOwner owner) {
     return ByteBuffer.allocate(BEGIN).put(MAGIC.getBytes(US_ASCII)).put(VERSION).flip();
   }
 
-  /** The CRC32C of the piece that is the {@code ordinal}th of its file, from 0. */
+  /** Returns the CRC32C of a piece; {@code ordinal} is its zero-based position in the file. */
   static int crc(long ordinal, byte kind, ByteBuffer content) {
     CRC32C crc = new CRC32C();
     crc.update(ByteBuffer.allocate(Long.BYTES + 1).putLong(ordinal).put(kind).flip());

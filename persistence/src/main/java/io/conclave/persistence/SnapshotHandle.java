@@ -5,15 +5,15 @@ import io.conclave.raft.core.SnapshotMeta;
 import java.util.function.Consumer;
 
 /**
- * What the journal actor hands to the snapshot store: a reference to an immutable tree, not its
- * bytes.
+ * A snapshot to be saved, as the journal actor passes it to the snapshot store. It refers to an
+ * immutable tree instead of holding its encoded bytes.
  */
 record SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree) {
 
-  /** The tree, written when the store is ready for it, on a thread that may block. */
+  /** Encodes the tree when the store is ready for it, on a thread that may block. */
   @FunctionalInterface
   interface Tree {
-    /** Passes the whole tree on, in pieces of any length; what {@code pieces} throws ends it. */
+    /** Passes the encoded tree to {@code pieces}, in pieces of any length, or until that throws. */
     void writeTo(Consumer<Bytes> pieces);
   }
 }

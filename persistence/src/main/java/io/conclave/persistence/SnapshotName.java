@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What the name of a snapshot file says about it, so that nothing must be read to choose one. */
+/**
+ * The parsed name of a snapshot file, by which a snapshot can be chosen without reading it. {@link
+ * SnapshotOwner} explains {@code cut} and {@code installed}.
+ */
 record SnapshotName(LogPosition position, long cut, boolean installed)
     implements Comparable<SnapshotName> {
   private static final String HEX = "([0-9a-f]{16})";
@@ -22,7 +25,7 @@ record SnapshotName(LogPosition position, long cut, boolean installed)
   /** Suffix of a file that is being written. */
   static final String TEMPORARY = ".tmp";
 
-  /** Suffix of what the first releases had fetched of another member's. */
+  /** Suffix that the first releases gave to a partial download of another member's snapshot. */
   static final String FORMER_PARTIAL = ".incoming";
 
   static SnapshotName of(SnapshotMeta meta, SnapshotOwner owner) {

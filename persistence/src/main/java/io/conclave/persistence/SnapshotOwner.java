@@ -3,10 +3,11 @@ package io.conclave.persistence;
 import io.conclave.raft.core.HardState;
 
 /**
- * The part of a snapshot file that concerns only the member that wrote it and is never sent to
- * another one: taking over a sender's hard state would be a second vote.
+ * The section of a snapshot file that applies only to the member that wrote it. It is never sent to
+ * another member, because adopting the sender's hard state would amount to a second vote.
  *
- * @param cut sequence number of the last event that recovery from this snapshot leaves out
- * @param installed the snapshot came from another member, so that no older one can stand in for it
+ * @param cut the sequence number of the last journal event that recovery from this snapshot skips
+ * @param installed whether the snapshot came from another member, so that no older snapshot can
+ *     replace it
  */
 public record SnapshotOwner(long cut, HardState hardState, boolean installed) {}

@@ -21,7 +21,7 @@ final class SnapshotReader {
   private final FileChannel channel;
   private final CRC32C transferred = new CRC32C();
 
-  /** Pieces that were read; the last one is of this kind and has this content. */
+  /** Number of pieces read so far. {@code kind} and {@code content} describe the latest one. */
   private long pieces;
 
   private byte kind;
@@ -33,19 +33,19 @@ final class SnapshotReader {
   }
 
   /**
-   * Reads all of {@code path} and checks that every byte is what was written.
+   * Reads all of {@code path} and verifies every byte.
    *
-   * @throws DamagedData if any is not
+   * @throws DamagedData if the file differs from what was written
    */
   static SnapshotFile verify(Path path) throws IOException {
     return read(path, piece -> {});
   }
 
   /**
-   * Like {@link #verify}, showing the tree on the way. What was made of it counts only once this
-   * has returned, because the rest is checked afterwards.
+   * Like {@link #verify}, but also passes on the encoded tree. The caller may use the tree only
+   * after this method has returned, because the rest of the file is verified afterwards.
    *
-   * @param tree is given the pieces in order
+   * @param tree receives the pieces of the tree in order
    */
   static SnapshotFile read(Path path, Consumer<Bytes> tree) throws IOException {
     try (FileChannel channel = FileChannel.open(path, READ)) {
@@ -58,13 +58,13 @@ final class SnapshotReader {
   }
 
   /**
-   * What a file holds of a snapshot that another member has sent.
+   * The transferable part of a snapshot file, as received from another member.
    *
-   * @param pieces of the file so far
+   * @param pieces the number of pieces in that part
    */
   record Sent(Path path, SnapshotOffer offer, long pieces) {}
 
-  /** Reads a file that may end behind the part that can be sent. */
+  /** Reads only the transferable part of a file, which may end there. */
   static Sent readSent(Path path, Consumer<Bytes> tree) throws IOException {
     try (FileChannel channel = FileChannel.open(path, READ)) {
       var reader = new SnapshotReader(path, channel);

@@ -16,7 +16,9 @@ import java.util.zip.CRC32C;
 
 /** Writes one snapshot file from front to back, holding one block of the tree in memory. */
 final class SnapshotWriter {
-  /** Asked before a piece of the tree is written; what it throws ends the file. */
+  /**
+   * Checks for disk space before each piece of the tree is written. An exception aborts the save.
+   */
   interface Room {
     void require(long bytes) throws IOException;
   }
@@ -33,8 +35,9 @@ final class SnapshotWriter {
   }
 
   /**
-   * Saves {@code handle} as {@code target}, which gets its name when it was forced and read back.
-   * If somebody deletes the temporary file, the save fails at the next piece, and frees its tree.
+   * Writes {@code handle} to a temporary file, syncs and verifies it, and renames it to {@code
+   * target}. If the temporary file is deleted meanwhile, the save fails at the next piece, which
+   * releases the tree.
    */
   static void save(Path target, SnapshotHandle handle, Room room) throws IOException {
     Path temporary = target.resolveSibling(target.getFileName() + SnapshotName.TEMPORARY);
@@ -55,8 +58,10 @@ final class SnapshotWriter {
   }
 
   /**
-   * @param durable false for a file that nobody wants after a crash: to force it would keep the
-   *     journal's own syncs waiting
+   * Writes {@code handle} to {@code file}.
+   *
+   * @param durable whether to sync; false for a file that is useless after a crash, because syncing
+   *     it would delay the journal's own syncs
    */
   static void write(Path file, SnapshotHandle handle, Room room, boolean durable)
       throws IOException {
@@ -82,8 +87,8 @@ final class SnapshotWriter {
   }
 
   /**
-   * Makes a finished snapshot of a file that holds what another member has sent, and forces it.
-   * Fine if that was begun before.
+   * Completes a snapshot received from another member: appends the owner section and the manifest,
+   * and syncs the file. Safe to repeat after an interrupted attempt.
    */
   static void finish(SnapshotReader.Sent sent, SnapshotOwner owner) throws IOException {
     long end = SnapshotFile.BEGIN + sent.offer().sizeBytes();
@@ -115,7 +120,7 @@ final class SnapshotWriter {
     return buffer.flip();
   }
 
-  /** A part is a block of the tree, or a long value; only the latter can be too long. */
+  /** Writes a block of the tree or a long value. Only a long value can need several pieces. */
   private void add(Bytes part) {
     treeBytes += part.length();
     try {

@@ -20,10 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What leaves and reaches this member's snapshot directory by way of other members. One snapshot
- * comes at a time, as a file whose name says which offer it belongs to, so that a later attempt, or
- * a later process, goes on where it ends. It is the beginning of a snapshot file: when the journal
- * names it, the owner's part is added, and it is one. Safe for any thread.
+ * Reads the snapshots that this member sends to other members, and stores the one it receives.
+ * Thread-safe.
+ *
+ * <p>One snapshot is received at a time, into a {@code .partial} file whose name identifies the
+ * offer, so that a later attempt or process can resume the download. That file is a prefix of a
+ * snapshot file. Once a journal event refers to it, the owner section is appended and it becomes a
+ * regular snapshot.
  */
 final class TransferredSnapshots implements SnapshotFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TransferredSnapshots.class);
@@ -33,10 +36,12 @@ final class TransferredSnapshots implements SnapshotFiles {
   private final DiskReserve reserve;
   private final ServedSnapshots served;
 
-  /** Came whole, and waits for the core's decision or for the journal. */
+  /**
+   * The fully received snapshot that waits for the Raft core's decision or the journal, or null.
+   */
   private final AtomicReference<Whole> whole = new AtomicReference<>();
 
-  /** A snapshot without its owner's part. */
+  /** A fully received snapshot, still without its owner section. */
   record Whole(KeySpace tree, SnapshotReader.Sent sent) {
     private boolean is(SnapshotMeta meta) {
       return sent.offer().meta().equals(meta);
@@ -99,7 +104,7 @@ final class TransferredSnapshots implements SnapshotFiles {
     return String.format("%016x-%016x-", position.index(), position.term());
   }
 
-  /** Deletes what has come of snapshots up to {@code index}: whoever is that far needs none. */
+  /** Deletes partial downloads of snapshots up to {@code index}, which the member has reached. */
   static void deleteUpTo(long index, Path directory) throws IOException {
     for (Path file : DurableFiles.list(directory)) {
       String name = file.getFileName().toString();
@@ -117,7 +122,10 @@ final class TransferredSnapshots implements SnapshotFiles {
     }
   }
 
-  /** A member that waits for it saves none itself, which would else make room. */
+  /**
+   * Ensures space for a download, deleting older snapshots if necessary. A member that waits for a
+   * snapshot saves none of its own, so nothing else would delete them.
+   */
   private void requireSpace(long bytes) throws IOException {
     try {
       new SnapshotDirectory(directory, 0, reserve).requireRoom(bytes + reserve.reserveBytes());
@@ -128,7 +136,7 @@ final class TransferredSnapshots implements SnapshotFiles {
     }
   }
 
-  /** Waits for no file, unlike all others here. */
+  /** Returns the tree of the received snapshot. Unlike the other methods, it does no file I/O. */
   @Override
   public KeySpace arrived(SnapshotMeta meta) {
     Whole received = whole.get();
@@ -137,8 +145,9 @@ final class TransferredSnapshots implements SnapshotFiles {
   }
 
   /**
-   * Frees the tree: a member that starts again asks for no snapshot that came before. The file
-   * stays: the journal may name it, and what came whole need not be sent again.
+   * Releases the received tree, because a restarted member never requests a snapshot that arrived
+   * before the restart. The file is kept: the journal may refer to it, and a complete download need
+   * not be repeated.
    */
   void forgetReceived() {
     whole.set(null);
@@ -148,17 +157,19 @@ final class TransferredSnapshots implements SnapshotFiles {
   public synchronized void discard(SnapshotMeta meta) throws IOException {
     Whole over = whole.get();
     if (over != null && over.is(meta)) {
-      Files.deleteIfExists(over.sent().path()); // it has another name if it was installed
+      Files.deleteIfExists(over.sent().path()); // an installed file has been renamed
       whole.set(null);
     }
   }
 
-  /** Makes the one that waits a snapshot of this member, now that its journal names it. */
+  /**
+   * Makes the received snapshot a regular one of this member, now that the journal refers to it.
+   */
   void adopt(SnapshotOwner owner) throws IOException {
     adopt(whole.get(), owner);
   }
 
-  /** The same with one that {@link #read} has found. */
+  /** Makes {@code named} a regular snapshot. Recovery passes the result of {@link #read}. */
   void adopt(Whole named, SnapshotOwner owner) throws IOException {
     SnapshotWriter.finish(named.sent(), owner);
     SnapshotName name = SnapshotName.of(named.sent().offer().meta(), owner);
@@ -166,9 +177,10 @@ final class TransferredSnapshots implements SnapshotFiles {
   }
 
   /**
-   * Reads the one that a journal names and that its member had no time to adopt.
+   * Reads a received snapshot that the journal refers to, but that was not adopted before the
+   * member stopped.
    *
-   * @throws DamagedData if it is not there or damaged: nothing can stand in for it
+   * @throws DamagedData if it is missing or damaged, because no other snapshot can replace it
    */
   static Whole read(Path directory, SnapshotMeta meta) throws IOException {
     for (Path file : DurableFiles.list(directory)) {
@@ -187,7 +199,9 @@ final class TransferredSnapshots implements SnapshotFiles {
     return new Whole(tree.finish(), sent);
   }
 
-  /** Reads what has come; empty if it is not what was offered. */
+  /**
+   * Reads and verifies a finished download. Returns empty if it is damaged or not the offered one.
+   */
   private static Optional<Whole> check(SnapshotOffer offer, Path path) throws IOException {
     try {
       Whole read = read(path);

@@ -12,14 +12,15 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * A small file beside the journal that says how far it was synced. It is replaced once a second and
- * on stop, and never forced: it may be old after a loss of power, but what it says was true when it
- * was written. So a journal that ends earlier has lost acknowledged events.
+ * A small file outside the journal that records how far the journal was synced. It is replaced once
+ * a second and on stop, and never synced itself. After a power loss it may be out of date, but it
+ * was true when it was written. So a journal that ends before {@code durableSeq} has lost
+ * acknowledged events.
  *
- * @param durableSeq highest sequence number whose sync was confirmed
- * @param commit highest index known to be committed
- * @param clusterTime in milliseconds, which the first release noted here; 0 since then, because the
- *     log tells it
+ * @param durableSeq the highest sequence number whose sync was confirmed
+ * @param commit the highest index known to be committed
+ * @param clusterTime the cluster time in milliseconds, which only the first release stored here;
+ *     later releases take it from the log, and this is 0
  */
 record WitnessNote(long durableSeq, long commit, long clusterTime) {
   private static final int MAGIC = 0x434e4f54;
@@ -40,7 +41,7 @@ record WitnessNote(long durableSeq, long commit, long clusterTime) {
     this(durableSeq, commit, 0);
   }
 
-  /** The note in {@code file}; empty if it is missing or damaged, which proves nothing. */
+  /** Reads the note in {@code file}. A missing or damaged note proves nothing, and yields empty. */
   static Optional<WitnessNote> read(Path file) throws IOException {
     byte[] bytes;
     try {

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the witness note: gathers what it will say, and writes it one after the other on a thread
- * that may block. Called by one actor only.
+ * Keeps the {@link WitnessNote} up to date. It collects the values, and writes the notes
+ * sequentially on an executor that may block. Must be called by one actor only.
  */
 final class WitnessWriter {
   private static final Logger LOG = LoggerFactory.getLogger(WitnessWriter.class);
@@ -27,16 +27,16 @@ final class WitnessWriter {
     this.files = files;
   }
 
-  /** Raises the commit index that the next note says; a lower one is ignored. */
+  /** Raises the commit index for the next note. A lower value is ignored. */
   void note(long newCommit) {
     commit = Math.max(commit, newCommit);
   }
 
   /**
-   * Writes a note if there is news and the last one is finished.
+   * Queues a new note behind any write in progress, unless it equals the previous note.
    *
-   * @param durableSeq highest sequence number whose sync was confirmed
-   * @param durableIndex highest index that is on disk: nothing above it is noted as committed
+   * @param durableSeq the highest sequence number whose sync was confirmed
+   * @param durableIndex the highest log index on disk, which caps the recorded commit index
    */
   void write(long durableSeq, long durableIndex) {
     var note = new WitnessNote(durableSeq, Math.min(commit, durableIndex));
@@ -51,7 +51,10 @@ final class WitnessWriter {
     writing.join();
   }
 
-  /** Of failures in a row only the first is told: on a full disk there is one each second. */
+  /**
+   * Writes the note. Only the first of consecutive failures is logged: a full disk causes one each
+   * second.
+   */
   private void replace(WitnessNote note) {
     try {
       note.write(file);
