@@ -17,14 +17,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Adds a member to a running cluster when it starts, as {@code -C} of etcd 0.1 did (spec v1 §13).
- * One that was added before, or whose start ended between the two, is not added again, unless it
- * has run and shall begin anew: then the cluster forgets it first.
+ * Adds this member to a running cluster at startup, as {@code -C} of etcd 0.1 did (spec v1 §13).
+ *
+ * <p>A member that is already listed, for example because an earlier start was interrupted, is not
+ * added again. The exception is a member that has run and must start afresh: it is removed first.
  */
 final class Admission {
   private static final Duration ANSWER = Duration.ofSeconds(10);
 
-  /** For a cluster that is started at the same time. */
+  /** How long to keep retrying, because the cluster may be starting at the same time. */
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofMillis(200);
@@ -34,7 +35,7 @@ final class Admission {
   private static final int GONE = 410;
   private static final int SERVER_ERROR = 500;
 
-  /** The change is made, or somebody has made it before. */
+  /** Statuses that mean the change was made, by this request or an earlier one. */
   private static final Set<Integer> DONE = Set.of(CREATED, NO_CONTENT, CONFLICT, GONE);
 
   private final NodeSettings settings;
@@ -43,7 +44,7 @@ final class Admission {
   private final RemoteCluster.Questions questions;
   private final RemoteCluster.Questions clients;
 
-  /** Why it has not come about yet, as the last round of questions showed. */
+  /** The reasons why the latest attempt failed. */
   private final List<String> problems = new ArrayList<>();
 
   private Admission(NodeSettings settings, List<MemberUrl> through, boolean anew) {
@@ -58,11 +59,11 @@ final class Admission {
   }
 
   /**
-   * The cluster, with this member in it.
+   * Adds this member if necessary, and returns the cluster's member list that includes it.
    *
-   * @param through members of the cluster, at their peer or client ports
-   * @param anew whether this member shall be another one than before
-   * @throws StartRefused if nobody answers for half a minute, or the cluster refuses
+   * @param through peer or client URLs of members of the cluster
+   * @param anew whether to replace a member that has already run at the same peer URLs
+   * @throws StartRefused if the member is not added within 30 seconds, or the cluster refuses it
    */
   static RemoteCluster ask(NodeSettings settings, List<MemberUrl> through, boolean anew)
       throws StartRefused {
@@ -94,7 +95,10 @@ final class Admission {
         MemberUrl.join(through), String.join("; ", new LinkedHashSet<>(problems)));
   }
 
-  /** This process does not listen yet: whoever answers at its address is another one. */
+  /**
+   * Removes the old member at this member's peer URLs, unless it still runs. This process does not
+   * listen yet, so any response from those URLs comes from another process.
+   */
   private void forget(RemoteCluster running, RemoteCluster.Member old) throws StartRefused {
     if (questions.members(settings.advertisePeerUrls()).isPresent()) {
       throw StartRefused.because(
@@ -126,7 +130,9 @@ final class Admission {
     change(running, request());
   }
 
-  /** What has come of it shows when the members are asked again. */
+  /**
+   * Sends a membership change. The caller sees the result when it fetches the member list again.
+   */
   private void change(RemoteCluster running, Request request) throws StartRefused {
     List<MemberUrl> clientUrls =
         MemberUrl.parse(
@@ -149,7 +155,10 @@ final class Admission {
     }
   }
 
-  /** They speak TLS if this member's do. */
+  /**
+   * Returns the URLs with the scheme of this member's client URLs, assuming that the others use the
+   * same.
+   */
   private List<MemberUrl> ofClients(List<MemberUrl> urls) {
     String scheme = settings.listenClientUrls().getFirst().scheme();
     return urls.stream().map(url -> new MemberUrl(scheme, url.host(), url.port())).toList();

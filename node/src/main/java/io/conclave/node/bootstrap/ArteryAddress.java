@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the peers reach Artery of this process: the first of the member's sorted peer URLs. Fixed
- * for the life of the process, and compared as text by whoever connects.
+ * The address at which peers reach this process's Artery: the first of the member's sorted peer
+ * URLs. It is fixed for the life of the process, and connecting peers must match it as text.
  *
- * @param host IPv6 addresses in brackets
+ * @param host the host name or IP address; an IPv6 address is in brackets
  */
 public record ArteryAddress(String host, int port) {
-  /** Of a member whose URL is no address that anybody could connect to. */
+  /** Placeholder for a member whose peer URL is not an address that can be connected to. */
   private static final ArteryAddress NOWHERE = new ArteryAddress("localhost", 1);
 
   static ArteryAddress of(List<MemberUrl> peerUrls) {
@@ -25,7 +25,7 @@ public record ArteryAddress(String host, int port) {
         .map(text -> new ArteryAddress(text.substring(0, text.lastIndexOf(':')), port.get()));
   }
 
-  /** As greetings carry it. */
+  /** Returns {@code host:port}, the form used in handshakes. */
   @Override
   public String toString() {
     return host + ":" + port;

@@ -26,23 +26,24 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
 /**
- * How a member begins on an empty data directory. The ids of a new cluster and its members follow
- * from names, URLs and token, so that all founders find the same ones without talking (spec
- * v2-cluster §4).
+ * The identity and initial membership of a member that starts on an empty data directory. The ids
+ * of a new cluster and its members are derived from names, URLs and token, so all founders compute
+ * the same ids without communicating (spec v2-cluster §4).
  *
- * @param self this member
- * @param clusterId unsigned
- * @param founders the first configuration of the log; empty in a cluster that exists
- * @param peerUrls of all members
+ * @param self the id of this member
+ * @param clusterId the cluster id, unsigned
+ * @param founders the first configuration in the log; empty when joining an existing cluster
+ * @param peerUrls the peer URLs of all members
  */
 public record Bootstrap(
     MemberId self, long clusterId, Optional<Membership> founders, PeerUrls peerUrls) {
 
   /**
-   * Begins on an empty data directory, as the flags say.
+   * Founds or joins a cluster on an empty data directory, as the flags specify.
    *
-   * @param values may name members of a running cluster that shall add this one
-   * @throws StartRefused if the initial cluster does not fit this member, or the others know better
+   * @param values the flags, which may name members of a running cluster that should add this one
+   * @throws StartRefused if the initial cluster does not match this member, or conflicts with what
+   *     running members report
    */
   public static Bootstrap begin(NodeSettings settings, FlagValues values, StartupLog log)
       throws StartRefused {
@@ -58,14 +59,17 @@ public record Bootstrap(
     return bootstrap;
   }
 
-  /** The same in place of a cluster that has ended, whose clients know its id. */
+  /**
+   * Returns a copy with the id of a stopped cluster that this one replaces, since its clients know
+   * that id.
+   */
   Bootstrap withClusterId(long ofEnded) {
     return new Bootstrap(self, ofEnded, founders, peerUrls);
   }
 
   /**
-   * Makes the directory the member's own, unless it is since an earlier start. It is durable when
-   * the method returns.
+   * Writes this member's identity and the peer URLs to the data directory. A matching identity from
+   * an earlier start is kept. The files are durable when the method returns.
    */
   public void settle(DataDirectory directory, RandomGenerator random)
       throws IOException, StartRefused {
@@ -80,14 +84,15 @@ public record Bootstrap(
       directory.forget();
     }
     peerUrls.write(directory);
-    if (!settled) { // last, since who has joined does not ask the others again
+    // Written last, because a member that has joined does not query the others again.
+    if (!settled) {
       directory.write(
           new Identity(self, clusterId, Identity.newIncarnation(random), 0, joins, false));
     }
   }
 
   /**
-   * Begins a new cluster, with settings that passed {@link #verify}.
+   * Returns the bootstrap of a new cluster. The settings must have passed {@link #verify}.
    *
    * @throws IllegalArgumentException if the member's name is not in the initial cluster
    */
@@ -96,9 +101,11 @@ public record Bootstrap(
   }
 
   /**
-   * @param founders their peer URLs by name
-   * @param name of this member
-   * @param token tells clusters with equal URLs apart
+   * Returns the bootstrap of a new cluster with the given founders.
+   *
+   * @param founders the peer URLs of each founder, by name
+   * @param name the name of this member
+   * @param token the cluster token, which distinguishes clusters with equal URLs
    * @throws IllegalArgumentException if {@code name} is not among the founders
    */
   static Bootstrap of(SortedMap<String, List<MemberUrl>> founders, String name, String token) {
@@ -123,10 +130,11 @@ public record Bootstrap(
   }
 
   /**
-   * How the log of a member begins, which the identity file remembers.
+   * Returns the {@link Founding} that determines how the member's log begins. Its state is kept in
+   * the identity file.
    *
-   * @param bootstrap if the directory was empty
-   * @param forceNewCluster go on without the other members
+   * @param bootstrap present if the data directory was empty
+   * @param forceNewCluster whether to continue without the other members
    */
   public static Founding founding(
       DataDirectory directory, Optional<Bootstrap> bootstrap, boolean forceNewCluster) {
@@ -134,9 +142,9 @@ public record Bootstrap(
   }
 
   /**
-   * Checks what only matters for an empty data directory, with the texts of etcd 2.3.8.
+   * Checks the flags that matter only for an empty data directory, with the messages of etcd 2.3.8.
    *
-   * @throws StartRefused if the initial cluster does not fit this member
+   * @throws StartRefused if the initial cluster does not match this member
    */
   static void verify(NodeSettings settings) throws StartRefused {
     InitialCluster cluster = settings.initialCluster();
@@ -145,7 +153,7 @@ public record Bootstrap(
       throw StartRefused.because(
           "couldn't find local name \"%s\" in the initial cluster configuration", settings.name());
     }
-    // A joiner's URLs were told to the cluster before.
+    // The URLs of a joining member were registered with the cluster earlier.
     if (!settings.joinsCluster() && !sameUrls(own, settings.advertisePeerUrls())) {
       throw new StartRefused(StartRefused.REFUSED, mustInclude(settings), hints(settings));
     }
@@ -181,7 +189,9 @@ public record Bootstrap(
     return hints;
   }
 
-  /** Are these the same addresses? Host names are compared by what they stand for. */
+  /**
+   * Returns whether both lists name the same addresses. Host names are resolved for the comparison.
+   */
   static boolean sameUrls(List<MemberUrl> some, List<MemberUrl> others) {
     return new UrlAddresses().areSame(some, others);
   }

@@ -33,9 +33,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Members of a new cluster find each other in a directory of one that runs: each writes its name
- * and peer URLs there and waits until as many have come as {@code _config/size} says (spec
- * v2-cluster §14). The directory is made by {@link #newToken}; any cluster with the v2 API will do.
+ * Client of etcd's discovery protocol, by which the founders of a new cluster find each other. Each
+ * writes its name and peer URLs to a key directory in a running cluster (the discovery service),
+ * and waits until {@code _config/size} members have registered (spec v2-cluster §14). {@link
+ * #newToken} creates the directory. Any cluster with the v2 API can be the service.
  */
 public final class Discovery {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -55,12 +56,12 @@ public final class Discovery {
   private final Optional<HttpProxy> proxy;
   private final Consumer<String> log;
 
-  /** Where the directory is; the service may have moved it. */
+  /** URL path of the discovery directory. It changes if the service redirects. */
   private String directory;
 
   private ClusterClient service;
 
-  /** Enough others have registered before. */
+  /** Thrown when the cluster's size was reached before this member registered. */
   public static final class ClusterIsFull extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -71,13 +72,13 @@ public final class Discovery {
       this.members = members;
     }
 
-    /** As {@code --initial-cluster} takes them. */
+    /** Returns the founders in the format of {@code --initial-cluster}. */
     public String members() {
       return members;
     }
   }
 
-  /** The service does not do what was asked; nothing to try again. */
+  /** An error response from the discovery service that a retry would not fix. */
   private static final class Refusal extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -90,9 +91,9 @@ public final class Discovery {
   }
 
   /**
-   * One that has registered.
+   * One member's entry in the discovery directory.
    *
-   * @param urls {@code name=url}, with commas between several
+   * @param urls comma-separated {@code name=url} pairs
    */
   private record Registration(String id, String urls, long createdIndex) {
     static Registration of(JsonNode node) {
@@ -109,8 +110,10 @@ public final class Discovery {
   }
 
   /**
-   * @param registered in the order in which they came
-   * @param index of the store when they were listed
+   * The contents of the discovery directory.
+   *
+   * @param registered the entries, in order of registration
+   * @param index the service's store index at the time of the listing
    */
   private record Listing(int size, List<Registration> registered, long index) {}
 
@@ -135,10 +138,12 @@ public final class Discovery {
   }
 
   /**
-   * @param url of the directory
-   * @param proxy of HTTP on the way there; empty for none
-   * @param log is told what a person who waits wants to know
-   * @throws StartRefused if one of them is no URL that can be asked
+   * Creates a client for one discovery directory.
+   *
+   * @param url the URL of the directory
+   * @param proxy the HTTP proxy to connect through; empty for none
+   * @param log receives progress messages for the operator
+   * @throws StartRefused if {@code url} or {@code proxy} is not a usable URL
    */
   public static Discovery at(String url, String proxy, Consumer<String> log) throws StartRefused {
     Optional<HttpProxy> through = Optional.empty();
@@ -151,11 +156,11 @@ public final class Discovery {
   }
 
   /**
-   * Makes a directory for a new cluster.
+   * Creates the discovery directory for a new cluster.
    *
-   * @param cluster that is to hold it
-   * @param size of the new cluster, 1 to {@value Membership#MEMBERS_MAX}
-   * @return what its members get as {@code --discovery}
+   * @param cluster the running cluster that acts as the discovery service
+   * @param size the size of the new cluster, 1 to {@value Membership#MEMBERS_MAX}
+   * @return the URL to pass to the new members as {@code --discovery}
    */
   public static String newToken(ClusterClient cluster, int size) throws IOException {
     byte[] random = new byte[TOKEN_BYTES];
@@ -167,14 +172,14 @@ public final class Discovery {
   }
 
   /**
-   * Registers a founder and waits for the others, for ever if need be. A start that breaks off goes
-   * on from there, with the same name and URLs.
+   * Registers this founder and waits for the others, without a time limit. An interrupted start can
+   * resume with the same name and URLs.
    *
-   * @param urls its peer URLs
-   * @param note a file that tells such a start from one whose data directory was lost
-   * @return all founders, as {@code --initial-cluster} takes them
-   * @throws ClusterIsFull if it comes too late
-   * @throws StartRefused if the service says what waiting does not mend
+   * @param urls this member's peer URLs
+   * @param note a marker file that distinguishes an interrupted start from a lost data directory
+   * @return all founders, in the format of {@code --initial-cluster}
+   * @throws ClusterIsFull if enough other members have already registered
+   * @throws StartRefused if the service returns an error that a retry would not fix
    */
   public String found(MemberId self, String name, List<MemberUrl> urls, Path note)
       throws ClusterIsFull, StartRefused {
@@ -193,9 +198,9 @@ public final class Discovery {
   }
 
   /**
-   * Looks whether {@link #found} would have a place, without taking it.
+   * Checks that this member could still register with {@link #found}, without registering it.
    *
-   * @throws ClusterIsFull if there is none
+   * @throws ClusterIsFull if enough other members have already registered
    */
   public void lookForPlace(MemberId self) throws ClusterIsFull, StartRefused {
     Registration own = new Registration(self.toString(), "", 0);
@@ -206,7 +211,7 @@ public final class Discovery {
         });
   }
 
-  /** The members of the cluster, for a proxy; waits until all have registered. */
+  /** Waits until all founders have registered, and returns them. Used by a proxy. */
   public String members() throws StartRefused {
     try {
       return persist(() -> await(list()));
@@ -215,7 +220,10 @@ public final class Discovery {
     }
   }
 
-  /** All founders must begin with the same, and each may reach the service by another name. */
+  /**
+   * Returns the cluster token of a discovery URL, which is its path. All founders need the same
+   * token, but each may reach the service by a different host name.
+   */
   static String token(String url) {
     return URI.create(url).getRawPath().replaceFirst("/+$", "");
   }
@@ -224,7 +232,9 @@ public final class Discovery {
     String make() throws IOException, ClusterIsFull, StartRefused;
   }
 
-  /** Tries again after 2, 4, 8 seconds and so on while the service can't be reached. */
+  /**
+   * Runs the attempt, and retries after 2, 4, 8 seconds and so on while the service is unreachable.
+   */
   private String persist(Attempt attempt) throws ClusterIsFull, StartRefused {
     Duration pause = Duration.ofSeconds(2);
     while (true) {
@@ -274,7 +284,10 @@ public final class Discovery {
     }
   }
 
-  /** Whoever founded its cluster again without its data would lose what all have acknowledged. */
+  /**
+   * Writes the marker file, or refuses the start if this member is already registered without one.
+   * Founding the cluster again without the member's data would lose acknowledged writes.
+   */
   private void note(Listing listing, Registration own, Path note) throws StartRefused {
     try {
       Optional<Registration> known =
@@ -289,7 +302,10 @@ public final class Discovery {
     }
   }
 
-  /** Whether a start that broke off has done it before, or this one, and much happened since. */
+  /**
+   * Creates this member's entry. It is no error if an interrupted start already created the same
+   * entry, or if the event of its creation has left the service's history.
+   */
   private void register(Registration own) throws IOException, StartRefused {
     String key = directory + "/" + own.id();
     try {
@@ -322,7 +338,7 @@ public final class Discovery {
                 + own.id()));
   }
 
-  /** Until as many have registered as the cluster shall have. */
+  /** Waits until the cluster's size is reached, and returns the founders. */
   private String await(Listing listing) throws IOException, StartRefused {
     List<Registration> founders = new ArrayList<>();
     Set<String> names = new HashSet<>();
@@ -349,14 +365,17 @@ public final class Discovery {
       next = event.path("modifiedIndex").asLong() + 1;
       Registration one = Registration.of(event);
       boolean known = founders.stream().anyMatch(founder -> founder.id().equals(one.id()));
-      if (known && one.urls().isEmpty()) { // whoever comes later lists without it
+      if (known && one.urls().isEmpty()) { // members that list later will not see it
         throw new IOException("a registration was withdrawn");
       }
       news = known || one.urls().isEmpty() ? List.of() : List.of(one);
     }
   }
 
-  /** May take as long as a person needs to start the next member. */
+  /**
+   * Waits for the next change in the directory. There is no timeout: an operator may start the next
+   * member much later.
+   */
   private JsonNode nextEvent(long index) throws IOException {
     Request watch = Request.get(directory + "?recursive=true&wait=true&waitIndex=" + index);
     try (Exchange exchange = service.open(watch)) {
@@ -370,7 +389,7 @@ public final class Discovery {
     }
   }
 
-  /** Goes where the service points, which is mostly from http to https. */
+  /** Gets a key below the directory and follows redirects, which are mostly from http to https. */
   private Answer first(String below) throws IOException, StartRefused {
     Answer answer = get(below + "?" + PLAIN);
     for (int hops = 0; answer.status() / 100 == 3 && hops < HOPS_MAX; hops++) {
@@ -398,7 +417,9 @@ public final class Discovery {
   }
 
   /**
-   * @throws Refusal for an error that the service will repeat
+   * Returns the {@code node} object of a v2 response.
+   *
+   * @throws Refusal for an error that a retry would not fix
    */
   private static JsonNode node(int status, byte[] body) throws IOException {
     if (status / 100 == 5) {

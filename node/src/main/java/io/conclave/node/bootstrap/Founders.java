@@ -15,20 +15,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who founds the cluster, if the flags don't name the members but where to ask for them: a
- * discovery service or DNS (spec v2-cluster §14, §15).
+ * Finds the founders of a cluster when the flags do not list them, but name a discovery service or
+ * a DNS domain (spec v2-cluster §14, §15).
  */
 public final class Founders {
-  /** Is in the data directory from when this member registers until its cluster has formed. */
+  /**
+   * Name of a marker file that is in the data directory from registration until the cluster has
+   * formed.
+   */
   static final String REGISTERED = "discovery";
 
   private Founders() {}
 
   /**
-   * The settings with which the member begins; those given if they name the members.
+   * Returns the settings with the discovered founders, or unchanged if discovery is not configured.
    *
-   * @throws ClusterIsFull if as many have registered before
-   * @throws StartRefused if there is nothing to be found
+   * @throws ClusterIsFull if enough other members have already registered
+   * @throws StartRefused if the founders cannot be discovered
    */
   public static NodeSettings find(FlagValues values, NodeSettings settings, StartupLog log)
       throws ClusterIsFull, StartRefused {
@@ -48,9 +51,9 @@ public final class Founders {
   }
 
   /**
-   * Asks the discovery service, if there is one, whether this can become a member.
+   * Checks with the discovery service, if one is configured, that this process can become a member.
    *
-   * @throws ClusterIsFull if it can't
+   * @throws ClusterIsFull if enough other members have already registered
    */
   public static void lookForPlace(FlagValues values, NodeSettings settings, StartupLog log)
       throws ClusterIsFull, StartRefused {
@@ -65,7 +68,7 @@ public final class Founders {
     return MemberIds.ofFounder(own, Discovery.token(discovery));
   }
 
-  /** The peer URLs of all of them, for a proxy. */
+  /** Returns the peer URLs of all founders. Used by a proxy. */
   public static List<MemberUrl> peerUrls(FlagValues values, NodeSettings settings, StartupLog log)
       throws StartRefused {
     String domain = values.text(Flag.DISCOVERY_SRV);
@@ -86,8 +89,9 @@ public final class Founders {
   }
 
   /**
-   * All founders must begin with the same names, which DNS does not know: until each has said its
-   * own, they are called after their addresses.
+   * Finds the founders in SRV records. All founders must start with the same member names, which
+   * DNS does not provide. So each member is named after its address until it publishes its own
+   * name.
    */
   private static NodeSettings fromDns(NodeSettings settings, String domain) throws StartRefused {
     List<MemberUrl> members = records(domain);
@@ -114,7 +118,7 @@ public final class Founders {
     List<MemberUrl> members;
     try {
       members = ServiceRecords.urls("server", domain);
-    } catch (IOException unanswered) { // with half of the members it would found another cluster
+    } catch (IOException unanswered) { // A partial member list would found a different cluster.
       throw StartRefused.because("--discovery-srv: %s", unanswered.getMessage());
     }
     if (members.isEmpty()) {

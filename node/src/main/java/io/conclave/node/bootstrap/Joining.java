@@ -15,15 +15,15 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Finds out from the other members what a member with an empty data directory may be: one of a
- * cluster that exists ({@code --initial-cluster-state existing}), or a founder, unless the others
- * know it already (spec v2-cluster §6).
+ * Queries the other members when a member starts with an empty data directory. It either joins
+ * their cluster ({@code --initial-cluster-state existing}), or checks that it may be a founder,
+ * which it may not if the others know it as already started (spec v2-cluster §6).
  */
 final class Joining {
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(1);
 
-  /** Cluster versions that a member of ours can join, each as major * 1000 + minor. */
+  /** The range of cluster versions that this member can join, each as major * 1000 + minor. */
   private static final int VERSION_MIN = 2002;
 
   private static final int VERSION_MAX = 2003;
@@ -37,19 +37,20 @@ final class Joining {
   }
 
   /**
-   * Takes the ids from the running cluster.
+   * Joins an existing cluster, taking the member id and cluster id from it.
    *
-   * @throws StartRefused if nobody answers, or the cluster is not the one that the flags describe
+   * @throws StartRefused if no member responds, or the cluster is not the one that the flags
+   *     describe
    */
   static Bootstrap join(NodeSettings settings, StartupLog log) throws StartRefused {
     return new Joining(settings, JOIN_TIMEOUT, log::warn).join();
   }
 
   /**
-   * Has the running cluster add this member first, unless it did that before.
+   * Has the running cluster add this member, unless it already did, and then joins it.
    *
-   * @param anew whether it shall be another member than the one that was there
-   * @throws StartRefused if it does not, or knows the member as started
+   * @param anew whether to replace a member that has already run at the same peer URLs
+   * @throws StartRefused if the cluster does not add the member, or knows it as already started
    */
   static Bootstrap beAdded(
       NodeSettings settings, List<MemberUrl> through, boolean anew, StartupLog log)
@@ -60,11 +61,12 @@ final class Joining {
   }
 
   /**
-   * Refuses to found a cluster where another one runs, or one that knows this member as started:
-   * its data directory is lost then, and what it promised with it.
+   * Refuses to found a cluster if a different one runs at the founders' URLs, or if the cluster
+   * knows this member as already started. In the second case the member has lost its data
+   * directory, and with it its votes and acknowledged entries.
    */
   static void refuseSecondFounding(NodeSettings settings, Bootstrap own) throws StartRefused {
-    // Silence is what founders expect of each other.
+    // No warnings: it is normal that the other founders are not running yet.
     Joining joining = new Joining(settings, BOOTSTRAP_TIMEOUT, ignored -> {});
     Optional<RemoteCluster> running = joining.questions.members(joining.othersUrls());
     if (running.isPresent()
@@ -111,7 +113,10 @@ final class Joining {
         .toList();
   }
 
-  /** Finds for each member of the flags the one that the cluster knows at the same URLs. */
+  /**
+   * Maps each name in {@code --initial-cluster} to the running cluster's member with the same peer
+   * URLs.
+   */
   private Map<String, RemoteCluster.Member> match(RemoteCluster running) throws StartRefused {
     Map<String, List<MemberUrl>> given = settings.initialCluster().members();
     if (given.size() != running.members().size()) {
@@ -142,7 +147,10 @@ final class Joining {
     return byName;
   }
 
-  /** At least one member must tell a version, and none of them one that is out of range. */
+  /**
+   * Returns whether at least one other member reports a cluster version, and none reports one out
+   * of range.
+   */
   private boolean isCompatible(RemoteCluster running, MemberId self) {
     boolean known = false;
     for (RemoteCluster.Member member : running.members()) {

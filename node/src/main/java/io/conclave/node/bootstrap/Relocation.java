@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that a running member has to move to the peer URL that the cluster was told last ({@code
- * etcdctl member update}). Artery has one address for as long as it runs, and drops what is sent to
- * another one. Whoever knew the member before goes on with the old address; a member that was added
- * since, or that has restarted, knows only the new one.
+ * Detects that a running member must move to a peer URL that was changed in the cluster ({@code
+ * etcdctl member update}). Artery has one address for as long as it runs, and drops messages sent
+ * to any other. Peers that were already in contact keep using the old address, but a peer that was
+ * added or restarted since knows only the new one.
  */
 public final class Relocation {
   private static final Logger LOG = LoggerFactory.getLogger(Relocation.class);
@@ -31,11 +31,15 @@ public final class Relocation {
   private final String present;
   private final RemoteCluster.Questions questions;
 
-  /** The last one that led elsewhere, which is told once. */
+  /**
+   * The last address found not to lead to this cluster. Kept so that the warning is logged once.
+   */
   private Optional<ArteryAddress> wrong = Optional.empty();
 
   /**
-   * @param present the address of Artery in this process
+   * Creates the detector for a running member.
+   *
+   * @param present the current Artery address of this process
    */
   public Relocation(NodeSettings settings, Publications published, String present) {
     this.settings = settings;
@@ -44,15 +48,19 @@ public final class Relocation {
     this.questions = new RemoteCluster.Questions(TIMEOUT, settings.peerTls(), ignored -> {});
   }
 
-  /** Whether the cluster knows another address than the present one, and a member is missed. */
+  /**
+   * Returns whether the cluster lists this member at another address, and some member is out of
+   * contact.
+   */
   public boolean isDue() {
     return !missed().isEmpty()
         && known().filter(address -> !address.toString().equals(present)).isPresent();
   }
 
   /**
-   * Where to move; empty as long as the missed members are down, for moving would not bring them
-   * back, or if the new URL does not lead to this cluster. Blocks for some seconds.
+   * Returns the address to move to. Returns empty while the members that are out of contact are
+   * down, since moving would not help, or if the new URL does not lead to this cluster. May block
+   * for several seconds.
    */
   public Optional<ArteryAddress> target() {
     Optional<ArteryAddress> known = known();
@@ -77,7 +85,7 @@ public final class Relocation {
     return Optional.empty();
   }
 
-  /** Where the members should be that are not heard. */
+  /** Returns the peer URLs of the members that are out of contact. */
   private List<MemberUrl> missed() {
     MemberView view = published.view().get();
     if (view.isLeader()) {

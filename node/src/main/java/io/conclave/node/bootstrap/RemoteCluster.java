@@ -22,50 +22,52 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
 /**
- * What a running cluster tells about itself on the peer port's {@code /members} (spec v2-cluster
- * §13).
+ * The id and members of a running cluster, as returned by {@code /members} on the peer port (spec
+ * v2-cluster §13).
  *
- * @param clusterId unsigned
+ * @param clusterId the cluster id, unsigned
  */
 public record RemoteCluster(long clusterId, List<Member> members) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** 64 members with 64 URLs each are shorter. */
+  /** Maximum size of a response. A list of 64 members with 64 URLs each is smaller. */
   private static final int ANSWER_BYTES_MAX = 4 << 20;
 
   private static final int NOT_FOUND = 404;
 
-  /** Characters of an answer that can't be understood. */
+  /** Maximum number of characters of an unparsable response that an error message quotes. */
   private static final int SAID_MAX = 200;
 
   /**
-   * Asks members on their peer URLs, one after the other, before anything is started.
+   * A blocking HTTP client that queries members one after the other. It needs no running member.
    *
-   * @param timeout for one connection and for each read
-   * @param tls the peers', for those of them that are https
-   * @param warnings is told who did not answer, and why
+   * @param timeout the timeout for connecting and for each read
+   * @param tls the TLS settings for https URLs
+   * @param warnings receives a message for each URL that failed, with the reason
    */
   public record Questions(Duration timeout, TlsSettings tls, Consumer<String> warnings) {
     private interface Reader<T> {
       T read(Answer answer) throws IOException;
     }
 
-    /** The members that the first of {@code peerUrls} knows that answers. */
+    /** Returns the member list from the first of {@code peerUrls} that responds. */
     public Optional<RemoteCluster> members(List<MemberUrl> peerUrls) {
       return first(peerUrls, "/members", "cluster response from ", RemoteCluster::parse);
     }
 
-    /** The peer URLs of all members, as the first of {@code clientUrls} tells them. */
+    /** Returns the peer URLs of all members, from the first of {@code clientUrls} that responds. */
     Optional<List<MemberUrl>> peerUrls(List<MemberUrl> clientUrls) {
       return first(clientUrls, "/v2/members", "members from ", RemoteCluster::peerUrls);
     }
 
-    /** The version of the cluster that a member knows; it may not be decided. */
+    /** Returns the cluster version that a member reports, which may be {@code not_decided}. */
     Optional<String> clusterVersion(List<MemberUrl> peerUrls) {
       return first(peerUrls, "/version", "the version of ", RemoteCluster::version);
     }
 
-    /** Whether a process listens at one of {@code peerUrls}, which may still be starting. */
+    /**
+     * Returns whether a process responds at one of {@code peerUrls}, even if it is still starting.
+     */
     boolean isAnswered(List<MemberUrl> peerUrls) {
       return first(peerUrls, Probes.LIVE, "an answer of ", Answer::status).isPresent();
     }
@@ -86,7 +88,10 @@ public record RemoteCluster(long clusterId, List<Member> members) {
       }
     }
 
-    /** For a client of them, which shows the certificate of this member. */
+    /**
+     * Returns the settings for a client of these URLs. Over https it presents this member's
+     * certificate.
+     */
     ClusterClient.Settings settings(List<MemberUrl> urls) throws StartRefused {
       Optional<SSLContext> context =
           urls.stream().anyMatch(MemberUrl::isHttps) ? Optional.of(tls.asking()) : Optional.empty();
@@ -96,10 +101,10 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   }
 
   /**
-   * One of its members.
+   * One member of the remote cluster.
    *
-   * @param name empty if it has never run
-   * @param clientUrls likewise
+   * @param name the member's name; empty if it has never run
+   * @param clientUrls the member's client URLs; empty if it has never run
    */
   public record Member(MemberId id, String name, List<String> peerUrls, List<String> clientUrls) {
     private static Member of(JsonNode node) {
@@ -110,12 +115,12 @@ public record RemoteCluster(long clusterId, List<Member> members) {
           texts(node.path("clientURLs")));
     }
 
-    /** Whether it has ever served. */
+    /** Returns whether the member has ever served clients. */
     boolean hasRun() {
       return !clientUrls.isEmpty();
     }
 
-    /** Whether it is called by its name and URLs in the words of etcd's log. */
+    /** Formats the member as etcd's log does. */
     private String described() {
       return "&{ID:%s RaftAttributes:{PeerURLs:%s} Attributes:{Name:%s ClientURLs:%s}}"
           .formatted(id, words(peerUrls), name, words(clientUrls));
@@ -141,7 +146,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     }
   }
 
-  /** Of all members in an answer to a client. */
+  /** Extracts the peer URLs of all members from a {@code /v2/members} response. */
   private static List<MemberUrl> peerUrls(Answer answer) throws IOException {
     var urls = new ArrayList<String>();
     json(answer).path("members").forEach(member -> urls.addAll(texts(member.path("peerURLs"))));
@@ -154,11 +159,14 @@ public record RemoteCluster(long clusterId, List<Member> members) {
 
   private static String version(Answer answer) throws IOException {
     return answer.status() == NOT_FOUND
-        ? "2.0.0" // which had no such path
+        ? "2.0.0" // this version had no /version path
         : json(answer).path("etcdcluster").asText();
   }
 
-  /** Who is no member of ours, or speaks https, says so in plain text. */
+  /**
+   * Parses the body. A server that is not a member, or expects https, responds in plain text, which
+   * the exception quotes.
+   */
   private static JsonNode json(Answer answer) throws IOException {
     try {
       return JSON.readTree(answer.body().toArray());
@@ -172,7 +180,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     return members.stream().filter(member -> member.id().equals(id)).findFirst();
   }
 
-  /** The member that others reach at these URLs. */
+  /** Returns the member that has these peer URLs. */
   Optional<Member> memberAt(List<MemberUrl> peerUrls) {
     return members.stream()
         .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
@@ -180,7 +188,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
         .findFirst();
   }
 
-  /** As etcd 2.3.8 prints it. */
+  /** Formats the cluster as etcd 2.3.8 does. */
   @Override
   public String toString() {
     return "{ClusterID:%s Members:[%s] RemovedMemberIDs:[]}"

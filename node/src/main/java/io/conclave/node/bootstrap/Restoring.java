@@ -21,20 +21,21 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Begins a new cluster with a backup: each founder gets the same one. Members and cluster get ids
- * that only this backup leads to, so that neither a member of the old cluster nor a founder that
- * was started without the backup can mix with them.
+ * Founds a new cluster from a backup. Every founder must be given the same backup. The member ids
+ * and the cluster id are derived from it, so neither a member of the old cluster nor a founder
+ * started without the backup can join. A cluster that takes over from a stopped one keeps that
+ * cluster's id.
  *
- * @param file that the backup was read from
- * @param backup read and found right
+ * @param file the file or etcd data directory that the backup was read from
+ * @param backup the backup, already read and verified
  */
 public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
 
   /**
-   * Reads the backup that the flags ask for, before anything is touched.
+   * Reads the backup that the flags name, before anything is written.
    *
-   * @return empty if they ask for none, or the data directory has a member already
-   * @throws StartRefused if it can't be read, or does not go with the other flags
+   * @return empty if the flags name no backup, or the data directory already holds a member
+   * @throws StartRefused if the backup cannot be read, or conflicts with the other flags
    */
   public static Optional<Restoring> begin(NodeSettings settings, Content content, StartupLog log)
       throws StartRefused {
@@ -59,7 +60,10 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
   }
 
   /**
-   * @param place the file, a directory that {@code conclavectl backup} made, or one of etcd
+   * Reads a backup and derives the new cluster's ids.
+   *
+   * @param place a backup file, a directory created by {@code conclavectl backup}, or an etcd data
+   *     directory
    */
   private static Restoring read(Path place, NodeSettings settings, StartupLog log)
       throws StartRefused {
@@ -68,7 +72,7 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
           "a backup begins a new cluster: leave out --initial-cluster-state=existing");
     }
     SortedMap<String, List<MemberUrl>> founders = new TreeMap<>();
-    if (settings.forceNewCluster()) { // as in etcd, --initial-cluster does not count then
+    if (settings.forceNewCluster()) { // as in etcd, --initial-cluster is then ignored
       founders.put(settings.name(), settings.advertisePeerUrls());
     } else {
       Bootstrap.verify(settings);
@@ -93,7 +97,7 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
           etcd.isPresent() ? TakingOver.from(etcd.get(), settings, log) : Backup.read(file);
       boolean goesOn = EtcdEnd.isRecent(given);
       Backup backup = goesOn ? given : given.asCopy();
-      // Founders that judge the time differently must not become one cluster.
+      // Founders that disagree on whether the backup is recent must not form one cluster.
       String token =
           settings.clusterToken() + (goesOn ? "/continued/" : "/restored/") + backup.mark();
       Bootstrap bootstrap = Bootstrap.of(founders, settings.name(), token);
@@ -110,12 +114,15 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
     }
   }
 
-  /** For the log. */
+  /** Returns a one-line description of the restore, for the log. */
   public String summary() {
     return "restored %s from %s".formatted(backup.summary(), file);
   }
 
-  /** Makes the directory the founder's own, with the backup as the beginning of its log. */
+  /**
+   * Initializes the data directory with this founder's identity, and with the backup as the start
+   * of its log.
+   */
   public void settle(DataDirectory directory, RandomGenerator random)
       throws IOException, StartRefused {
     directory.forget();

@@ -16,9 +16,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Finds out where the peers look for a member whose data directory is settled, and whether somebody
- * else is there already. All of it before the first message: later a refusal would go to whoever
- * answers at that address.
+ * Runs the startup checks of a member whose data directory already has an identity. It determines
+ * the address at which peers expect the member, and checks that no other process runs there. This
+ * must happen before the first peer message: after that, a peer's refusal would go to whichever
+ * process responds at that address.
  */
 public final class Returning {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -28,7 +29,7 @@ public final class Returning {
   private final Identity identity;
   private final StartupLog log;
 
-  /** Silence is no news: nobody needs to be up yet. */
+  /** Client for the other members. It logs no warnings, because they need not be running yet. */
   private final RemoteCluster.Questions questions;
 
   private Returning(NodeSettings settings, DataDirectory directory, StartupLog log) {
@@ -40,9 +41,10 @@ public final class Returning {
   }
 
   /**
-   * The address of this process.
+   * Runs the checks, and returns the Artery address for this process.
    *
-   * @throws StartRefused if the directory is another member's, or a copy of one that is in use
+   * @throws StartRefused if the directory belongs to another member, or is a copy of one that is in
+   *     use
    */
   public static ArteryAddress address(
       NodeSettings settings, DataDirectory directory, StartupLog log)
@@ -54,10 +56,12 @@ public final class Returning {
     PeerUrls known = PeerUrls.read(directory).orElse(PeerUrls.NONE);
     List<MemberUrl> advertised = settings.advertisePeerUrls();
     boolean given = settings.advertisePeerUrlsGiven();
-    // Who moves a member as etcd's guide says gives no such flag, only where it listens now.
+    // An operator who moves a member by etcd's guide changes only the listen URLs, and does not
+    // pass the advertised ones.
     if (!Bootstrap.sameUrls(
         known.of(identity.member()), given ? advertised : settings.listenPeerUrls())) {
-      known = ask(known); // first: the one that was there may have moved, too
+      // Refresh before the checks: the previous owner of the URL may have moved too.
+      known = ask(known);
     }
     if (given) {
       refuseOther(known.otherOwner(identity.member(), advertised));
@@ -73,7 +77,10 @@ public final class Returning {
     return address;
   }
 
-  /** As in etcd the flag counts only once; unlike there it does not go unsaid. */
+  /**
+   * Warns about flags that are ignored, or that conflict with the stored peer URLs. As in etcd, the
+   * {@code --initial-*} flags apply only to the first start, but etcd ignores them silently.
+   */
   private void tellWhatCounts(PeerUrls known, List<MemberUrl> own) {
     List<MemberUrl> advertised = settings.advertisePeerUrls();
     List<MemberUrl> listening = settings.listenPeerUrls();
@@ -124,7 +131,10 @@ public final class Returning {
     }
   }
 
-  /** They would hear that they are removed, and end: perhaps with what only they know. */
+  /**
+   * Refuses {@code --force-new-cluster} while another member runs. That member would learn that it
+   * was removed and stop, possibly with data that only it has.
+   */
   private void refuseBesideOthers(PeerUrls known) throws StartRefused {
     if (others(known).isPresent()) {
       throw StartRefused.because(
@@ -133,7 +143,7 @@ public final class Returning {
     }
   }
 
-  /** The cluster, as one of the others tells it. */
+  /** Fetches the member list from one of the other members of this cluster. */
   private Optional<RemoteCluster> others(PeerUrls known) {
     List<MemberUrl> urls =
         known.byMember().keySet().stream()
@@ -143,7 +153,10 @@ public final class Returning {
     return questions.members(urls).filter(cluster -> cluster.clusterId() == identity.clusterId());
   }
 
-  /** A member that moves is told to its cluster while it is down, so the others know better. */
+  /**
+   * Fetches and stores the current peer URLs. A member's URLs are updated in the cluster while it
+   * is down, so the other members have newer ones.
+   */
   private PeerUrls ask(PeerUrls known) throws IOException {
     Optional<PeerUrls> told =
         others(known)
@@ -163,7 +176,10 @@ public final class Returning {
     return new PeerUrls(byMember);
   }
 
-  /** This process does not listen yet, so whoever answers at its address runs on the original. */
+  /**
+   * Refuses the start if a member of this cluster responds at this member's address. This process
+   * does not listen yet, so that one must be running on the original data directory.
+   */
   private void refuseClone(ArteryAddress address, String scheme) throws StartRefused {
     List<MemberUrl> own = MemberUrl.parse(List.of(scheme + "://" + address));
     Optional<RemoteCluster> answering = questions.members(own);

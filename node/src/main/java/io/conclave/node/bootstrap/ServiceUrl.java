@@ -13,10 +13,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A URL as people write it for etcd's discovery: with user and password, without a port, with names
- * that {@link java.net.URI} takes for none, such as {@code my_proxy}.
+ * The URL of a discovery service or its proxy, parsed as leniently as in etcd. It may have a user
+ * and password, no port, or a host name that {@link java.net.URI} rejects, such as {@code
+ * my_proxy}.
  *
- * @param path without slashes at its end; empty if there is none
+ * @param path the path without trailing slashes; empty if there is none
  */
 record ServiceUrl(MemberUrl endpoint, Optional<Credentials> credentials, String path) {
   private static final Pattern FORM =

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Takes the data directory of an etcd as the beginning of a new cluster. While that etcd runs, the
- * start waits with warm code, so that clients miss it for a moment only.
+ * Reads an etcd data directory as the initial state of a new cluster. If that etcd is still
+ * running, the start waits for it to stop, with the code already warmed up, so clients see only a
+ * short outage.
  */
 final class TakingOver {
   private static final Duration LOOK = Duration.ofMillis(20);
@@ -26,14 +27,16 @@ final class TakingOver {
   private TakingOver() {}
 
   /**
-   * @throws IOException if the directory can't be read, in one sentence
-   * @throws StartRefused if another member of that etcd still runs
+   * Waits until etcd has stopped, and converts its data to a backup.
+   *
+   * @throws IOException if the directory cannot be read; the message is one sentence
+   * @throws StartRefused if another member of the etcd cluster is still running
    */
   static Backup from(EtcdDirectory directory, NodeSettings settings, StartupLog log)
       throws IOException, StartRefused {
     EtcdUse use = new EtcdUse(directory);
     if (use.isUsed()) {
-      // What can't be taken over is refused now, not when etcd has stopped.
+      // Refuse unusable data now, rather than after etcd has stopped.
       directory.read(settings.dropV3Data());
       log.info("etcd still runs on " + directory.root() + ": this start goes on when it stops");
       while (use.isUsed()) {
@@ -65,7 +68,10 @@ final class TakingOver {
     return backup;
   }
 
-  /** Two clusters with the same keys would serve different clients. */
+  /**
+   * Refuses the start while another member of the old cluster responds. Otherwise two clusters with
+   * the same keys would serve different clients.
+   */
   private static void refuseSurvivors(EtcdData data, NodeSettings settings) throws StartRefused {
     var questions = new RemoteCluster.Questions(ANSWER_MAX, settings.peerTls(), ignored -> {});
     Optional<String> survivor =
@@ -84,15 +90,18 @@ final class TakingOver {
     }
   }
 
-  /** A new cluster that took over the same data has members with other ids. */
+  /**
+   * Returns whether {@code running} is the old cluster. A successor with the same data has other
+   * member ids.
+   */
   private static boolean isOld(RemoteCluster running, EtcdData data) {
     return running.member(new MemberId(data.memberId())).isPresent();
   }
 
   /**
-   * Whether a new cluster goes on in place of the old one already, and not with this member.
+   * Returns whether {@code running} has already replaced the old cluster, without this member.
    *
-   * @param ended the id of the old one
+   * @param ended the id of the old cluster
    */
   static boolean isRival(RemoteCluster running, long ended, NodeSettings settings) {
     return running.clusterId() == ended

@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Compares peer URLs by where they lead: a host name is the same as an address that it stands for
- * (etcd 2.3.8 {@code netutil.URLStringsEqual}). Each name is looked up once.
+ * Compares peer URLs by the addresses that they resolve to: a host name equals any of its IP
+ * addresses (etcd 2.3.8 {@code netutil.URLStringsEqual}). Each name is resolved once.
  */
 final class UrlAddresses {
   private final Map<String, Set<InetAddress>> byHost = new HashMap<>();
 
-  /** Whether each URL of one list has a counterpart of its own in the other. */
+  /** Returns whether the URLs of the two lists match one to one, in any order. */
   boolean areSame(List<MemberUrl> some, List<MemberUrl> others) {
     if (some.size() != others.size()) {
       return false;
@@ -39,7 +39,7 @@ final class UrlAddresses {
         && !Collections.disjoint(addresses(url.host()), addresses(other.host()));
   }
 
-  /** None for a name that stands for nothing: it equals only itself. */
+  /** Resolves a host name. An unknown name has no addresses, so it equals only itself. */
   private Set<InetAddress> addresses(String host) {
     return byHost.computeIfAbsent(
         host,

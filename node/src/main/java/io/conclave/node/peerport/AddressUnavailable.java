@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Locale;
 
-/** An address can't be listened on; the message is the one that etcd prints. */
+/** Thrown when a listen address cannot be bound. The message is the one that etcd prints. */
 public final class AddressUnavailable extends IOException {
   private static final long serialVersionUID = 1;
 
@@ -18,7 +18,9 @@ public final class AddressUnavailable extends IOException {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
   }
 
-  /** The system's own words in small letters, without what the JDK adds behind them. */
+  /**
+   * Returns the operating system's error text in lower case, without the suffix that the JDK adds.
+   */
   private static String reason(IOException cause) {
     String words = cause.getMessage();
     return words == null || words.isEmpty()

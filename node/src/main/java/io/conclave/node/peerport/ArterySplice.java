@@ -10,9 +10,11 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.Optional;
 
 /**
- * Passes what a peer sends on to Artery, which listens on loopback. Artery keeps what it has of a
- * frame until that is whole. So it gets whole frames only, and of one that is longer than {@value
- * #HELD_BYTES_MAX} bytes what comes, for which there is room.
+ * Forwards the bytes of a peer's connection to Artery, which listens on loopback.
+ *
+ * <p>Artery buffers a frame until it is complete. To limit that memory, this handler holds back a
+ * partial frame until it is complete or reaches {@value #HELD_BYTES_MAX} bytes. Longer frames are
+ * forwarded as they arrive, and are charged to the port's budget for incomplete frames.
  */
 final class ArterySplice extends ChannelInboundHandlerAdapter {
   private static final int HELD_BYTES_MAX = 64 << 10;
@@ -21,7 +23,9 @@ final class ArterySplice extends ChannelInboundHandlerAdapter {
   private final PeerConnection connection;
   private final Channel artery;
 
-  /** Not there behind TLS, where Artery's side of it does the same. */
+  /**
+   * Checks the framing. Empty for TLS connections, where {@link PeerEngine} does the same check.
+   */
   private final Optional<FrameGuard> guard;
 
   private int magicLeft = MAGIC_BYTES;
@@ -82,7 +86,10 @@ final class ArterySplice extends ChannelInboundHandlerAdapter {
     artery.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
   }
 
-  /** On the connection to Artery, which never writes to it but for what TLS needs. */
+  /**
+   * Handles the loopback connection to Artery, and relays Artery's output to the peer. Artery
+   * writes only what TLS needs.
+   */
   static final class Back extends ChannelInboundHandlerAdapter {
     private final Channel peer;
 

@@ -36,7 +36,7 @@ public final class FrameGuard {
     }
   }
 
-  /** What is known about the connection so far; everything but {@code FINE} is final. */
+  /** The result of checking the connection so far. Every verdict except {@code FINE} is final. */
   enum Verdict {
     FINE,
     /** The stream id is none of 1 (control), 2 (ordinary) and 3 (large). */
@@ -50,8 +50,8 @@ public final class FrameGuard {
   }
 
   /**
-   * Looks at the next bytes of the connection, from position to limit, and moves neither. Unless
-   * the verdict is {@code FINE} none of them may be passed on.
+   * Checks the next bytes of the connection, from position to limit, without moving either. Unless
+   * the verdict is {@code FINE}, none of the bytes may be forwarded.
    */
   Verdict inspect(ByteBuffer bytes) {
     int at = bytes.position();
@@ -81,7 +81,9 @@ public final class FrameGuard {
     return wholeFrames;
   }
 
-  /** What has been seen of a frame that is not whole yet, with its length. */
+  /**
+   * Returns the number of bytes seen of the current incomplete frame, including its length prefix.
+   */
   int unfinishedBytes() {
     return unfinishedBytes;
   }

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a peer sends on one of its {@link MessageStreams}: frames of a length, a byte for the lane,
- * and an envelope. One that can't be read is dropped, as Artery does: a later release may know
- * more.
+ * Decodes the receiving end of one of a peer's {@link MessageStreams}. Each frame holds a length,
+ * one byte for the lane, and an envelope. A frame that cannot be decoded is dropped, as in Artery,
+ * because it may come from a later release.
  */
 final class IncomingStream extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingStream.class);
@@ -33,7 +33,10 @@ final class IncomingStream extends ByteToMessageDecoder {
     this.receiver = receiver;
   }
 
-  /** Says that it takes messages, or that some have come. */
+  /**
+   * Sends an acknowledgement. The first one accepts the stream; later ones confirm that data
+   * arrived.
+   */
   private void answer(ChannelHandlerContext context) {
     owesAnswer = false;
     context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {MessageStreams.TAKEN}));

@@ -16,21 +16,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Two connections to each member, on the event loops: one for what must not wait, one for all that
- * may be large. Messages go from the thread that decides to the kernel, and at the other side from
- * there to the thread that decides. Who connects has to name the boot that he means, which
- * strangers can't know.
+ * Carries Raft messages over two Netty connections to each member: one for urgent messages, and one
+ * for messages that may be large. A message goes straight from the thread that produces it to the
+ * kernel, and at the receiver from the kernel to the thread that handles it.
+ *
+ * <p>The connecting side must name the receiver's current boot, which a non-member cannot know.
  */
 public final class MessageStreams implements PeerStreams, PeerPort.Messages {
-  /** Their first bytes; the counter and the nonce of the boot follow. */
+  /** The first bytes of a stream. The counter and the nonce of the receiver's boot follow. */
   static final byte[] MAGIC = {1, 'c', 'v', '2'};
 
   static final int GREETING_BYTES = MAGIC.length + 2 * Long.BYTES;
 
-  /** The answer to that, and later to messages. */
+  /** The byte with which the receiver accepts a stream, and later acknowledges messages. */
   static final byte TAKEN = 1;
 
-  /** The name for ALPN (RFC 7301) where they are encrypted. */
+  /** The ALPN protocol name (RFC 7301) of streams that use TLS. */
   static final byte[] PROTOCOL = "conclave-messages/1".getBytes(US_ASCII);
 
   private final List<? extends EventLoop> loops;
@@ -48,8 +49,10 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   }
 
   /**
-   * @param tls if this member has what is needed for it
-   * @param host from whose address to connect; empty leaves it to the system
+   * Creates the streams of one member. No connection is opened yet.
+   *
+   * @param tls the peer TLS configuration, if this member has one
+   * @param host the local address to connect from; if empty, the operating system chooses
    */
   public MessageStreams(EventLoops loops, Optional<PeerTls> tls, String host) {
     this.loops = loops.all();

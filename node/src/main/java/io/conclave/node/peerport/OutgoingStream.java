@@ -29,20 +29,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Messages to one boot of a member over a connection of their own, which is made when there is
- * something to send. Any thread.
+ * Sends messages to one boot of a member over a dedicated connection, which is opened when there is
+ * something to send. Thread-safe.
  */
 final class OutgoingStream {
-  /** What a leader has on its way to a follower is far less. */
+  /**
+   * Maximum unsent bytes; further messages are dropped. A leader has far less in flight to a
+   * follower.
+   */
   private static final int UNSENT_BYTES_MAX = 64 << 20;
 
   private static final int CONNECT_MILLIS = 2000;
   private static final long AGAIN_NANOS = 500_000_000L;
 
-  /** After somebody was reached who takes no such connection: he may be updated some time. */
+  /**
+   * Retry delay after a peer was reached but did not accept the stream. It may be upgraded later.
+   */
   private static final long REFUSED_NANOS = 60_000_000_000L;
 
-  /** Between what was sent and a sign that it came. A busy machine may take its time. */
+  /**
+   * Maximum time from a send to its acknowledgement. It is generous, because a busy machine can be
+   * slow.
+   */
   private static final long SILENCE_NANOS = 5_000_000_000L;
 
   private final Target target;
@@ -52,10 +60,10 @@ final class OutgoingStream {
   private volatile boolean ended;
 
   /**
-   * Whom it leads to.
+   * The peer that a stream connects to.
    *
-   * @param tls if this member has what is needed for it
-   * @param from where to connect from, if it matters
+   * @param tls the peer TLS configuration, if this member has one
+   * @param from the local address to connect from; if empty, the operating system chooses
    */
   record Target(
       String address, Boot boot, Optional<PeerTls> tls, Optional<InetSocketAddress> from) {}
@@ -65,7 +73,7 @@ final class OutgoingStream {
     this.loop = loop;
   }
 
-  /** As {@link io.conclave.raft.peer.PeerStreams#send}. */
+  /** Sends a message, with the contract of {@link io.conclave.raft.peer.PeerStreams#send}. */
   boolean send(PeerLane lane, PeerEnvelope envelope) {
     Optional<Connection> to = present;
     if (to.isPresent()) {
@@ -74,12 +82,12 @@ final class OutgoingStream {
     long due = nextNanos.get();
     long now = System.nanoTime();
     if (now - due >= 0 && nextNanos.compareAndSet(due, now + REFUSED_NANOS)) {
-      Thread.ofVirtual().name("peer-stream").start(this::connect); // a look-up may take seconds
+      Thread.ofVirtual().name("peer-stream").start(this::connect); // DNS may take seconds
     }
     return false;
   }
 
-  /** It is not used again. */
+  /** Closes the stream permanently. */
   void end() {
     ended = true;
     present.ifPresent(Connection::end);
@@ -126,18 +134,19 @@ final class OutgoingStream {
   }
 
   /**
-   * The other side says that it takes messages, and then, about once a second, that some have come.
-   * A network that has forgotten a connection tells nobody.
+   * One TCP connection of the stream. The receiver first accepts the stream, and then acknowledges
+   * incoming data about once a second. Without acknowledgements, a connection that the network has
+   * silently dropped would go unnoticed.
    */
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
 
-    /** Whoever sends may do so from one thread after the other. */
+    /** Frames that wait to be written. Successive sends may come from different threads. */
     private final Queue<ByteBuf> frames = new ConcurrentLinkedQueue<>();
 
     private final AtomicBoolean queued = new AtomicBoolean();
 
-    /** Since when something was sent and nothing said; 0 if neither. */
+    /** Time of the first send since the last acknowledgement; 0 if there was none. */
     private final AtomicLong unheardNanos = new AtomicLong();
 
     private volatile boolean taken;
@@ -173,7 +182,7 @@ final class OutgoingStream {
       try {
         loop.execute(this::write);
       } catch (RejectedExecutionException ending) {
-        write(); // which only gives them back
+        write(); // the writes fail, which releases the buffers
       }
     }
 
@@ -226,7 +235,7 @@ final class OutgoingStream {
     public void channelInactive(ChannelHandlerContext context) {
       tryAgainIn(taken ? AGAIN_NANOS : REFUSED_NANOS);
       present = Optional.empty();
-      write(); // which only gives them back
+      write(); // the writes fail, which releases the buffers
     }
 
     @Override

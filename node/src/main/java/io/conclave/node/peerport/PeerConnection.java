@@ -28,9 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection that {@link PeerPort} accepted: decides by its first bytes whom it is for, and
- * keeps its place from then on. Runs on the event loop of the connection; what others call is
- * marked.
+ * One connection accepted by {@link PeerPort}. Detects the protocol from the first bytes, hands the
+ * connection to HTTP, {@link IncomingStream} or Artery, and holds its connection slot.
+ *
+ * <p>Runs on the connection's event loop. Methods that other threads may call say so.
  */
 final class PeerConnection extends ChannelInboundHandlerAdapter
     implements Places.Holder, PeerTls.Incoming {
@@ -45,12 +46,15 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   private static final int TLS_HEADER_BYTES = 5;
   private static final int TLS_RECORD_BYTES_MAX = 16 << 10;
 
-  /** Until somebody takes them. */
+  /** Limit on the bytes that are buffered until a protocol handler takes over. */
   private static final int KEPT_BYTES_MAX = 64 << 10;
 
   private enum Stage {
     FIRST_BYTES,
-    /** Artery is not there yet. At the end Netty reads all that has come, unasked. */
+    /**
+     * The connection to Artery is being opened. At end of input, Netty delivers all pending bytes
+     * even though reading is paused.
+     */
     CONNECTING,
     MEMBER,
     HTTP
@@ -60,10 +64,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   private final Channel channel;
   private final InetSocketAddress remote;
 
-  /** What comes next is the ClientHello. */
+  /** Whether the next bytes are expected to be a TLS ClientHello. */
   private boolean tls;
 
-  /** TLS is in front, for a member. */
+  /** Whether a TLS handler for a member's message stream is ahead of this one in the pipeline. */
   private boolean secured;
 
   private ByteBuf first = Unpooled.EMPTY_BUFFER;
@@ -71,7 +75,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   private boolean ended;
   private boolean refused;
 
-  /** When a whole frame came last, or any bytes of HTTP. */
+  /** Time at which the last complete frame, or any HTTP data, was received. */
   private volatile long heardNanos = System.nanoTime();
 
   private volatile boolean framed;
@@ -97,7 +101,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
                 },
                 nanos,
                 TimeUnit.NANOSECONDS);
-    channel.closeFuture().addListener(_ -> due.cancel(false)); // or it would keep what was read
+    channel.closeFuture().addListener(_ -> due.cancel(false)); // so the buffers can be freed
   }
 
   void start() {
@@ -131,11 +135,11 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     }
     ByteBuf more = (ByteBuf) message;
     if (refused || first.readableBytes() > KEPT_BYTES_MAX) {
-      more.release(); // TLS goes on with what it has
+      more.release(); // the TLS handler still delivers its buffered data
       reset();
       return;
     }
-    first = Unpooled.copiedBuffer(first, more); // a few bytes, or one record of TLS
+    first = Unpooled.copiedBuffer(first, more); // a few bytes, or one TLS record
     more.release();
     if (first.isReadable() && stage == Stage.FIRST_BYTES) {
       decide();
@@ -174,7 +178,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     }
   }
 
-  /** What is no TLS goes to HTTPS, which says so. */
+  /**
+   * Routes by the ClientHello. Input that is not TLS goes to the HTTPS server, which reports the
+   * error.
+   */
   private void decideTls(byte begins) {
     PeerPort.Secured to = port.targets().secured().orElseThrow();
     if (begins != TLS_HANDSHAKE) {
@@ -226,7 +233,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     passOn();
   }
 
-  /** A peer connects when it has a message, and sends that at once; a stranger may send nothing. */
+  /**
+   * Connects to Artery and forwards this connection to it. The first frame has a deadline: a peer
+   * connects only when it has a message and sends it at once, but a non-member may send nothing.
+   */
   private void spliceToArtery(Optional<FrameGuard> guard) {
     resetIf(() -> !framed, port.limits().silence().toNanos());
     channel.config().setAutoRead(false);
@@ -255,12 +265,12 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
         .addListener(begin);
   }
 
-  /** To whoever is behind this in the pipeline now. */
+  /** Delivers the buffered bytes to the handlers after this one in the pipeline. */
   private void passOn() {
     channel.pipeline().context(this).fireChannelRead(taken());
   }
 
-  /** To all who are in the pipeline now: TLS may be in front. */
+  /** Delivers the buffered bytes to the head of the pipeline, where a TLS handler may now be. */
   private void passThrough() {
     channel.pipeline().fireChannelRead(taken());
   }
@@ -307,7 +317,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     reset();
   }
 
-  /** No member has so much to hear: somebody asks and does not read. */
+  /**
+   * Resets a member connection whose output backs up. A real member is never sent that much, so the
+   * remote side is provoking output without reading it.
+   */
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (stage != Stage.HTTP && !channel.isWritable()) {
@@ -316,7 +329,9 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     context.fireChannelWritabilityChanged();
   }
 
-  /** Counts why and resets the connection, so that whoever sees the reset sees the count. */
+  /**
+   * Counts the reason and then resets the connection, so the count is visible once the reset is.
+   */
   void refuse(Refused why) {
     refused = true;
     try {
@@ -326,7 +341,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     }
   }
 
-  /** Any thread: ends the connection so that the other side notices at once. */
+  /** Resets the connection, so that the remote side notices at once. Any thread may call this. */
   void reset() {
     EventLoops.reset(channel);
   }
@@ -343,7 +358,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     }
   }
 
-  /** Whoever decrypts still has to tell the other side, and ends the connection then. */
+  /**
+   * Only counts the failure. The TLS layer still has to send its alert, and then closes the
+   * connection.
+   */
   @Override
   public void failed(Refused why, String reason) {
     port.countTls(remote, why, reason);

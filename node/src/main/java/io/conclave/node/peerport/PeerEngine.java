@@ -12,42 +12,47 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 
 /**
- * One end of an Artery connection. Artery has either TLS for all connections or for none, and a
- * cluster that moves from http to https needs both: so this engine speaks TLS, or lets plain text
- * through as it is. Behind TLS it also follows the frames, as {@link PeerPort} does where it can
- * read them: who may connect without a certificate may be anybody.
+ * The {@link SSLEngine} at one end of an Artery connection. It either uses TLS or passes plain text
+ * through unchanged. Artery uses TLS for all connections or for none, but a cluster that migrates
+ * from http to https needs both.
+ *
+ * <p>With TLS, the engine also checks the framing, as {@link PeerPort} does for plain text: if no
+ * client certificate is required, anyone can connect.
  *
  * <p>Used by one thread at a time.
  */
 final class PeerEngine extends SSLEngine {
   private static final int MAGIC_BYTES = 4;
 
-  /** The first byte of our magic, which no TLS begins with. */
+  /** The first byte of our Artery magic. No TLS record begins with it. */
   private static final byte PLAIN = 1;
 
   private final SSLEngine tls;
   private final Optional<Server> server;
 
-  /** Not known of an accepted connection before its first bytes. */
+  /**
+   * Whether the connection is plain text. Empty for an accepted connection until its first bytes
+   * arrive.
+   */
   private Optional<Boolean> isPlain;
 
   private Optional<PeerTls.Incoming> connection = Optional.empty();
   private int magicLeft = MAGIC_BYTES;
 
-  /** Plain text needs no handshake, but whoever uses an engine waits for the end of one. */
+  /** Whether the end of a handshake was reported. Plain text has none, but callers wait for it. */
   private boolean greeted;
 
-  /** The other side has shown what it has to. */
+  /** Whether the peer's certificate has passed {@link PeerTls#checkMember}. */
   private boolean isLetIn;
 
   private boolean inboundClosed;
   private boolean outboundClosed;
 
   /**
-   * What an accepted connection has more.
+   * The additional state of an accepted connection.
    *
-   * @param takesPlain whether it may be plain text
-   * @param lookUp the connection of a ClientHello, null if it is not known
+   * @param takesPlain whether plain text is allowed
+   * @param lookUp finds the connection that sent a ClientHello; returns null if it is unknown
    */
   private record Server(
       boolean takesPlain, FrameGuard guard, Function<ByteBuffer, PeerTls.Incoming> lookUp) {}
@@ -86,7 +91,7 @@ final class PeerEngine extends SSLEngine {
             () -> {
               SSLEngineResult one = tls.unwrap(from, to, offset, length);
               if (one.bytesProduced() > 0) {
-                letIn(); // it may come with the end of the handshake, which is told later
+                letIn(); // Data can arrive before the end of the handshake is reported.
               }
               return one;
             });
@@ -104,7 +109,9 @@ final class PeerEngine extends SSLEngine {
         : handshaking(() -> tls.wrap(from, offset, length, to));
   }
 
-  /** False if more bytes are needed for that. */
+  /**
+   * Detects whether the connection is plain text or TLS. Returns false if more bytes are needed.
+   */
   private boolean decide(ByteBuffer first, Server as) {
     if (as.takesPlain() && first.hasRemaining() && first.get(first.position()) == PLAIN) {
       isPlain = Optional.of(true);
@@ -139,7 +146,10 @@ final class PeerEngine extends SSLEngine {
     }
   }
 
-  /** Artery keeps a connection until its engine has ended, whatever it threw. */
+  /**
+   * Closes the engine after an error. Artery keeps a connection until its engine closes, whatever
+   * it throws.
+   */
   private SSLException ended(SSLException refused) {
     tls.closeOutbound();
     return refused;

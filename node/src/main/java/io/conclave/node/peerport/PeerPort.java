@@ -26,15 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens on the peer URLs for HTTP, for messages of members, and for Artery: the first bytes of a
- * connection tell which (no HTTP method begins with those of members). Artery has a port on
- * loopback, to which its connections are passed on, behind a {@link FrameGuard}. At an {@code
- * https} URL all three speak TLS, and the ClientHello tells them apart; Artery's ends behind this
- * port. Whatever is refused is reset and counted.
+ * Listens on the peer URLs, and serves three protocols on each: HTTP, {@link MessageStreams} and
+ * Artery. The first bytes of a connection select the protocol (no HTTP method begins like the other
+ * two). Artery listens on a loopback port, and its connections are forwarded there through a {@link
+ * FrameGuard}. On an {@code https} URL all three use TLS and the ClientHello selects the protocol;
+ * Artery terminates its own TLS. Refused connections are reset and counted.
  *
- * <p>Who is a member shows only behind this port. So strangers may do here what they like, short of
- * keeping a member out: HTTP and what has not shown its protocol yet take none of Artery's places,
- * and where places or memory run out, the address with most of them gives way.
+ * <p>Membership is verified only behind this port, so anyone can connect, but must not be able to
+ * lock members out. Therefore HTTP and connections of unknown protocol do not use the slots of
+ * member connections. When slots or memory run out, the address that holds the most is evicted.
  */
 public final class PeerPort implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerPort.class);
@@ -47,7 +47,7 @@ public final class PeerPort implements AutoCloseable {
   private final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
   private final Places<PeerConnection> arteryPlaces;
 
-  /** For HTTP, and for a connection that has not shown its protocol. */
+  /** Slots for HTTP connections, and for connections whose protocol is not known yet. */
   private final Places<PeerConnection> otherPlaces;
 
   private final Map<Refused, LongAdder> refused =
@@ -60,11 +60,11 @@ public final class PeerPort implements AutoCloseable {
   public record Listen(InetSocketAddress address, boolean tls) {}
 
   /**
-   * Who speaks to those that connect.
+   * The handlers to which accepted connections are passed.
    *
-   * @param artery the port on loopback
-   * @param http takes a connection over, and is given all that was read
-   * @param secured there if a URL is {@code https}
+   * @param artery Artery's address on loopback
+   * @param http takes over an HTTP connection, and then receives all bytes read so far
+   * @param secured present if a peer URL is {@code https}
    */
   public record Targets(
       InetSocketAddress artery,
@@ -72,7 +72,7 @@ public final class PeerPort implements AutoCloseable {
       Messages messages,
       Optional<Secured> secured) {}
 
-  /** Who hears what other members say; called on event loops. */
+  /** Receives the messages of other members. Called on event loops. */
   public interface Messages {
     /** Whether these are the counter and the nonce of the receiver's boot. */
     boolean isFor(long counter, long nonce);
@@ -81,20 +81,23 @@ public final class PeerPort implements AutoCloseable {
   }
 
   /**
-   * The same behind TLS.
+   * The handlers for connections to an {@code https} URL.
    *
-   * @param tls between members
+   * @param tls the TLS configuration for connections between members
    */
   public record Secured(Consumer<Channel> https, PeerTls tls) {}
 
   /**
-   * @param httpConnectionsMax open at the same time, with those that have not shown their protocol
-   * @param arteryConnectionsMax likewise; every peer needs five
-   * @param firstBytes how long a new connection may take to show its protocol
-   * @param silence how long an Artery connection may take for its first frame, and for a later one
-   *     while others want its place
-   * @param frames what Artery is configured for
-   * @param unfinishedBytesMax of frames that are not whole yet, which Artery keeps in memory
+   * The resource limits and timeouts of the port.
+   *
+   * @param httpConnectionsMax maximum open HTTP connections, including those of unknown protocol
+   * @param arteryConnectionsMax maximum open member connections (Artery and message streams); each
+   *     peer needs five
+   * @param firstBytes time within which a new connection must show its protocol
+   * @param silence time within which an Artery connection must send its first frame; also the idle
+   *     time after which a member connection may be evicted
+   * @param frames the frame sizes that Artery is configured for
+   * @param unfinishedBytesMax budget for incomplete frames, which are buffered in memory
    */
   public record Limits(
       int httpConnectionsMax,
@@ -107,26 +110,26 @@ public final class PeerPort implements AutoCloseable {
   /** Why a connection was reset. */
   public enum Refused {
     TOO_MANY_CONNECTIONS,
-    /** Its first bytes, or its first frame, did not come in time. */
+    /** The first bytes, or the first frame, did not arrive in time. */
     SILENT,
-    /** It began like a member, or like TLS, and went on otherwise. */
+    /** The first bytes began like a member protocol or TLS, but did not continue that way. */
     WRONG_MAGIC,
-    /** It did not prove to be a member, or could not agree on how to speak. */
+    /** The TLS handshake failed, or the certificate is not that of a member. */
     TLS,
-    /** It wants something of a member that is not there, or of another boot. */
+    /** The connection named an unknown Artery stream, or another boot of this member. */
     UNKNOWN_STREAM,
     FRAME_LENGTH,
-    /** Another one wanted its place. */
+    /** The connection was evicted to free its slot for a new one. */
     GAVE_WAY,
-    /** Unfinished frames had no more room, and it had sent much of them. */
+    /** The budget for incomplete frames was exceeded, and this address held the largest share. */
     UNFINISHED_FRAMES,
-    /** The protocol's own port did not accept. */
+    /** The connection to Artery's loopback port failed. */
     NO_TARGET
   }
 
-  /** Told on an event loop; must return quickly. */
+  /** Listener for connection events. Called on an event loop, so it must return quickly. */
   public interface Events {
-    /** A member's connection ended that had been accepted, for whatever reason. */
+    /** Reports that an admitted member connection has closed, for any reason. */
     void arteryClosed(InetSocketAddress remote);
 
     void refused(InetSocketAddress remote, Refused why);
@@ -143,9 +146,9 @@ public final class PeerPort implements AutoCloseable {
   }
 
   /**
-   * Listens on all addresses, or on none. Not to be called on an event loop.
+   * Listens on all addresses, or on none. Must not be called on an event loop.
    *
-   * @throws AddressUnavailable for the first that can't be bound
+   * @throws AddressUnavailable for the first address that cannot be bound
    */
   public static PeerPort open(
       EventLoops loops, List<Listen> urls, Targets targets, Limits limits, Events events)
@@ -153,7 +156,10 @@ public final class PeerPort implements AutoCloseable {
     return open(loops, urls, targets, limits, events, System::nanoTime);
   }
 
-  /** The same with a clock for {@link Limits#silence} that may be ahead of the system's. */
+  /**
+   * Opens the port with a custom clock for {@link Limits#silence}, which may run ahead of the
+   * system's.
+   */
   static PeerPort open(
       EventLoops loops,
       List<Listen> urls,
@@ -167,7 +173,8 @@ public final class PeerPort implements AutoCloseable {
       for (Listen url : urls) {
         InetSocketAddress address = url.address();
         Consumer<Channel> admit = channel -> port.admit(channel, url.tls());
-        // Strangers' handshakes take long: the loop of the heartbeats must not get them all.
+        // TLS handshakes of non-members are slow, so they must not all run on the event loop that
+        // handles heartbeats.
         port.listeners.add(
             url.tls()
                 ? listen(loops, address, BACKLOG, admit)
@@ -180,7 +187,9 @@ public final class PeerPort implements AutoCloseable {
     return port;
   }
 
-  /** As {@link EventLoops#listen}, but waits for it, so that no event loop may call it. */
+  /**
+   * Calls {@link EventLoops#listen} and waits for the result. Must not be called on an event loop.
+   */
   public static Channel listen(
       EventLoops loops, InetSocketAddress address, int backlog, Consumer<Channel> accepted)
       throws AddressUnavailable {
@@ -197,7 +206,9 @@ public final class PeerPort implements AutoCloseable {
     }
   }
 
-  /** Where it listens, in the order of the addresses given; shows the ports that 0 became. */
+  /**
+   * Returns the bound addresses in the order of the URLs, with port 0 replaced by the actual port.
+   */
   List<InetSocketAddress> addresses() {
     return listeners.stream().map(listener -> (InetSocketAddress) listener.localAddress()).toList();
   }
@@ -215,7 +226,7 @@ public final class PeerPort implements AutoCloseable {
     return arteryPlaces.taken();
   }
 
-  /** What Artery keeps of frames that are not whole yet. */
+  /** Returns the number of bytes currently buffered for incomplete frames. */
   public long unfinishedBytes() {
     return arteryPlaces.unfinishedBytes();
   }
@@ -229,7 +240,7 @@ public final class PeerPort implements AutoCloseable {
   }
 
   private void admit(Channel channel, boolean tls) {
-    if (channel.remoteAddress() == null) { // it has gone again
+    if (channel.remoteAddress() == null) { // the client has already disconnected
       channel.close();
       return;
     }
@@ -260,7 +271,9 @@ public final class PeerPort implements AutoCloseable {
     return limits;
   }
 
-  /** Whether one more Artery connection may run; {@link #arteryEnded} must follow if so. */
+  /**
+   * Tries to reserve a slot for a member connection. On success, {@link #arteryEnded} must follow.
+   */
   boolean tryArtery(PeerConnection newcomer) {
     boolean admitted = take(arteryPlaces, newcomer);
     if (admitted) {
@@ -275,7 +288,10 @@ public final class PeerPort implements AutoCloseable {
     return outcome.admitted();
   }
 
-  /** Makes room for what Artery keeps of a frame; that may end the connection itself. */
+  /**
+   * Charges a connection's incomplete frame to the budget. This may evict any connection, including
+   * this one.
+   */
   void unfinished(PeerConnection connection, long bytes) {
     arteryPlaces
         .unfinished(connection, bytes)
@@ -299,7 +315,7 @@ public final class PeerPort implements AutoCloseable {
     events.refused(remote, why);
   }
 
-  /** A failed TLS is counted each time, and told once a minute with what came since. */
+  /** Counts every TLS failure, and logs at most one a minute, with the total so far. */
   void countTls(InetSocketAddress remote, Refused why, String reason) {
     count(remote, why);
     if (tlsFailures.isDue()) {

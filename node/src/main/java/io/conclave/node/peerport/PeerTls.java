@@ -29,17 +29,21 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import scala.Option;
 
 /**
- * TLS between members, which Artery speaks from end to end: what stands between, also on the
- * loopback address behind a {@link PeerPort}, sees no plain text and is trusted with nothing.
+ * Provides TLS for connections between members. Artery's TLS is end to end: anything in between,
+ * including the loopback connection behind a {@link PeerPort}, sees no plain text and is not
+ * trusted.
  *
- * <p>A member may have peers that are still at {@code http}, or already at {@code https}: each URL
- * says how it is reached. Any thread.
+ * <p>A member may have both {@code http} and {@code https} peers: each peer's URL determines how it
+ * is reached. Thread-safe.
  */
 public final class PeerTls implements AutoCloseable {
-  /** Members speak nothing older: all of them are ours. */
+  /** The enabled TLS versions. All members run Conclave, so none needs an older one. */
   private static final String[] VERSIONS = {"TLSv1.3"};
 
-  /** The name for ALPN (RFC 7301) that leads to Artery; without it a client wants HTTPS. */
+  /**
+   * The ALPN protocol name (RFC 7301) that selects Artery. Clients that offer no member protocol
+   * get HTTPS.
+   */
   static final byte[] PROTOCOL = "conclave-peer/1".getBytes(US_ASCII);
 
   /** Extended key usages (RFC 5280, 4.2.1.12). */
@@ -47,15 +51,15 @@ public final class PeerTls implements AutoCloseable {
 
   private static final String ANY_USE = "2.5.29.37.0";
 
-  /** Where a ClientHello has its 32 random bytes, behind the headers of record and message. */
+  /** Offset of the 32 random bytes in a ClientHello, after the record and message headers. */
   private static final int RANDOM_AT = 11;
 
   private static final int RANDOM_BYTES = 32;
 
-  /** Of Artery to one peer. */
+  /** Number of connections that Artery opens to one peer. */
   private static final int STREAMS = 3;
 
-  /** One call in so many, where plain text should do. */
+  /** One in this many reconnections to an {@code http} peer tries TLS; see {@link #callsPlain}. */
   private static final int CALLS_WITH_TLS = 4;
 
   private static final int GREETING_BYTES_MAX = 1 << 18;
@@ -67,20 +71,20 @@ public final class PeerTls implements AutoCloseable {
   private final Map<ByteBuffer, Incoming> incoming = new ConcurrentHashMap<>();
   private volatile Predicate<String> isPlain = address -> false;
 
-  /** How often a peer was called without TLS, by its address. */
+  /** Number of Artery connections opened to each {@code http} peer, by address. */
   private final Map<String, Integer> plainCalls = new ConcurrentHashMap<>();
 
-  /** A connection whose TLS ends in Artery; told on Artery's threads. */
+  /** Callbacks of a connection whose TLS terminates in Artery. Called on Artery's threads. */
   interface Incoming {
     /**
-     * The other side is let in, and has sent something.
+     * Reports that the admitted peer has sent data.
      *
-     * @param wholeFrame whether the end of a frame was in it
-     * @param unfinishedBytes of the frame that Artery has in part
+     * @param wholeFrame whether the data completed a frame
+     * @param unfinishedBytes bytes of an incomplete frame that Artery now buffers
      */
     void received(boolean wholeFrame, long unfinishedBytes);
 
-    /** The connection is about to end. */
+    /** Reports why the connection is about to be closed. */
     void failed(PeerPort.Refused why, String reason);
   }
 
@@ -92,8 +96,10 @@ public final class PeerTls implements AutoCloseable {
   }
 
   /**
-   * @param demandsCertificate whether a peer without one that {@code files} trust is refused
-   * @param takesPlain whether a peer URL of this member is {@code http}
+   * Loads the certificates and keys in {@code files}.
+   *
+   * @param demandsCertificate whether peers must present a certificate that {@code files} trust
+   * @param takesPlain whether one of this member's peer URLs is {@code http}
    */
   public static PeerTls open(TlsFiles files, boolean demandsCertificate, boolean takesPlain)
       throws UnusableFile {
@@ -101,7 +107,7 @@ public final class PeerTls implements AutoCloseable {
   }
 
   /**
-   * Tells how peers are reached; until then all with TLS.
+   * Sets which peers are reached in plain text. Until this is called, all are reached with TLS.
    *
    * @param isPlain whether the peer at this {@code host:port} has an {@code http} URL
    */
@@ -109,47 +115,54 @@ public final class PeerTls implements AutoCloseable {
     this.isPlain = isPlain;
   }
 
-  /** For Artery. */
+  /** Returns the provider from which Artery gets its TLS engines. */
   public SSLEngineProvider engines(FrameGuard.Limits frames) {
     return new Engines(frames);
   }
 
-  /** For a connection to the member there, unless it is at {@code http}. */
+  /**
+   * Returns the TLS handler for an outgoing message stream; empty if the peer's URL is {@code
+   * http}.
+   */
   Optional<ChannelHandler> clientHandler(String address, String host, int port) {
     return isPlain.test(address)
         ? Optional.empty()
         : Optional.of(new SslHandler(engine(host, port, true, MessageStreams.PROTOCOL)));
   }
 
-  /** For a connection that a member has made; {@link #checkMember} must follow. */
+  /**
+   * Returns the TLS handler for an incoming message stream. {@link #checkMember} must follow the
+   * handshake.
+   */
   SslHandler serverHandler() {
     return new SslHandler(engine("", 0, false, MessageStreams.PROTOCOL));
   }
 
   /**
-   * One authority often signs for clients and members. Members are also asked, so their
-   * certificates are good for servers; what a client shows itself with must not make it a member.
+   * Rejects a certificate that is not currently valid, or is meant only for clients. One CA often
+   * signs for both clients and members. Members also act as servers, so their certificates allow
+   * server authentication; a client certificate must not pass as a member's.
    *
-   * @param greeted once the other side has shown what it has to
+   * @param greeted a session in which the peer has presented its certificate, if one is required
    */
   static void checkMember(SSLSession greeted) throws SSLException {
     try {
       X509Certificate shown = (X509Certificate) greeted.getPeerCertificates()[0];
-      shown.checkValidity(); // a session that goes on was let in before
+      shown.checkValidity(); // a resumed session was verified only at its start
       List<String> uses = shown.getExtendedKeyUsage();
       if (uses != null && !uses.contains(SERVER_AUTH) && !uses.contains(ANY_USE)) {
         throw new SSLException("a client's certificate: its extendedKeyUsage lacks serverAuth");
       }
     } catch (SSLPeerUnverifiedException nobodyIsAsked) {
-      // Then anybody may speak as a member.
+      // No certificate is required, so anyone may connect as a member.
     } catch (CertificateException odd) {
       throw new SSLException(odd);
     }
   }
 
   /**
-   * Whether a ClientHello names this protocol of members. What it says proves nothing, it only
-   * shows the way.
+   * Returns whether a ClientHello contains this ALPN name. The result is only for routing, and
+   * authenticates nothing.
    */
   static boolean isFor(byte[] protocol, byte[] hello) {
     if (!hasRandom(ByteBuffer.wrap(hello))) {
@@ -163,7 +176,9 @@ public final class PeerTls implements AutoCloseable {
     return false;
   }
 
-  /** Tells of a connection that is about to reach Artery; {@link #forget} must follow. */
+  /**
+   * Registers a connection that is about to be forwarded to Artery. {@link #forget} must follow.
+   */
   void expect(byte[] hello, Incoming connection) {
     incoming.put(random(ByteBuffer.wrap(hello)), connection);
   }
@@ -183,9 +198,10 @@ public final class PeerTls implements AutoCloseable {
   }
 
   /**
-   * Why others would refuse this member, if they trust whom it trusts: it shows itself to itself.
+   * Runs a TLS handshake of this member with itself. Returns the reason why peers that trust the
+   * same CAs would refuse it, or empty if the handshake succeeds.
    *
-   * @param host by which they reach it
+   * @param host the host name by which peers reach this member
    */
   public Optional<String> refusal(String host) {
     SSLEngine client = engine(host, 1, true, PROTOCOL);
@@ -205,7 +221,10 @@ public final class PeerTls implements AutoCloseable {
     }
   }
 
-  /** Takes one step of a handshake, unless this side has done its part. */
+  /**
+   * Returns true if this side has finished the handshake. Otherwise performs one step and returns
+   * false.
+   */
   private static boolean isDone(SSLEngine side, ByteBuffer heard, ByteBuffer said)
       throws SSLException {
     switch (side.getHandshakeStatus()) {
@@ -222,7 +241,7 @@ public final class PeerTls implements AutoCloseable {
     return false;
   }
 
-  /** Until the certificate that members are shown ends, in seconds. */
+  /** Returns the seconds until this member's peer certificate expires. */
   public long secondsLeft() {
     return live.secondsLeft();
   }
@@ -248,9 +267,10 @@ public final class PeerTls implements AutoCloseable {
   }
 
   /**
-   * What is known of a peer may be old: it can have moved to {@code https} while this member was
-   * down, which learns that from its log, and the log from the peer. So who is called often is also
-   * called with TLS now and then.
+   * Decides whether the next Artery connection to a peer uses plain text. The known URL may be
+   * stale: the peer may have moved to {@code https} while this member was down. This member would
+   * learn that from the log, but gets the log from that peer. So after the first few connections,
+   * some attempts use TLS.
    */
   private boolean callsPlain(String address) {
     return isPlain.test(address)
@@ -265,7 +285,7 @@ public final class PeerTls implements AutoCloseable {
       this.frames = frames;
     }
 
-    /** The host stands in the certificate without the brackets of IPv6. */
+    /** Strips the brackets of an IPv6 host, because certificates name it without them. */
     @Override
     public SSLEngine createClientSSLEngine(String host, int port) {
       String name = PeerAddress.hostName(host).replaceAll("[\\[\\]]", "");

@@ -15,16 +15,22 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * The places for connections of one kind, and the room for frames that they have sent in part. When
- * all places are taken, a newcomer gets one whose holder has been silent: the connection of a
- * machine that is gone, or a stranger's. The holder must be of the newcomer's own address, or of
- * one that has more places than the newcomer's has; so a stranger with many connections takes none
- * from a member with few. A living peer that gives way loses nothing: it was not sending, and
- * connects again with its next message. Who has not said anything yet gives way to anybody, and ten
- * times as early: a member speaks at once. An address with more than half of all places is a
- * stranger's, and gives way to others also while it talks.
+ * Limits the number of connections of one kind, and the memory for their incomplete frames.
  *
- * <p>Any thread.
+ * <p>When all slots are taken, a new connection evicts one of the following, or else is refused:
+ *
+ * <ul>
+ *   <li>An idle connection, which typically belongs to a dead machine or a non-member. It must come
+ *       from the new connection's own address, or from an address with more slots. So a non-member
+ *       with many connections cannot evict a member with few. A live peer loses nothing by
+ *       eviction: it was not sending, and reconnects with its next message.
+ *   <li>A connection from any address that has not sent a frame yet, after a tenth of the idle
+ *       time. A member sends its first frame at once.
+ *   <li>A connection, even an active one, from another address that holds more than half of all
+ *       slots. Such an address is taken to be a non-member's.
+ * </ul>
+ *
+ * <p>Thread-safe.
  */
 final class Places<H extends Places.Holder> {
   private static final int PATIENCES_IN_SILENCE = 10;
@@ -37,31 +43,33 @@ final class Places<H extends Places.Holder> {
   private final Map<H, Unfinished> unfinished = new HashMap<>();
   private long unfinishedBytes;
 
-  /** What a holder has sent of a frame, and when that began to count. */
+  /** The bytes received of an incomplete frame, and the time at which they were first counted. */
   private record Unfinished(long bytes, long sinceNanos) {}
 
-  /** A connection that has a place, or wants one; compared by identity. */
+  /** A connection that holds or requests a slot. Compared by identity. */
   interface Holder {
     InetAddress address();
 
-    /** When it last sent something whole, or came, in the terms of {@link System#nanoTime}. */
+    /** Returns the {@link System#nanoTime} of the last complete frame, or else of connecting. */
     long heardNanos();
 
-    /** It has sent something whole. */
+    /** Returns whether the connection has sent a complete frame. */
     boolean hasSpoken();
   }
 
   /**
-   * What a newcomer got.
+   * The result of a request for a slot.
    *
-   * @param gaveWay whose place it is now; to be closed by whoever asked
+   * @param gaveWay the connection that was evicted, which the caller must close
    */
   record Outcome<H>(boolean admitted, Optional<H> gaveWay) {}
 
   /**
-   * @param max places
-   * @param silence after which a holder may have to give way; zero if any may
-   * @param unfinishedBytesMax of unfinished frames that all holders may have sent
+   * Creates an empty set of slots.
+   *
+   * @param max number of slots
+   * @param silence idle time after which a connection may be evicted; zero if it need not be idle
+   * @param unfinishedBytesMax budget for the incomplete frames of all connections together
    */
   Places(int max, Duration silence, long unfinishedBytesMax, LongSupplier nanoTime) {
     this.max = max;
@@ -70,7 +78,7 @@ final class Places<H extends Places.Holder> {
     this.nanoTime = nanoTime;
   }
 
-  /** If it is admitted, {@link #release} must follow. */
+  /** Requests a slot for a new connection. If it is admitted, {@link #release} must follow. */
   synchronized Outcome<H> take(H newcomer) {
     if (holders.size() < max) {
       holders.add(newcomer);
@@ -84,20 +92,21 @@ final class Places<H extends Places.Holder> {
     return new Outcome<>(silent.isPresent(), silent);
   }
 
-  /** Also for one that has given way. */
+  /** Frees a connection's slot and budget. Harmless if it was already evicted. */
   synchronized void release(H holder) {
     holders.remove(holder);
     note(holder, 0);
   }
 
   /**
-   * Notes how much a holder has sent of a frame that is not whole yet, and that somebody keeps
-   * until it is. When that is more than there is room for, the address that has sent most gives it
-   * back: with the frame that was begun first, since a member ends what it begins. One that has no
-   * place any more takes no room: its thread may learn of its end after its last bytes.
+   * Records how many bytes of an incomplete frame are buffered for a connection. If that exceeds
+   * the budget, evicts a connection of the address that holds the most bytes: the one with the
+   * oldest incomplete frame, since a real member completes its frames.
    *
-   * @param bytes 0 when the frame is whole
-   * @return whose connection must be closed for it, which may be the holder's own
+   * <p>A connection without a slot is ignored: its thread may still report bytes after an eviction.
+   *
+   * @param bytes size of the incomplete frame; 0 when the frame is complete
+   * @return the evicted connection, which the caller must close; it may be {@code holder} itself
    */
   synchronized Optional<H> unfinished(H holder, long bytes) {
     if (!holders.contains(holder)) {
@@ -135,7 +144,10 @@ final class Places<H extends Places.Holder> {
     return unfinishedBytes;
   }
 
-  /** Of the address with the most places, who has been silent longest. */
+  /**
+   * Selects the connection to evict: of the eligible ones, the longest idle of the address with the
+   * most slots.
+   */
   private Optional<H> silent(InetAddress newcomer) {
     long now = nanoTime.getAsLong();
     Map<InetAddress, Long> places =
@@ -147,7 +159,8 @@ final class Places<H extends Places.Holder> {
             holder -> {
               long itsOwn = places.get(holder.address());
               boolean same = holder.address().equals(newcomer);
-              long silent = Math.max(0, now - holder.heardNanos()); // it may speak right now
+              // The connection may have received a frame since the clock was read.
+              long silent = Math.max(0, now - holder.heardNanos());
               boolean mute =
                   !holder.hasSpoken()
                       && silenceNanos > 0
