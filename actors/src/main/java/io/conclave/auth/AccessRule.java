@@ -6,34 +6,35 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Who may do what over HTTP, for every route of the client port (spec v2-auth §6, §7). A path that
- * nobody has thought of needs the role {@code root}.
+ * The authorization rules: which caller may make which request, for every route of the client port
+ * (spec v2-auth §6, §7) and for the keys and leases of v3. A path that is not listed requires the
+ * role {@code root}.
  */
 public final class AccessRule {
   private static final Bytes V1_WATCH = Bytes.utf8("/v1/watch");
   private static final Bytes V2_MEMBERS = Bytes.utf8("/v2/members");
 
-  /** What stands before a key. */
+  /** The path prefixes that are followed by a key. */
   private static final List<Bytes> KEYS =
       List.of(Bytes.utf8("/v2/keys"), Bytes.utf8("/v1/keys"), Bytes.utf8("/v1/get"), V1_WATCH);
 
-  /** In place of a caller who is no user. */
+  /** The user whose roles apply to a request without credentials. */
   private static final User ANYBODY = withRole(Role.GUEST);
 
   private static final User OWNER = withRole(Role.ROOT);
 
   private AccessRule() {}
 
-  /** Whom a request comes from, once its credentials are checked. */
+  /** The identity of a request's sender, after its credentials have been checked. */
   public sealed interface Caller {
-    /** It brought no credentials. */
+    /** A caller that sent no credentials. */
     record Guest() implements Caller {}
 
     /**
-     * It proved to be this user.
+     * An authenticated user.
      *
-     * @param passwordHash that its password was checked against, or the end of it; empty if a
-     *     certificate proved it
+     * @param passwordHash the hash that the password was checked against, or a suffix of it; empty
+     *     if a certificate authenticated the user
      */
     record Known(Bytes name, Bytes passwordHash) implements Caller {
       @Override
@@ -42,30 +43,33 @@ public final class AccessRule {
       }
     }
 
-    /** Its credentials prove nothing: it may do less than a guest. */
+    /** A caller with invalid credentials. It does not even get a guest's permissions. */
     record Stranger() implements Caller {}
 
-    /** Whoever reaches a member that was told to ask nobody: the one who has its data directory. */
+    /**
+     * A caller of a member that was configured to skip authentication. It has the role {@code
+     * root}, because it stands for the owner of the data directory.
+     */
     record Owner() implements Caller {}
   }
 
-  /** What a request needs. */
+  /** The permission that a request requires. */
   private enum Need {
     NOTHING,
     KEY,
     ROOT
   }
 
-  /** False if anybody may do this, whatever credentials come along: they need not be checked. */
+  /** Returns false if the request is open to all, so that its credentials need not be checked. */
   public static boolean asks(AuthState auth, String method, Bytes path) {
     return auth.isEnabled() && need(method, path) != Need.NOTHING;
   }
 
   /**
-   * Whether a request is allowed.
+   * Returns whether an HTTP request is allowed.
    *
-   * @param path decoded and clean, as it was sent; a trailing slash makes a difference
-   * @param recursive whether the request says so, even where that means nothing
+   * @param path the decoded, clean request path; a trailing slash is significant
+   * @param recursive whether the request has the recursive flag, even where it has no effect
    */
   public static boolean allows(
       AuthState auth, Caller caller, String method, Bytes path, boolean recursive) {
@@ -83,10 +87,10 @@ public final class AccessRule {
   }
 
   /**
-   * Whether {@code caller} may read, or change, a key of v2.
+   * Returns whether {@code caller} may read, or write, a v2 key.
    *
-   * @param key as it was sent: a trailing slash makes a difference
-   * @param recursive whether the request says so, which makes none to a guest, as in etcd
+   * @param key the key as it was sent; a trailing slash is significant
+   * @param recursive whether the request has the recursive flag; ignored for guests, as in etcd
    */
   public static boolean allowsKey(
       AuthState auth, Caller caller, Bytes key, boolean write, boolean recursive) {
@@ -95,7 +99,7 @@ public final class AccessRule {
         auth, caller, roles -> roles.stream().anyMatch(role -> role.allows(key, write, below)));
   }
 
-  /** Whether {@code caller} may read, or change, one key of v3 or a range of them. */
+  /** Returns whether {@code caller} may read, or write, a v3 key or key range. */
   public static boolean allowsRange(AuthState auth, Caller caller, Scope keys, boolean write) {
     return keys.end().isEmpty()
         ? allowsKey(auth, caller, keys.key(), write, false)
@@ -106,8 +110,8 @@ public final class AccessRule {
   }
 
   /**
-   * Whether {@code caller} may begin leases, renew them, and compact: any user, as in etcd 3.4, and
-   * guests if there is a key that they may change.
+   * Returns whether {@code caller} may grant and renew leases, and compact. Every user may, as in
+   * etcd 3.4, and so may guests if they have write permission for some key.
    */
   public static boolean allowsLeases(AuthState auth, Caller caller) {
     return caller instanceof Caller.Guest
@@ -115,14 +119,12 @@ public final class AccessRule {
         : user(auth, caller).isPresent();
   }
 
-  /** Whether {@code caller} may change what is no key: users, roles, the switch, members. */
+  /** Returns whether {@code caller} may change users, roles, members and the auth switch. */
   public static boolean isRoot(AuthState auth, Caller caller) {
     return allows(auth, caller, roles -> false);
   }
 
-  /**
-   * @param rule whether these roles suffice; {@code root} always does
-   */
+  /** Returns whether the caller's roles satisfy {@code rule}, or include {@code root}. */
   private static boolean allows(AuthState auth, Caller caller, Predicate<List<Role>> rule) {
     return user(auth, caller)
         .filter(user -> user.hasRole(Role.ROOT) || rule.test(roles(auth, user)))
@@ -133,7 +135,9 @@ public final class AccessRule {
     return user.roles().list().stream().flatMap(name -> auth.role(name).stream()).toList();
   }
 
-  /** Whose roles count for {@code caller}: a user as it is now, unless its password has changed. */
+  /**
+   * Returns the user whose current roles apply; empty if unknown, or if its password has changed.
+   */
   private static Optional<User> user(AuthState auth, Caller caller) {
     return switch (caller) {
       case Caller.Guest() -> Optional.of(ANYBODY);
@@ -185,7 +189,7 @@ public final class AccessRule {
     };
   }
 
-  /** Its length; 0 if the path is none of a key. */
+  /** Returns the length of the prefix before the key, or 0 if the path does not address a key. */
   private static int keysPrefix(Bytes path) {
     for (Bytes prefix : KEYS) {
       if (isAtOrBelow(path, prefix)) {
@@ -195,12 +199,14 @@ public final class AccessRule {
     return 0;
   }
 
-  /** What follows the prefix of the API; "" for the prefix alone, which only {@code *} covers. */
+  /**
+   * Returns the path after the API's prefix; "" for the bare prefix, which only {@code *} covers.
+   */
   private static Bytes keyIn(Bytes path) {
     return path.slice(keysPrefix(path), path.length());
   }
 
-  /** A watch of the first API reads, by whatever method it is asked for, and always recursively. */
+  /** Returns whether the request writes. A v1 watch is a recursive read, whatever its method. */
   private static boolean writes(String method, Bytes path) {
     return !method.equals("GET") && !method.equals("HEAD") && !isAtOrBelow(path, V1_WATCH);
   }

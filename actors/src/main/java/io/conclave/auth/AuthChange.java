@@ -5,13 +5,13 @@ import io.conclave.auth.Role.Permissions;
 import io.conclave.raft.core.Bytes;
 import java.util.List;
 
-/** A change of users, roles or the switch, as a request asks for it; {@link AuthState} decides. */
+/** A requested change of users, roles or the auth switch, which {@link AuthState} applies. */
 public sealed interface AuthChange {
   /**
-   * Creates or changes a user, depending on what is given and what there is.
+   * Creates or updates a user, depending on which fields are given and whether the user exists.
    *
-   * @param passwordHash by bcrypt; empty if no password was given
-   * @param roles for a new user
+   * @param passwordHash the bcrypt hash; empty if no password was given
+   * @param roles the roles of a new user
    */
   record PutUser(Bytes name, Bytes passwordHash, Names roles, List<Bytes> grant, List<Bytes> revoke)
       implements AuthChange {
@@ -20,7 +20,7 @@ public sealed interface AuthChange {
       revoke = List.copyOf(revoke);
     }
 
-    /** Without the hash, which must get into no log. */
+    /** Omits the password hash, which must never be logged. */
     @Override
     public String toString() {
       return "PutUser[" + name.utf8() + "]";
@@ -39,46 +39,47 @@ public sealed interface AuthChange {
   record Switch(boolean on) implements AuthChange {}
 
   /**
-   * What v3 does to a user.
+   * Creates a user or changes its password, as v3 does.
    *
-   * @param isNew the user must not exist and is created, else must exist
+   * @param isNew true to create a user that must not exist; false to update one that must exist
    */
   record SetPassword(Bytes name, Bytes passwordHash, boolean isNew) implements AuthChange {
-    /** Without the hash, which must get into no log. */
+    /** Omits the password hash, which must never be logged. */
     @Override
     public String toString() {
       return "SetPassword[" + name.utf8() + "]";
     }
   }
 
-  /**
-   * What a role may do from now on with the keys of one pattern; nothing takes the pattern away.
-   */
+  /** Sets a role's permissions for one key pattern. If both are false, the pattern is removed. */
   record Permit(Bytes role, Bytes pattern, boolean read, boolean write) implements AuthChange {}
 
-  /** Deletes a role, and takes it from all users, as v3 does. */
+  /** Deletes a role and revokes it from all users, as v3 does. */
   record DropRole(Bytes name) implements AuthChange {}
 
-  /** Switches authentication on, as v3 does: guests get no rights by that. */
+  /** Enables authentication as v3 does, without granting guests any permissions. */
   record Enable() implements AuthChange {}
 
-  /** What became of a change. */
+  /** The outcome of a change. */
   sealed interface Result {
-    /** There is nothing to tell. */
+    /** The change succeeded, and has no value to return. */
     record Done() implements Result {}
 
     /**
-     * @param isNew answered as created: only if the request could have meant a change
+     * A user was created or updated.
+     *
+     * @param isNew whether to respond with "created"; true only for a creation whose request could
+     *     also have meant an update
      */
     record UserPut(User user, boolean isNew) implements Result {}
 
     record RolePut(Role role, boolean isNew) implements Result {}
 
     /**
-     * Nothing changed.
+     * The change was rejected, and no user or role was modified.
      *
-     * @param status of the HTTP answer
-     * @param message in etcd's words
+     * @param status the HTTP status of the response
+     * @param message etcd's error message
      */
     record Refused(int status, String message) implements Result {}
   }

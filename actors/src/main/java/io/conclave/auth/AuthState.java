@@ -15,12 +15,13 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Users, roles and whether they count: an immutable value, the same on all members. What a request
- * changes, and every refusal, is decided here, in the order of etcd's checks (spec v2-auth §2 to
- * §4).
+ * The users, the roles and whether authentication is enabled: an immutable value that is the same
+ * on all members. {@link #apply} decides the effect or the rejection of every change, in the order
+ * of etcd's checks (spec v2-auth §2 to §4).
  *
- * @param hasBegun false until the first change, even a failed one: there is nothing to store
- * @param switches how often authentication was switched on or off
+ * @param hasBegun false until the first change, even a failed one; until then there is nothing to
+ *     store
+ * @param switches the number of times that authentication was enabled or disabled
  * @see "etcd 2.3.8 etcdserver/auth/auth.go"
  */
 public record AuthState(
@@ -29,14 +30,14 @@ public record AuthState(
     boolean isEnabled,
     NavigableMap<Bytes, User> usersByName,
     NavigableMap<Bytes, Role> rolesByName) {
-  /** Nobody has ever changed anything. */
+  /** The initial state, before any change. */
   public static final AuthState NONE =
       new AuthState(false, 0, false, new TreeMap<>(), new TreeMap<>());
 
-  /** What a name costs beside its length, roughly. */
+  /** Estimated heap cost of a name in addition to its length, in bytes. */
   static final int OVERHEAD_BYTES = 64;
 
-  /** The directories and the switch that etcd creates with the first write. */
+  /** The steps by which etcd creates its auth directories and the switch, on the first write. */
   private static final List<Step> FIRST_STEPS = Collections.nCopies(4, Step.CREATED);
 
   private static final Role ROOT_ROLE = Role.of(Role.ROOT, Permissions.EVERYTHING);
@@ -47,9 +48,9 @@ public record AuthState(
   }
 
   /**
-   * The state of a snapshot.
+   * Rebuilds the state that was saved in a snapshot.
    *
-   * @param switches as {@link #switches} told
+   * @param switches the saved value of {@link #switches}
    */
   public static AuthState of(
       boolean enabled, long switches, Collection<User> users, Collection<Role> roles) {
@@ -60,7 +61,10 @@ public record AuthState(
     return new AuthState(true, switches, enabled, usersByName, rolesByName);
   }
 
-  /** What etcd does to its store for a change: all but failures move the store index by one. */
+  /**
+   * An operation that etcd performs on its store for a change. Each successful one advances the
+   * store index by one.
+   */
   public enum Step {
     CREATED,
     UPDATED,
@@ -69,7 +73,9 @@ public record AuthState(
     DELETE_FAILED
   }
 
-  /** What one change did. */
+  /**
+   * The outcome of one change: the new state, the result for the client, and the store operations.
+   */
   public record Applied(AuthState after, Result result, List<Step> steps) {}
 
   public Applied apply(AuthChange change) {
@@ -98,24 +104,24 @@ public record AuthState(
     return Optional.ofNullable(usersByName.get(name)).map(User::withRootRole);
   }
 
-  /** The role {@code root} always exists. */
+  /** Looks up a role. The role {@code root} always exists. */
   public Optional<Role> role(Bytes name) {
     return name.equals(Role.ROOT)
         ? Optional.of(ROOT_ROLE)
         : Optional.ofNullable(rolesByName.get(name));
   }
 
-  /** All that are stored, by name. */
+  /** Returns all users as they are stored, sorted by name. */
   public Collection<User> users() {
     return usersByName.values();
   }
 
-  /** All that are stored, by name, which {@code root} is not. */
+  /** Returns the stored roles, sorted by name. The role {@code root} is not stored. */
   public Collection<Role> roles() {
     return rolesByName.values();
   }
 
-  /** What it takes of the heap, roughly. */
+  /** Returns the estimated heap size of this state, in bytes. */
   public long bytes() {
     return users().stream().mapToLong(User::bytes).sum()
         + roles().stream().mapToLong(Role::bytes).sum();
@@ -262,7 +268,7 @@ public record AuthState(
   }
 
   /**
-   * @param forGuests they may go on doing everything until somebody takes that from them
+   * @param forGuests whether to create a guest role with full access, if there is none yet
    */
   private Applied enable(boolean forGuests) {
     if (isEnabled) {
@@ -285,12 +291,12 @@ public record AuthState(
         : refused(409, "auth: already disabled");
   }
 
-  /** Refused before anything was asked of the store. */
+  /** Rejects a change that etcd rejects before it accesses its store. */
   private Applied refused(int status, String message) {
     return new Applied(this, new Result.Refused(status, message), List.of());
   }
 
-  /** The store itself refused, which is prepared for writes by then. */
+  /** Rejects a change that fails in etcd's store, which has been initialized for auth by then. */
   private Applied failed(Step step, int status, String message) {
     AuthState after = new AuthState(true, switches, isEnabled, usersByName, rolesByName);
     return new Applied(after, new Result.Refused(status, message), steps(step));

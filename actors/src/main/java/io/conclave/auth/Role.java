@@ -6,21 +6,21 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * A named set of patterns of keys that may be read or written (spec v2-auth §4).
+ * A named set of key patterns that may be read or written (spec v2-auth §4).
  *
- * @param grant what stood beside the permissions when the role was created, always empty: etcd
- *     stores and shows it until the first update
- * @param revoke likewise
+ * @param grant the {@code grant} field of the request that created the role. It never contains a
+ *     pattern, but etcd stores and returns it until the first update
+ * @param revoke the {@code revoke} field of that request, kept for the same reason
  */
 public record Role(Bytes name, Permissions permissions, Permissions grant, Permissions revoke) {
-  /** Whoever has it may do everything. */
+  /** Name of the role that may do everything. */
   public static final Bytes ROOT = Bytes.utf8("root");
 
-  /** What requests without credentials may do. */
+  /** Name of the role that applies to requests without credentials. */
   public static final Bytes GUEST = Bytes.utf8("guest");
 
   /**
-   * Names or patterns as JSON has them, where {@code null} is another value than an empty array.
+   * A JSON list of names or patterns, in which {@code null} differs from an empty array.
    *
    * @param given false for {@code null}
    */
@@ -39,7 +39,9 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
       return list.isEmpty();
     }
 
-    /** Each once, in order, as etcd writes what it has changed. */
+    /**
+     * Returns a sorted copy without duplicates, which is how etcd stores a list after an update.
+     */
     TreeSet<Bytes> sorted() {
       return new TreeSet<>(list);
     }
@@ -50,9 +52,10 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
   }
 
   /**
-   * Patterns of keys: one that ends in {@code *} stands for all that begins with what is before it.
+   * The key patterns that may be read and written. A pattern that ends in {@code *} matches every
+   * key with the preceding prefix.
    *
-   * @param given false if there is no such object at all
+   * @param given false if the JSON had no such object at all
    */
   public record Permissions(boolean given, Names read, Names write) {
     public static final Permissions ABSENT = new Permissions(false, Names.NULL, Names.NULL);
@@ -64,7 +67,7 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
       return read.isEmpty() && write.isEmpty();
     }
 
-    /** How many, for reading and for writing. */
+    /** Returns the number of read patterns plus the number of write patterns. */
     public int patterns() {
       return read.list().size() + write.list().size();
     }
@@ -78,12 +81,12 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
     return new Role(name, permissions, Permissions.ABSENT, Permissions.ABSENT);
   }
 
-  /** How many it has. */
+  /** Returns the number of read patterns plus the number of write patterns. */
   public int patterns() {
     return permissions.patterns();
   }
 
-  /** What its patterns allow, as v3 has it. */
+  /** Returns the role's read or write patterns as v3 key ranges. */
   public Stream<Scope> scopes(boolean write) {
     return patterns(write).stream().filter(pattern -> !pattern.isEmpty()).map(Scope::of);
   }
@@ -102,7 +105,7 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
     return false;
   }
 
-  /** An empty pattern, on which etcd fails, matches nothing. */
+  /** Matches a key against one pattern. An empty pattern, on which etcd fails, matches nothing. */
   private static boolean matches(Bytes pattern, Bytes key, boolean recursive) {
     int last = pattern.length() - 1;
     if (last < 0) {

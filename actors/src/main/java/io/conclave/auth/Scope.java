@@ -7,27 +7,25 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The keys that a pattern allows, as v3 names them: {@code /a/*} is the range from {@code /a/} to
- * {@code /a0}. Roles keep what v2 has no pattern for among their patterns, too, in a form that no
- * text has.
+ * The keys that a permission pattern covers, as a v3 key range: {@code /a/*} is the range from
+ * {@code /a/} to {@code /a0}. A range that no v2 pattern can express is also stored among a role's
+ * patterns, in a binary form that is never valid text.
  *
- * @param end the first key that is not meant; empty for {@code key} alone, a NUL for no end
+ * @param end the exclusive end of the range; empty for {@code key} alone, a single NUL for no end
  */
 public record Scope(Bytes key, Bytes end) {
   private static final Bytes NUL = Bytes.adopt(new byte[1]);
   private static final Bytes STAR = Bytes.utf8("*");
 
-  /** Begins a range among patterns; UTF-8 has no such byte. */
+  /** First byte of a binary range pattern. It never occurs in UTF-8. */
   private static final byte RANGE = (byte) 0xFF;
 
-  /** Whether v2 can't write this pattern. */
+  /** Returns whether {@code pattern} is a binary range, which v2 cannot express. */
   public static boolean isRange(Bytes pattern) {
     return !pattern.isEmpty() && pattern.at(0) == RANGE;
   }
 
-  /**
-   * @param pattern not empty
-   */
+  /** Returns the keys that {@code pattern} covers. The pattern must not be empty. */
   public static Scope of(Bytes pattern) {
     if (isRange(pattern)) {
       int keyAt = 1 + Integer.BYTES;
@@ -41,17 +39,17 @@ public record Scope(Bytes key, Bytes end) {
     return new Scope(prefix.isEmpty() ? NUL : prefix, behind(prefix));
   }
 
-  /** {@code key} and all that begins with it. */
+  /** Returns the range of all keys with the prefix {@code key}, including that key. */
   static Scope below(Bytes key) {
     return new Scope(key, behind(key));
   }
 
-  /** {@code key} alone, as a range. */
+  /** Returns the range that contains only {@code key}. */
   static Scope only(Bytes key) {
     return new Scope(key, key.concat(NUL));
   }
 
-  /** The pattern that allows the same, as roles keep it. */
+  /** Returns the equivalent pattern, in the form in which roles store it. */
   public Bytes pattern() {
     if (!isRange(key)) {
       if (end.isEmpty() && !endsWithStar(key)) {
@@ -71,7 +69,7 @@ public record Scope(Bytes key, Bytes end) {
     return !text.isEmpty() && text.at(text.length() - 1) == '*';
   }
 
-  /** The first key behind all that begin with {@code prefix}. */
+  /** Returns the first key after all keys with this prefix, or NUL if there is none. */
   private static Bytes behind(Bytes prefix) {
     for (int last = prefix.length() - 1; last >= 0; last--) {
       int next = Byte.toUnsignedInt(prefix.at(last)) + 1;
@@ -87,13 +85,13 @@ public record Scope(Bytes key, Bytes end) {
   }
 
   /**
-   * Whether each key of a range is in one of {@code allowed}, which may follow each other: as etcd
-   * 3.4 judges it.
+   * Returns whether the union of {@code allowed} covers this whole range. Adjacent ranges combine,
+   * as in etcd 3.4.
    */
   boolean isIn(List<Scope> allowed) {
     List<Scope> inOrder = new ArrayList<>(allowed);
     inOrder.sort(Comparator.comparing(Scope::key));
-    Bytes next = key; // all before it is allowed
+    Bytes next = key; // all keys of the range before this one are covered
     for (Scope each : inOrder) {
       if (each.key.compareTo(next) > 0) {
         return false;

@@ -6,23 +6,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Somebody with a password and roles (spec v2-auth §3).
+ * A user account with a password and roles (spec v2-auth §3).
  *
- * @param passwordHash by bcrypt, with its salt; never shown. A random secret follows a hash that a
- *     client has computed.
- * @param roles names of roles, which need not exist
+ * @param passwordHash the salted bcrypt hash, which is never exposed. If the client computed the
+ *     hash, a random secret is appended to it
+ * @param roles the names of the user's roles, which need not exist
  */
 public record User(Bytes name, Bytes passwordHash, Names roles) {
   private static final int BCRYPT_BYTES = 60;
 
-  /** The user without whom authentication can't be switched on. */
+  /** Name of the user that must exist before authentication can be enabled. */
   public static final Bytes ROOT = Role.ROOT;
 
   public boolean hasRole(Bytes role) {
     return roles.list().contains(role);
   }
 
-  /** {@code root} always has the role of that name, whatever is stored. */
+  /** Adds the role {@code root} to the user {@code root}, which has it whatever is stored. */
   User withRootRole() {
     if (!name.equals(ROOT) || hasRole(Role.ROOT)) {
       return this;
@@ -46,7 +46,7 @@ public record User(Bytes name, Bytes passwordHash, Names roles) {
     return passwordHash.slice(0, Math.min(passwordHash.length(), BCRYPT_BYTES));
   }
 
-  /** Without the hash, which must get into no log. */
+  /** Omits the password hash, which must never be logged. */
   @Override
   public String toString() {
     return "User[" + name.utf8() + "]";

@@ -5,11 +5,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How much of the way from the key space to the hub is taken; shared by {@link WatchFeed} and
- * {@link WatcherHub}.
+ * Counts and limits the events that are in transit from the key space to the hub. It is shared by
+ * {@link WatchFeed}, which adds events, and {@link WatcherHub}, which removes them.
  */
 public final class WatchBacklog {
-  /** As much as the history remembers of the same events, unless it is set otherwise. */
+  /** Maximum size of the waiting events, in bytes; the same as the history's default limit. */
   static final long BYTES_MAX = 32 << 20;
 
   private final int eventsMax;
@@ -19,36 +19,38 @@ public final class WatchBacklog {
   private volatile boolean watched = true;
 
   /**
-   * @param eventsMax that may wait for the hub; one batch that is larger still passes if nothing
-   *     else waits
+   * @param eventsMax the number of events that may wait for the hub; a larger batch is still
+   *     accepted if nothing else waits
    */
   public WatchBacklog(int eventsMax) {
     this.eventsMax = eventsMax;
   }
 
   /**
-   * Called by the hub, with true before it reads the tree for a new watch. So either that tree has
-   * what is being applied, or whoever published it sees here that the hub must be told.
+   * Records whether any watch exists. The hub passes true before it reads the tree for a new watch.
+   * So either that tree contains the events being applied, or their publisher sees the flag and
+   * sends them to the hub.
    */
   void watched(boolean byAnybody) {
     watched = byAnybody;
   }
 
-  /** False if the hub has nobody to tell of what has just been published. */
+  /** Returns false if the hub has no watchers, so that new events need not be sent to it. */
   boolean isWatched() {
     return watched;
   }
 
-  /** Events that wait for the hub. */
+  /** Returns the number of events that wait for the hub. */
   public int events() {
     return events.get();
   }
 
   /**
-   * False if there is no room.
+   * Reserves space for a batch of events. Returns false if the backlog is full or broken.
    *
-   * @param bytesMax that may wait then; what could still be sent in fewer bytes has to fit even
-   *     where nothing waits
+   * @param bytesMax the limit on the waiting bytes, including this batch. A limit below {@link
+   *     #BYTES_MAX} applies even if nothing else waits, because the caller can still shrink the
+   *     batch
    */
   boolean enter(int more, long moreBytes, long bytesMax) {
     boolean full = events.get() + more > eventsMax || bytes.get() + moreBytes > bytesMax;
@@ -66,14 +68,15 @@ public final class WatchBacklog {
   }
 
   /**
-   * True for the first time since it was mended: the hub has to be told. One step, since the hub
-   * mends on a thread of its own: a break that nobody tells it of would last for ever.
+   * Marks the backlog as broken. Returns true for the first call since {@link #mend}, and the
+   * caller must then notify the hub. This is atomic because the hub resets the flag on another
+   * thread, and a break that it is not notified of would last for ever.
    */
   boolean breakOff() {
     return !broken.getAndSet(true);
   }
 
-  /** What is applied from now on is sent again. */
+  /** Clears the broken flag, so that events are accepted again. */
   void mend() {
     broken.set(false);
   }

@@ -5,19 +5,19 @@ import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The way from the key space to the hub: bounded, so that a hub that can't follow neither makes
- * applying wait nor lets its mailbox grow.
+ * Sends applied events from the key space to the {@link WatcherHub}. The backlog is bounded, so
+ * that a slow hub neither blocks the apply loop nor lets its mailbox grow.
  *
- * <p>When too much waits, what comes next is not sent. The hub is told once that it misses
- * something; when it gets there it ends all watches and goes on from the published tree. Clients
- * then ask again with their next index, and the history answers them.
+ * <p>When the backlog is full, further events are dropped, and the hub is notified once. When it
+ * reaches that notification, it ends all watches and continues from the published tree. Clients
+ * then watch again from their next index, and are served from the history.
  */
 public final class WatchFeed {
   private final ActorRef<WatcherHub.Command> hub;
   private final WatchBacklog backlog;
 
   /**
-   * @param backlog the one that the hub was made with
+   * @param backlog the same instance that the hub was created with
    */
   public WatchFeed(ActorRef<WatcherHub.Command> hub, WatchBacklog backlog) {
     this.hub = hub;
@@ -25,15 +25,16 @@ public final class WatchFeed {
   }
 
   /**
-   * Hands events to the hub. Called by the one who publishes the tree, after publishing the one
-   * that holds these events and before answering whoever caused them, so that nobody who knows of
-   * an event can still be told of it by a new watch. Without watches nobody is woken.
+   * Sends events to the hub, unless there are no watches. The publisher of the tree must call this
+   * after publishing the tree that contains the events, and before responding to the clients that
+   * caused them. That way a client that knows of an event never receives it from a new watch.
    */
   public void publish(List<LiveEvent> events) {
     if (events.isEmpty() || !backlog.isWatched()) {
       return;
     }
-    // What a removal took away is the first to be left out: one large directory would fill it all.
+    // If space is short, omit the removed subtrees first: one large directory could fill the
+    // backlog.
     if (!isSent(events, WatchBacklog.BYTES_MAX / 2)
         && !isSent(events.stream().map(LiveEvent::asPast).toList(), WatchBacklog.BYTES_MAX)) {
       breakOff();
@@ -49,7 +50,7 @@ public final class WatchFeed {
     return hasRoom;
   }
 
-  /** Events will be missing from now on: all watches end, and clients ask again. */
+  /** Notifies the hub that events are lost, so that all watches end and clients watch again. */
   public void breakOff() {
     if (backlog.isWatched() && backlog.breakOff()) {
       hub.tell(WatcherHub.Missed.EVENTS);

@@ -3,12 +3,12 @@ package io.conclave.watch;
 import io.conclave.keyspace.tree.KeyPath;
 
 /**
- * What a watcher waits for (spec v2-keys §13).
+ * The parameters of a v2 watch (spec v2-keys §13).
  *
- * @param waitIndex first index of interest, unsigned; 0 for "from now on"
- * @param recursive what is below it, too
- * @param hidden also what begins with an underscore there
- * @param stream keep delivering after the first event
+ * @param waitIndex the first index of interest, unsigned; 0 for "from now on"
+ * @param recursive whether keys below {@code key} match too
+ * @param hidden whether hidden keys below it, whose names begin with an underscore, match too
+ * @param stream whether to keep delivering after the first event
  */
 public record WatchQuery(
     KeyPath key, boolean recursive, boolean hidden, boolean stream, long waitIndex) {}

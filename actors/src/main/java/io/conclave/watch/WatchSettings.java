@@ -5,14 +5,16 @@ import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
 
 /**
- * Limits of watching; each is explained at its key in {@code reference.conf}.
+ * The limits on v2 watches. {@code reference.conf} explains each of them.
  *
- * @param watchersMax registered at one time
- * @param backlogEventsMax applied events that wait for the hub
+ * @param watchersMax the maximum number of watchers registered at one time
+ * @param backlogEventsMax the maximum number of applied events that may wait for the hub
  */
 public record WatchSettings(int watchersMax, int backlogEventsMax) {
 
   /**
+   * Reads and checks the settings under {@code conclave.watch}.
+   *
    * @param root the whole configuration
    * @throws InvalidSettings naming every bad key
    */

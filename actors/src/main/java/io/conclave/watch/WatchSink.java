@@ -3,17 +3,21 @@ package io.conclave.watch;
 import io.conclave.keyspace.tree.KeyEvent;
 import java.util.List;
 
-/** Where a watcher's events go; called by the hub only, never blocks. */
+/** Receives the events of one watch. Only the hub calls it, and no method may block. */
 public interface WatchSink {
   /**
-   * What the history holds for a watch that begins in the past, oldest first. Called once at most,
-   * before {@link #offer}. The history bounds it, so that it is taken whole.
+   * Receives the matching events from the history, oldest first, for a watch that begins in the
+   * past. Called at most once, before {@link #offer}. The sink must accept the whole list, whose
+   * size the history bounds.
    */
   void past(List<KeyEvent> events);
 
-  /** False if the queue is full or the reader has gone: the hub then forgets the watcher. */
+  /**
+   * Queues an event. Returns false if the queue is full or the client has gone; the hub then
+   * removes the watcher.
+   */
   boolean offer(KeyEvent event);
 
-  /** No event follows; what was offered is still delivered. */
+  /** Ends the watch. Events that were already queued are still delivered. */
   void complete();
 }

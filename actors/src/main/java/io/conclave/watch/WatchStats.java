@@ -1,11 +1,11 @@
 package io.conclave.watch;
 
 /**
- * Published by the hub for statistics and metrics.
+ * The counters that the hub publishes for statistics and metrics.
  *
- * @param watchers registered now; one that is served from history never counts
- * @param slow ended since the hub started because their reader fell behind
- * @param refused not registered since the hub started, because there were too many
+ * @param watchers the watchers registered now; a watch served from the history alone never counts
+ * @param slow the watches ended because their client fell behind, since the hub started
+ * @param refused the watches rejected because there were too many, since the hub started
  */
 public record WatchStats(int watchers, long slow, long refused) {
   public static final WatchStats NONE = new WatchStats(0, 0, 0);

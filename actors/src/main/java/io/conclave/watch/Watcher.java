@@ -2,14 +2,14 @@ package io.conclave.watch;
 
 import io.conclave.keyspace.tree.LiveEvent;
 
-/** A registered watcher; two of them are never equal, whatever they watch. */
+/** A watch that is registered with the hub. Instances are compared by identity. */
 final class Watcher {
   private final WatchQuery query;
   private final WatchSink sink;
   private final long first;
 
   /**
-   * @param first events below this store index are not for it
+   * @param first the lowest store index whose events this watcher receives
    */
   Watcher(WatchQuery query, WatchSink sink, long first) {
     this.query = query;
@@ -25,7 +25,7 @@ final class Watcher {
     return sink;
   }
 
-  /** Whether it is to be told of an event that did not come too early for it. */
+  /** Returns whether the event matches the query and is not before the watcher's first index. */
   boolean isConcernedBy(LiveEvent live) {
     return Long.compareUnsigned(first, live.event().index()) <= 0
         && live.concerns(query.key(), query.recursive(), query.hidden());

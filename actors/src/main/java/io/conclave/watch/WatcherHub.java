@@ -23,16 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves all watches of this member: scans the history of the published tree and registers the
- * watcher in one step, so that nothing falls in between, and passes applied events on to the
- * bounded queues of the registered ones.
+ * The actor that serves all v2 watches of this member. It scans the history of the published tree
+ * and registers a watcher in one step, so that no event is missed, and forwards applied events to
+ * the bounded queues of the registered watchers.
  *
- * <p>It has a life of its own beside the Raft subtree: nothing waits for it, and when it fails it
- * starts again without watchers, whose bodies end properly. However a watch ends, what was offered
- * before is still delivered, then the body ends (divergences 5 and 6).
+ * <p>It runs outside the Raft subtree, and nothing waits for it. After a failure it restarts
+ * without watchers, whose response bodies are ended properly. However a watch ends, its queued
+ * events are still delivered before the body ends (divergences 5 and 6).
  *
- * <p>This one actor visits every watch below a directory that is removed, and shares its threads
- * with large reads: thousands of these delay all watches.
+ * <p>This single actor visits every watch below a removed directory, and shares its threads with
+ * large reads, so thousands of either delay all watches.
  */
 public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(WatcherHub.class);
@@ -44,21 +44,19 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   private final WatcherTable table = new WatcherTable();
   private final Map<WatchSink, Watcher> bySink = new IdentityHashMap<>();
 
-  /** Events up to here were passed on, or belong to the past of every watcher. */
+  /** Index up to which events have been forwarded, or predate every watcher. */
   private long passedOn;
 
   private long slow;
   private long refused;
 
-  /** What the hub accepts. */
+  /** The messages that the hub accepts. */
   public sealed interface Command permits WatchRequest, Publish, Missed {}
 
-  /**
-   * Events of the tree that has just been published, oldest first; sent by {@link WatchFeed} only.
-   */
+  /** The events of a newly published tree, oldest first. Only {@link WatchFeed} sends this. */
   record Publish(List<LiveEvent> events, long bytes) implements Command {}
 
-  /** What follows was too much for the backlog and is not sent. */
+  /** Notifies the hub that the events after this point were dropped. */
   enum Missed implements Command {
     EVENTS
   }
@@ -80,10 +78,12 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   }
 
   /**
-   * @param tree the published one; the key space publishes it before it sends the events that made
-   *     it
-   * @param stats is given each new count
-   * @param backlog the one that the {@link WatchFeed} to this hub is made with
+   * Creates the hub's behavior, which restarts on failure.
+   *
+   * @param tree supplies the published tree; the key space publishes a tree before it sends the
+   *     events that produced it
+   * @param stats receives the counters whenever they change
+   * @param backlog the same instance that this hub's {@link WatchFeed} is created with
    */
   public static Behavior<Command> create(
       WatchSettings settings,

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The registered watchers as a tree of the paths they watch, so that finding those of an event
- * costs a walk along its path and not a look at every watcher. Finds exactly the watchers that the
- * event {@linkplain LiveEvent#concerns concerns}.
+ * The registered watchers, indexed in a trie by the path they watch. Finding the watchers of an
+ * event costs a walk along its path instead of a scan of all watchers. It finds exactly the
+ * watchers that the event {@linkplain LiveEvent#concerns concerns}.
  */
 final class WatcherTable {
   private final Place root = new Place();
@@ -36,7 +36,7 @@ final class WatcherTable {
     remove(root, watcher, watcher.query().key().components(), 0);
   }
 
-  /** Takes all watchers out. */
+  /** Removes and returns all watchers. */
   List<Watcher> clear() {
     List<Watcher> all = new ArrayList<>(size);
     root.collect(all);
@@ -46,10 +46,10 @@ final class WatcherTable {
     return all;
   }
 
-  /** The watchers that are to be told of {@code live}, each once. */
+  /** Returns the watchers that must receive {@code live}, each once. */
   List<Watcher> matching(LiveEvent live) {
     if (live.event().refresh()) {
-      return List.of(); // without a look at every watcher: services refresh all the time
+      return List.of(); // skip the walk: services refresh all the time
     }
     List<Watcher> found = new ArrayList<>();
     Place place = root;
@@ -68,7 +68,7 @@ final class WatcherTable {
     return found;
   }
 
-  /** True if {@code place} holds nothing any more. */
+  /** Removes the watcher from this subtree. Returns true if {@code place} is empty afterwards. */
   private boolean remove(Place place, Watcher watcher, List<Bytes> names, int depth) {
     if (depth == names.size()) {
       if (place.watchers.remove(watcher)) {
@@ -83,7 +83,7 @@ final class WatcherTable {
     return place.watchers.isEmpty() && place.below.isEmpty();
   }
 
-  /** One path, and what is watched at and below it. */
+  /** A trie node: the watchers of one path, and the nodes of its children. */
   private static final class Place {
     private final Map<Bytes, Place> below = new HashMap<>(4);
     private final Set<Watcher> watchers = new LinkedHashSet<>(4);

@@ -16,32 +16,33 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
 /**
- * Asks the endpoints of a cluster over HTTP/1.1: the first that answers counts, whatever its status
- * is, and is asked first from then on. An answer is what came: redirects are not followed, nothing
- * is cached, and a request that may have changed something is never sent a second time.
+ * A blocking HTTP/1.1 client that fails over between the endpoints of a cluster. It returns the
+ * first response, whatever its status, and tries that endpoint first from then on. Redirects are
+ * not followed, nothing is cached, and a request that may have changed something is never sent
+ * twice.
  *
- * <p>For any thread; the caller's waits. A command that asks once shall be done in a tenth of a
- * second (docs/adr/0006-http-client.md).
+ * <p>Thread-safe; each call blocks the calling thread. It starts fast, because a command that sends
+ * one request should finish in a tenth of a second (docs/adr/0006-http-client.md).
  */
 public final class ClusterClient {
-  /** So many times may an answer stop for as long as it may. */
+  /** Default time limit for a whole response, as a multiple of the read timeout. */
   private static final int SILENCES_MAX = 10;
 
   private final List<MemberUrl> endpoints;
   private final Settings settings;
   private final Optional<HttpProxy> proxy;
 
-  /** Index of the endpoint that answered last. */
+  /** Index of the endpoint that responded last. */
   private volatile int preferred;
 
   /**
-   * How to ask.
+   * Timeouts, limits and credentials of a client.
    *
-   * @param connect longest wait for a connection to one address, and for the start of TLS
-   * @param silence longest wait for the next bytes of an answer; zero waits for ever
-   * @param answerBytesMax longest answer that {@link #ask} takes
-   * @param tls for {@code https} endpoints; if empty, the authorities of this machine are trusted
-   * @param credentials shown to each endpoint
+   * @param connect the timeout for connecting to one address, and for reads in the TLS handshake
+   * @param silence the read timeout while receiving a response; zero waits for ever
+   * @param answerBytesMax the largest response body that {@link #ask} accepts
+   * @param tls the context for {@code https} endpoints; if empty, this machine's CAs are trusted
+   * @param credentials the credentials to send to each endpoint
    */
   public record Settings(
       Duration connect,
@@ -50,13 +51,13 @@ public final class ClusterClient {
       Optional<SSLContext> tls,
       Optional<Credentials> credentials) {
 
-    /** Without TLS of its own, as nobody in particular. */
+    /** Returns settings with one timeout for everything, default TLS and no credentials. */
     public static Settings plain(Duration patience, int answerBytesMax) {
       return new Settings(patience, patience, answerBytesMax, Optional.empty(), Optional.empty());
     }
   }
 
-  /** Of a user, as {@code Authorization: Basic}. */
+  /** A user name and password, sent as {@code Authorization: Basic}. */
   public record Credentials(String user, String password) {
     @Override
     public String toString() {
@@ -65,12 +66,13 @@ public final class ClusterClient {
   }
 
   /**
-   * What is asked.
+   * An HTTP request.
    *
-   * @param method as it is sent
-   * @param target path and query as they are sent: {@code /v2/keys/a%2Fb?recursive=true}
-   * @param headers on top of Host, Connection, Authorization and Content-Length
-   * @throws IllegalArgumentException if a text could end its line or its word
+   * @param method the HTTP method
+   * @param target the path and query, already encoded: {@code /v2/keys/a%2Fb?recursive=true}
+   * @param headers the headers other than Host, Connection, Authorization and Content-Length
+   * @throws IllegalArgumentException if the method, the target or a header contains a character
+   *     that could break HTTP's syntax
    */
   public record Request(String method, String target, Map<String, String> headers, Bytes body) {
     public Request {
@@ -87,7 +89,7 @@ public final class ClusterClient {
       return new Request("GET", target, Map.of(), Bytes.EMPTY);
     }
 
-    /** Whether a request may be sent again when nobody knows what became of it. */
+    /** Returns whether a request with this method may be repeated when its outcome is unknown. */
     public static boolean isSafe(String method) {
       return method.equals("GET") || method.equals("HEAD");
     }
@@ -102,15 +104,15 @@ public final class ClusterClient {
   }
 
   /**
-   * What one endpoint said.
+   * The response of one endpoint.
    *
-   * @param headers by their names in small letters; several of one name joined by commas
+   * @param headers the values by lower-case name; repeated headers are joined by commas
    */
   public record Answer(MemberUrl endpoint, int status, Map<String, String> headers, Bytes body) {}
 
   /**
-   * No endpoint answered. The message says for each in one sentence why; the cause is the trouble
-   * with the last one.
+   * Signals that no endpoint responded. The message gives the reason for each endpoint; the cause
+   * is the failure of the last one.
    */
   public static final class Unanswered extends IOException {
     private static final long serialVersionUID = 1L;
@@ -122,27 +124,23 @@ public final class ClusterClient {
       this.maybeDone = maybeDone;
     }
 
-    /** For an answer that came, but does not tell what became of the request. */
+    /** Creates the exception for a response that leaves the outcome of the request unknown. */
     public static Unanswered unusable(String message) {
       return new Unanswered(message, true, null);
     }
 
-    /** Whether an endpoint may have done what was asked; false if certainly none has. */
+    /** Returns whether an endpoint may have executed the request; false if certainly none has. */
     public boolean maybeDone() {
       return maybeDone;
     }
   }
 
-  /**
-   * @param endpoints in the order in which they are asked
-   */
+  /** Creates a client that tries {@code endpoints} in the given order. */
   public ClusterClient(List<MemberUrl> endpoints, Settings settings) {
     this(endpoints, settings, Optional.empty());
   }
 
-  /**
-   * @param proxy on the way to all of them
-   */
+  /** Creates a client that reaches all endpoints through {@code proxy}, if one is given. */
   public ClusterClient(List<MemberUrl> endpoints, Settings settings, Optional<HttpProxy> proxy) {
     this.endpoints = List.copyOf(endpoints);
     this.settings = settings;
@@ -150,36 +148,37 @@ public final class ClusterClient {
   }
 
   /**
-   * Reads a whole answer.
+   * Sends a request and reads the whole response.
    *
-   * @throws Unanswered if no endpoint gave one that is complete, short enough and there in time
+   * @throws Unanswered if no endpoint returned a complete response within the size and time limits
    */
   public Answer ask(Request request) throws Unanswered {
     return ask(request, settings.silence().multipliedBy(SILENCES_MAX));
   }
 
   /**
-   * The same.
+   * Sends a request and reads the whole response, with an explicit time limit.
    *
-   * @param whole longest time that one endpoint gets for all of its answer; zero for no limit
+   * @param whole the time that each endpoint gets for its whole response; zero for no limit
    */
   public Answer ask(Request request, Duration whole) throws Unanswered {
     return first(request, Optional.empty(), whole).answer();
   }
 
-  /** Begins an answer that may be silent without limit. */
+  /** Sends a request whose response body is streamed, without a read timeout. */
   public Exchange open(Request request) throws Unanswered {
     return open(request, Duration.ZERO);
   }
 
   /**
-   * Begins an answer that may go on for hours, as a watch does. The kernel notices an endpoint that
-   * is gone within a minute.
+   * Sends a request whose response body is streamed and may last for hours, as a watch does. TCP
+   * keep-alive detects a vanished endpoint within a minute.
    *
-   * @param silence longest wait for more of its body, after which a read fails with a {@link
+   * @param silence the read timeout for the body, after which a read fails with a {@link
    *     java.net.SocketTimeoutException}; zero waits for ever
-   * @return to be closed by the caller, on any thread; that ends a read, too
-   * @throws Unanswered if no endpoint began one
+   * @return the open exchange, which the caller must close; closing it from any thread aborts a
+   *     read
+   * @throws Unanswered if no endpoint began a response
    */
   public Exchange open(Request request, Duration silence) throws Unanswered {
     return first(request, Optional.of(silence), Duration.ZERO);

@@ -9,37 +9,39 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * How a cluster is, in a sentence, and what to do about what is wrong, a sentence each. {@code
- * conclavectl doctor} and {@code /ui} say the same.
+ * An assessment of a cluster's health for operators: a one-sentence summary, and one sentence of
+ * advice for each problem. Both {@code conclavectl doctor} and {@code /ui} display it.
  *
- * @param state of the cluster as a whole
- * @param headline how many members are reachable, and how many more may fail
- * @param findings the most urgent first
+ * @param state the state of the cluster as a whole
+ * @param headline a sentence on how many members are reachable, and how many more may fail
+ * @param findings the problems with their remedies, the most urgent first
  */
 public record Diagnosis(State state, String headline, List<String> findings) {
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(30);
   private static final double SYNC_SECONDS_MAX = 0.05;
 
-  /** Fewer say little: the first ones after a start are slow on any disk. */
+  /** Minimum number of syncs for judging a disk. The first after a start are slow on any disk. */
   private static final double SYNCS_MIN = 200;
 
   private static final double FULL = 0.8;
   private static final double LAG_MAX = 1000;
 
-  /** What an operator wants to know first. */
+  /** The overall health of a cluster. */
   public enum State {
-    /** Another member may fail. */
+    /** The cluster tolerates the failure of another member, or consists of a single running one. */
     HEALTHY,
-    /** All works, but one more failure ends that. */
+    /** The cluster works, but one more failure loses the quorum. */
     AT_RISK,
-    /** Writes fail. */
+    /** The cluster has no quorum or no leader, so writes fail. */
     DOWN
   }
 
   /**
-   * @param members all of the cluster
-   * @param reachable ids of those that are known to run, whether they answer here or not
+   * Diagnoses a cluster.
+   *
+   * @param members a report for every member of the cluster
+   * @param reachable the ids of the members known to be running, even if they do not respond here
    */
   public static Diagnosis of(List<MemberReport> members, Set<String> reachable) {
     var findings = new ArrayList<String>();
@@ -184,13 +186,13 @@ public record Diagnosis(State state, String headline, List<String> findings) {
     }
   }
 
-  /** How many changes a member has not applied that another one has; 0 if it tells nothing. */
+  /** Returns how many entries {@code member} is behind the most advanced member; 0 if unknown. */
   public static double lag(MemberReport member, List<MemberReport> members) {
     double newest = members.stream().mapToDouble(one -> one.applied().orElse(0)).max().orElse(0);
     return newest - member.applied().orElse(newest);
   }
 
-  /** As JSON names it. */
+  /** Returns the state as it is written in JSON, such as {@code at risk}. */
   public String stateName() {
     return state.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

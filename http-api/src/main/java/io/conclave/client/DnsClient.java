@@ -20,15 +20,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Asks name servers where a service is (SRV, RFC 2782). The JDK's own client does not say whether
- * an answer is whole, and a founder that took a part of its cluster for all would found another. It
- * does not know the search list either. For one thread.
+ * Looks up DNS SRV records (RFC 2782). The JDK's own client does not report whether a response is
+ * complete, and a founder that mistook part of its cluster for all of it would found a different
+ * cluster. The JDK's client also ignores the search list. Not thread-safe.
  */
 final class DnsClient {
   private static final int SRV = 33;
   private static final int INTERNET = 1;
 
-  /** The size of datagrams that we take, in the form of a record (RFC 6891). */
+  /** The EDNS record that announces the datagram size this client accepts (RFC 6891). */
   private static final byte[] LARGE_DATAGRAMS = {0, 0, 41, 4, (byte) 0xd0, 0, 0, 0, 0, 0, 0};
 
   private static final int HEAD_BYTES = 12;
@@ -45,13 +45,13 @@ final class DnsClient {
 
   private final ResolvConf settings;
 
-  /** The one that answered last is the first. */
+  /** The name servers, starting with the one that responded last. */
   private final List<InetSocketAddress> servers;
 
-  /** One place where a service is. */
+  /** The host and port of one SRV record. */
   record Target(String host, int port) {}
 
-  /** All name servers refused to tell, at once: none of them serves that name. */
+  /** Signals that every name server responded with REFUSED: none of them serves that name. */
   private static final class Refused extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -66,13 +66,14 @@ final class DnsClient {
   }
 
   /**
-   * All places of services that belong together, of each in no order. The first domain that has any
-   * of them counts for all. Where one is known, another that all name servers refuse to tell about
-   * is not there: dnsmasq refuses what is not in its list.
+   * Looks up the SRV records of related services, in no particular order. The first search domain
+   * that has records for any of the services is used for all. If one service is found, another that
+   * all name servers refuse counts as absent, because dnsmasq refuses names that are not in its
+   * list.
    *
-   * @param services in one domain, each with as many dots
-   * @return for each an empty list if there is no such service
-   * @throws IOException if that can't be told, or not all of them
+   * @param services names in the same domain, each with the same number of dots
+   * @return one list for each service, empty if that service does not exist
+   * @throws IOException if the records cannot be determined, or not completely
    */
   List<List<Target>> find(List<String> services) throws IOException {
     List<List<String>> names = services.stream().map(settings::candidates).toList();
@@ -143,8 +144,9 @@ final class DnsClient {
   }
 
   /**
-   * A whole answer. Whoever does not ask for large datagrams gets three records of Consul, and no
-   * word that there are more; some old servers don't know what that is.
+   * Returns a complete response. The query uses EDNS, because without it Consul returns three
+   * records and does not flag the truncation. It is repeated without EDNS for old servers that
+   * reject it.
    */
   private ByteBuffer exchange(InetSocketAddress server, byte[] question) throws IOException {
     ByteBuffer answer = exchange(server, question, true);
@@ -158,7 +160,8 @@ final class DnsClient {
       throws IOException {
     byte[] tail = extended ? LARGE_DATAGRAMS : new byte[0];
     ByteBuffer query = ByteBuffer.allocate(HEAD_BYTES + question.length + tail.length);
-    query.putShort((short) new SecureRandom().nextInt()).putShort((short) 0x0100); // recursive
+    // recursion desired
+    query.putShort((short) new SecureRandom().nextInt()).putShort((short) 0x0100);
     query.putShort((short) 1).putInt(0).putShort((short) (extended ? 1 : 0));
     query.put(question).put(tail);
     ByteBuffer answer = byDatagram(server, query.array(), question);
@@ -218,7 +221,7 @@ final class DnsClient {
     }
   }
 
-  /** Whether it is an answer to this question, and not to an earlier one or a guess. */
+  /** Returns whether the message responds to this query, and is neither stale nor spoofed. */
   private static boolean answers(ByteBuffer answer, byte[] query, byte[] question) {
     int end = HEAD_BYTES + question.length;
     return answer.remaining() >= HEAD_BYTES
@@ -248,11 +251,11 @@ final class DnsClient {
         int type = answer.getShort();
         answer.position(answer.position() + 6); // class and time to live
         int end = Short.toUnsignedInt(answer.getShort()) + answer.position();
-        if (type == SRV) { // an alias may come before
+        if (type == SRV) { // a CNAME may come first
           answer.getInt(); // priority and weight
           int port = Short.toUnsignedInt(answer.getShort());
           String host = name(answer);
-          if (!host.isEmpty()) { // else the service is decidedly not there
+          if (!host.isEmpty()) { // an empty target means "no such service"
             targets.add(new Target(host, port));
           }
         }
@@ -264,7 +267,7 @@ final class DnsClient {
     return targets;
   }
 
-  /** Reads a name, of which the end may stand further up in the message. */
+  /** Reads a domain name, whose suffix may be a compression pointer to an earlier offset. */
   private static String name(ByteBuffer message) {
     var name = new StringBuilder();
     int behind = -1;

@@ -33,14 +33,17 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /**
- * One request and its answer, on a connection of their own (RFC 9112). For one thread, but for
- * {@link #close}.
+ * One HTTP/1.1 request of a {@link ClusterClient} and its response, on a connection of their own
+ * (RFC 9112). Not thread-safe, except for {@link #close}.
  */
 public final class Exchange implements AutoCloseable {
   private static final int HEAD_BYTES_MAX = 64 << 10;
   private static final int CHUNK_LINE_BYTES_MAX = 4 << 10;
 
-  /** With TLS 1.3 a client has shown itself before it hears what the server thinks of that. */
+  /**
+   * Hint added to errors: in TLS 1.3 a client finishes its handshake before it learns whether the
+   * server accepts its certificate.
+   */
   private static final String NOT_TAKEN =
       " (if the server has ended the connection, it may want a client's certificate, or another)";
 
@@ -51,7 +54,7 @@ public final class Exchange implements AutoCloseable {
   private Socket socket = new Socket(Proxy.NO_PROXY);
   private final Duration wholeLimit;
 
-  /** Done when it has ended: true if that was for want of time. */
+  /** Completes when the exchange ends, which closes the socket: true if it timed out. */
   private final CompletableFuture<Boolean> over = new CompletableFuture<>();
 
   private boolean sent;
@@ -61,7 +64,7 @@ public final class Exchange implements AutoCloseable {
   private Bytes whole = Bytes.EMPTY;
 
   /**
-   * @param whole how long it may take until {@link #readWhole} returns; zero for no limit
+   * @param whole the time limit from {@link #send} until {@link #readWhole} returns; zero for none
    */
   Exchange(
       MemberUrl endpoint,
@@ -74,7 +77,7 @@ public final class Exchange implements AutoCloseable {
     this.wholeLimit = whole;
   }
 
-  /** Returns with the head of the answer. */
+  /** Connects, sends the request, and returns once the response head has been read. */
   void send(Request request) throws IOException {
     if (!wholeLimit.isZero()) {
       over.completeOnTimeout(true, wholeLimit.toNanos(), TimeUnit.NANOSECONDS);
@@ -86,7 +89,10 @@ public final class Exchange implements AutoCloseable {
     }
   }
 
-  /** Who sends a byte now and then is not silent, and never done: a connection may end for that. */
+  /**
+   * Reports a failure as a timeout if the overall time limit closed the connection. That limit
+   * stops a server that trickles bytes, which the read timeout would never catch.
+   */
   private IOException inTime(IOException failed) {
     return over.getNow(false) ? new SocketTimeoutException("the answer takes too long") : failed;
   }
@@ -111,12 +117,12 @@ public final class Exchange implements AutoCloseable {
     }
   }
 
-  /** Whether the endpoint may have received the request. */
+  /** Returns whether the endpoint may have received the request. */
   boolean sent() {
     return sent;
   }
 
-  /** From now on reads wait this long; for ever if it is zero. */
+  /** Prepares for a streamed body: sets the read timeout (zero for none) and enables keep-alive. */
   void goOn(Duration silence) throws IOException {
     socket.setSoTimeout(millis(silence));
     KeepAlive.on(socket);
@@ -137,12 +143,12 @@ public final class Exchange implements AutoCloseable {
     close();
   }
 
-  /** What {@link #readWhole} read. */
+  /** Returns the response that {@link #readWhole} has read. */
   ClusterClient.Answer answer() {
     return new ClusterClient.Answer(endpoint, status, Map.copyOf(headers), whole);
   }
 
-  /** Who answers. */
+  /** Returns the endpoint that responds. */
   public MemberUrl endpoint() {
     return endpoint;
   }
@@ -151,14 +157,14 @@ public final class Exchange implements AutoCloseable {
     return status;
   }
 
-  /** The value of a header, several of one name joined by commas. */
+  /** Returns the value of a response header; repeated headers are joined by commas. */
   public Optional<String> header(String name) {
     return Optional.ofNullable(headers.get(name.toLowerCase(Locale.ROOT)));
   }
 
   /**
-   * The body without its chunks. A read gives what there is and waits only for the first byte; it
-   * fails if the answer ends before its time.
+   * Returns the response body, with chunked encoding removed. A read blocks only until the first
+   * byte is available, and fails if the response is truncated.
    */
   public InputStream body() {
     return body;
@@ -174,11 +180,11 @@ public final class Exchange implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException broken) {
-      // Then nothing is left to release.
+      // Nothing is left to release.
     }
   }
 
-  /** The first address of the host that accepts counts: "localhost" may have two. */
+  /** Connects to the first address of the host that accepts: "localhost" may have two. */
   private void connect() throws IOException {
     MemberUrl first = proxy.isPresent() ? proxy.get().url() : endpoint;
     if (first.portNumber().isEmpty()) {
@@ -200,9 +206,9 @@ public final class Exchange implements AutoCloseable {
       }
     }
     socket.setTcpNoDelay(true);
-    Socket connected = socket; // below TLS, which reads until it has a whole record
+    Socket connected = socket; // the raw socket: TLS blocks until it has a whole record
     over.thenRun(
-        new Runnable() { // see ClusterClient
+        new Runnable() { // no lambda, to start fast: see ClusterClient
           @Override
           public void run() {
             close(connected);
@@ -220,7 +226,7 @@ public final class Exchange implements AutoCloseable {
     }
   }
 
-  /** Has the proxy pass on what it can't read. */
+  /** Opens a CONNECT tunnel through the proxy, for TLS to the endpoint. */
   private void openTunnel(HttpProxy through) throws IOException {
     String to = endpoint.hostPort();
     var head = new StringBuilder(256);
@@ -228,7 +234,7 @@ public final class Exchange implements AutoCloseable {
     line(head, "Host", to);
     showTo(through, head);
     socket.getOutputStream().write(head.append("\r\n").toString().getBytes(ISO_8859_1));
-    in = socket.getInputStream(); // without a buffer: what follows is for TLS
+    in = socket.getInputStream(); // unbuffered: the bytes that follow belong to TLS
     readHead();
     if (status / 100 != 2) {
       throw new IOException(through.url() + " does not connect to " + to + ": status " + status);
@@ -257,9 +263,10 @@ public final class Exchange implements AutoCloseable {
   }
 
   /**
-   * A server may answer before it has read all, and then break off: the answer counts.
+   * Writes the request. A failure is returned instead of thrown, because a server may respond and
+   * close the connection before it has read the whole request, and that response is valid.
    *
-   * @return what went wrong, or null
+   * @return the write failure, or null
    */
   private IOException write(Request request) {
     var head = new StringBuilder(256);
@@ -325,13 +332,13 @@ public final class Exchange implements AutoCloseable {
       try {
         return Integer.parseUnsignedInt(line, 9, 12, 10);
       } catch (NumberFormatException noStatus) {
-        // As below.
+        // Reported below.
       }
     }
     throw new IOException("the answer is not HTTP");
   }
 
-  /** Without its end. */
+  /** Reads one line, and returns it without its terminator. */
   private String readLine(int bytesMax) throws IOException {
     var line = new StringBuilder(80);
     for (int next = in.read(); next != '\n'; next = in.read()) {
@@ -365,7 +372,7 @@ public final class Exchange implements AutoCloseable {
         return length;
       }
     } catch (NumberFormatException noLength) {
-      // As below.
+      // Reported below.
     }
     throw new IOException("the answer is not HTTP");
   }
@@ -374,12 +381,12 @@ public final class Exchange implements AutoCloseable {
     return limit.isZero() ? 0 : Math.clamp(limit.toMillis(), 1, Integer.MAX_VALUE);
   }
 
-  /** So many bytes, or chunks with their lengths before them. */
+  /** A response body that has a fixed length or is chunked. */
   private final class Body extends InputStream {
     private final boolean chunked;
     private long left;
 
-    /** The line end behind a chunk has not been read. */
+    /** Whether the line terminator after the current chunk is still unread. */
     private boolean endDue;
 
     private boolean ended;
@@ -411,7 +418,7 @@ public final class Exchange implements AutoCloseable {
       return count;
     }
 
-    /** False if the body has ended. */
+    /** Reads the size line of the next chunk. Returns false if the body has ended. */
     private boolean beginChunk() throws IOException {
       if (!chunked || ended) {
         return false;
@@ -420,7 +427,7 @@ public final class Exchange implements AutoCloseable {
         readLine(1);
         endDue = false;
       }
-      // A read that fails since nothing came may be tried again.
+      // The state is consistent here, so a read that times out can be retried.
       left = length(readLine(CHUNK_LINE_BYTES_MAX).split(";", 2)[0].strip(), 16);
       endDue = true;
       ended = left == 0;

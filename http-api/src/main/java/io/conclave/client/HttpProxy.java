@@ -5,9 +5,9 @@ import io.conclave.http.MemberUrl;
 import java.util.Optional;
 
 /**
- * A server that passes requests on (RFC 9110 §3.7): those for {@code http} as they are, those for
- * {@code https} unread.
+ * An HTTP proxy (RFC 9110 §3.7). It forwards {@code http} requests as they are, and tunnels {@code
+ * https} connections.
  *
- * @param credentials shown to it and to nobody behind it
+ * @param credentials the credentials for the proxy itself, which are never sent to an endpoint
  */
 public record HttpProxy(MemberUrl url, Optional<Credentials> credentials) {}

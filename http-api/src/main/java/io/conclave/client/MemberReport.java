@@ -15,16 +15,19 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * What is known of a member at one moment: what it says itself in {@code /metrics}, or why it can't
- * be asked.
+ * The status of one member at one moment, as input to {@link Diagnosis}: the values from its {@code
+ * /metrics}, or the reasons why it cannot be queried.
  *
- * @param name empty if it has never started
- * @param problems why it can't be asked, one for each URL that fails
- * @param url the first that answers; empty if none does
- * @param figures of {@code /metrics}, those of one name added up
- * @param hears ids of the members that it has heard of lately, as it says
- * @param version empty if it tells none
- * @param clockAhead how far its clock is from this machine's, to a second; empty if it shows none
+ * @param name the member's name; empty if it has never started
+ * @param problems one error message for each URL that failed
+ * @param url the first URL that responded; empty if none did
+ * @param figures the values from {@code /metrics} by name, summed over all labels; for certificate
+ *     expiry, the minimum
+ * @param hears the ids of the peers that the member reports as active
+ * @param version the member's version; empty if it reports none
+ * @param clockAhead how far its clock is ahead of this machine's, to about a second; empty if
+ *     unknown
+ * @param atNanos the {@link System#nanoTime} at which the report was made
  */
 public record MemberReport(
     String id,
@@ -41,17 +44,17 @@ public record MemberReport(
   private static final String EXPIRY = "etcd_tls_certificate_expiry_seconds";
 
   /**
-   * Of a member that has answered.
+   * Creates the report of a member that responded.
    *
-   * @param metrics its answer to {@code GET /metrics}
-   * @param problems with the URLs that were asked before
+   * @param metrics its response to {@code GET /metrics}
+   * @param problems the errors of the URLs that were tried before {@code url}
    */
   public static MemberReport of(
       String id, String name, List<String> problems, String url, Answer metrics) {
     return of(id, name, problems, url, metrics.body().utf8(), clockAhead(metrics));
   }
 
-  /** Of this very member. */
+  /** Creates the report of the local member from the text of its metrics. */
   public static MemberReport of(String id, String name, String metrics) {
     return of(id, name, List.of(), "here", metrics, Optional.empty());
   }
@@ -81,14 +84,14 @@ public record MemberReport(
           hears.add(label(line, "peer"));
         }
       } catch (NumberFormatException other) {
-        // Not a figure of this format.
+        // Skip a line whose value is not a number in Java's format.
       }
     }
     return new MemberReport(
         id, name, problems, url, figures, hears, version, clockAhead, System.nanoTime());
   }
 
-  /** Of a member that does not answer, or was not asked. */
+  /** Creates the report of a member that did not respond, or was not queried. */
   public static MemberReport silent(String id, String name, List<String> problems) {
     return new MemberReport(
         id, name, problems, "", Map.of(), Set.of(), "", Optional.empty(), System.nanoTime());
@@ -102,7 +105,7 @@ public record MemberReport(
     return !url.isEmpty();
   }
 
-  /** As people call it. */
+  /** Returns the name to display: the member's name, or its id if it has never started. */
   public String title() {
     return isStarted() ? name : id;
   }
@@ -112,7 +115,7 @@ public record MemberReport(
     return value == null ? OptionalDouble.empty() : OptionalDouble.of(value);
   }
 
-  /** The index of the newest entry that it has applied. */
+  /** Returns the index of the newest entry that the member has applied. */
   public OptionalDouble applied() {
     return figure("etcd_server_proposals_applied_total");
   }
@@ -125,7 +128,7 @@ public record MemberReport(
     return figure("etcd_server_has_leader").orElse(0) == 1;
   }
 
-  /** Time until the first of its certificates ends; empty without TLS. */
+  /** Returns the time until the first of the member's certificates expires; empty without TLS. */
   Optional<Duration> certificateLeft() {
     OptionalDouble seconds = figure(EXPIRY);
     return seconds.isEmpty()

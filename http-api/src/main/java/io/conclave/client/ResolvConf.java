@@ -13,12 +13,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How this machine asks for names, as resolver(5) reads {@code /etc/resolv.conf}.
+ * The DNS resolver settings of this machine, parsed from {@code /etc/resolv.conf} as in
+ * resolver(5).
  *
- * @param search domains that a name may be short for
- * @param dotsMin a name with as many is looked up as it stands first, another one last
- * @param timeout of one question to one server
- * @param attempts rounds through all servers
+ * @param search the domains that are appended to a relative name
+ * @param dotsMin a name with at least this many dots is tried as it is first, any other name last
+ * @param timeout the timeout of one query to one server
+ * @param attempts the number of rounds through all servers
  */
 record ResolvConf(
     List<InetSocketAddress> servers,
@@ -28,13 +29,13 @@ record ResolvConf(
     int attempts) {
   private static final Path FILE = Path.of("/etc/resolv.conf");
 
-  /** Where the JDK, too, reads other servers: {@code dns://10.0.0.1:53 dns://10.0.0.2}. */
+  /** The JDK's property for overriding the servers: {@code dns://10.0.0.1:53 dns://10.0.0.2}. */
   private static final String SERVERS_PROPERTY = "java.naming.provider.url";
 
   private static final int PORT = 53;
   private static final int SERVERS_MAX = 3;
 
-  /** That of this machine; without the file, the server on it is asked. */
+  /** Reads this machine's settings. Without the file, the name server on loopback is used. */
   static ResolvConf ofMachine() throws IOException {
     List<String> lines =
         Files.exists(FILE) ? Files.readAllLines(FILE, StandardCharsets.ISO_8859_1) : List.of();
@@ -42,7 +43,7 @@ record ResolvConf(
   }
 
   /**
-   * @param otherServers asked in place of those in {@code lines}, unless it is empty
+   * @param otherServers server URLs that replace those in {@code lines}, unless the text is blank
    */
   static ResolvConf parse(List<String> lines, String otherServers) {
     List<InetSocketAddress> servers = new ArrayList<>();
@@ -84,7 +85,7 @@ record ResolvConf(
     return new ResolvConf(servers, search, dotsMin, Duration.ofSeconds(timeoutSeconds), attempts);
   }
 
-  /** Empty if it is none: the system ignores such a line, too. */
+  /** Parses an IP literal. Returns empty if it is invalid; the system ignores such a line, too. */
   private static Optional<InetSocketAddress> address(String text) {
     try {
       return Optional.of(new InetSocketAddress(InetAddress.ofLiteral(text), PORT));
@@ -99,7 +100,7 @@ record ResolvConf(
         : otherwise;
   }
 
-  /** The full names that {@code name} may stand for, in the order in which they are tried. */
+  /** Returns the full names that {@code name} may stand for, in the order in which to try them. */
   List<String> candidates(String name) {
     if (name.endsWith(".")) {
       return List.of(name);

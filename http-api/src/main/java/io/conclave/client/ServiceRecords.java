@@ -5,18 +5,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where DNS says that a cluster is. */
+/** Finds the URLs of a cluster in DNS SRV records, as etcd's DNS discovery does. */
 public final class ServiceRecords {
   private ServiceRecords() {}
 
   /**
-   * The URLs at which etcd's DNS discovery finds one side of a cluster, those with TLS first,
-   * whatever their priority and weight.
+   * Returns the client or peer URLs of a cluster, those with TLS first. Priority and weight are
+   * ignored.
    *
    * @param side {@code client} or {@code server}
-   * @param domain may be short for one in the machine's search list
-   * @return empty if the domain has no such service
-   * @throws IOException if no name server tells all of them
+   * @param domain the cluster's domain, which may be relative to the machine's search list
+   * @return an empty list if the domain has no such service
+   * @throws IOException if no name server returns the complete set of records
    */
   public static List<MemberUrl> urls(String side, String domain) throws IOException {
     String service = "_etcd-" + side;

@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Values as etcd reads and writes them, with the rules of Go's library. */
+/**
+ * Parses and formats booleans, integers and durations by the rules of Go's library, as etcd does.
+ */
 public final class GoText {
   private static final long NANOS_A_SECOND = 1_000_000_000;
   private static final long NANOS_A_MILLI = 1_000_000;
@@ -13,7 +15,7 @@ public final class GoText {
 
   private GoText() {}
 
-  /** Empty for what is no boolean. */
+  /** Parses a boolean. Returns empty if {@code text} is not one. */
   public static Optional<Boolean> bool(String text) {
     return switch (text) {
       case "1", "t", "T", "true", "TRUE", "True" -> Optional.of(true);
@@ -23,9 +25,9 @@ public final class GoText {
   }
 
   /**
-   * A whole number: decimal, or with {@code 0x}, {@code 0b}, {@code 0o} or {@code 0} in front.
+   * Parses an integer: decimal, or with the prefix {@code 0x}, {@code 0b}, {@code 0o} or {@code 0}.
    *
-   * @throws NumberFormatException if it is none, or out of range
+   * @throws NumberFormatException if {@code text} is not an integer, or is out of range
    */
   public static long number(String text) {
     boolean negative = text.startsWith("-");
@@ -41,9 +43,9 @@ public final class GoText {
   }
 
   /**
-   * {@code 1h2m3.5s}; only zero needs no unit.
+   * Parses a duration such as {@code 1h2m3.5s}. Only zero may omit the unit.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if {@code text} is not a duration
    */
   public static Duration duration(String text) {
     boolean negative = text.startsWith("-");
@@ -81,9 +83,9 @@ public final class GoText {
   }
 
   /**
-   * {@code 2.059237857s}, {@code 1m3.2s}, {@code 1h0m2s}.
+   * Formats a duration: {@code 2.059237857s}, {@code 1m3.2s}, {@code 1h0m2s}.
    *
-   * @param duration a negative one, after a clock was set back, counts as zero
+   * @param duration the duration; a negative one, as after a clock was set back, counts as zero
    */
   public static String text(Duration duration) {
     long nanos = Math.max(0, duration.toNanos());

@@ -3,7 +3,10 @@ package io.conclave.log;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** For what may happen thousands of times a second, and is worth one line. Any thread. */
+/**
+ * Limits a log message to one per interval, for events that may occur thousands of times a second.
+ * Thread-safe.
+ */
 public final class LogInterval {
   private final long nanos;
   private final AtomicLong dueNanos = new AtomicLong(System.nanoTime());
@@ -12,7 +15,7 @@ public final class LogInterval {
     this.nanos = length.toNanos();
   }
 
-  /** True at first, and then for one caller in each interval. */
+  /** Returns true for the first call, and then for at most one call in each interval. */
   public boolean isDue() {
     long now = System.nanoTime();
     long due = dueNanos.get();

@@ -9,11 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A TLS context that follows its files: what is new in them counts for new connections, and the
- * others go on as they began. Files are compared by what they hold, so it does not matter how they
- * are replaced: written anew, renamed, or by a link somewhere above them. What is unusable changes
- * nothing, as a certificate and a key that don't fit together between two steps of a renewal; if it
- * still is at the next look, the log says so.
+ * A TLS context that is reloaded when its files change. New connections use the new context, and
+ * open ones keep theirs. Files are compared by content, so it does not matter whether they are
+ * rewritten, renamed or switched by a symbolic link. Unusable files are ignored, such as a
+ * certificate and a key that do not match halfway through a renewal; if the problem persists at the
+ * next check, it is logged.
  *
  * @param <C> the kind of context: {@code SSLContext}, or Netty's {@code SslContext}
  */
@@ -43,10 +43,10 @@ public final class LiveTls<C> implements AutoCloseable {
   }
 
   /**
-   * Reads the files, and then again every few seconds until it is closed.
+   * Reads the files, and checks them for changes every few seconds until {@link #close}.
    *
-   * @param make the context of what was read; called on a thread that may block
-   * @throws UnusableFile if there is nothing to begin with
+   * @param make builds a context from the files' content; called on a thread that may block
+   * @throws UnusableFile if the files are unusable now
    */
   public static <C> LiveTls<C> open(TlsFiles files, Function<TlsMaterial, C> make)
       throws UnusableFile {
@@ -56,12 +56,14 @@ public final class LiveTls<C> implements AutoCloseable {
     return live;
   }
 
-  /** For one new connection. */
+  /** Returns the current context, which should be fetched again for each new connection. */
   public C context() {
     return context;
   }
 
-  /** Until the certificate that is shown now ends, in seconds; negative after that. */
+  /**
+   * Returns the seconds until {@link TlsMaterial#end} of the current files; negative after that.
+   */
   public long secondsLeft() {
     return end.equals(Instant.MAX)
         ? Long.MAX_VALUE
@@ -87,11 +89,11 @@ public final class LiveTls<C> implements AutoCloseable {
         warnOfEnd(Instant.now());
       }
     } catch (InterruptedException closed) {
-      // The last look was taken.
+      // close() has stopped the checks.
     }
   }
 
-  /** Takes what is new; what is wrong with it is told when it is still so at the next look. */
+  /** Reloads what has changed. A problem is logged once, when a second check still finds it. */
   void look() {
     List<String> problems = new ArrayList<>();
     List<PemFile> now = files.content(content, problems);

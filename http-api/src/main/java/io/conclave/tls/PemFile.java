@@ -28,15 +28,16 @@ import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
 
 /**
- * What stands in a PEM file (RFC 7468), whatever text is around its blocks. The JDK reads
- * certificates, lists of revoked ones and keys in PKCS#8, Bouncy Castle the older forms of keys,
- * which OpenSSL and cfssl write; it is not loaded for the others (ADR 7).
+ * The content of a PEM file (RFC 7468); text outside its blocks is ignored. The JDK parses
+ * certificates, revocation lists and PKCS#8 keys. Bouncy Castle parses the older key formats that
+ * OpenSSL and cfssl write, and is loaded only for those (ADR 7).
  */
 record PemFile(String name, String text) {
   private static final int BYTES_MAX = 4 << 20;
 
   /**
-   * One without an end counts, so that a file of which a part is missing is not taken for whole.
+   * Matches a PEM block, even one without an END line, so that a truncated file is not mistaken for
+   * a complete one.
    */
   private static final Pattern BLOCK =
       Pattern.compile(
@@ -49,7 +50,9 @@ record PemFile(String name, String text) {
     }
 
     /**
-     * @throws IllegalArgumentException likewise, if it is not even Base64
+     * Parses this block as a certificate.
+     *
+     * @throws IllegalArgumentException if the block is not valid Base64
      */
     X509Certificate certificate() throws GeneralSecurityException {
       return (X509Certificate) x509().generateCertificate(in(this));
@@ -57,7 +60,9 @@ record PemFile(String name, String text) {
   }
 
   /**
-   * @throws UnusableFile in etcd's words if it can't be opened
+   * Reads the file {@code name}.
+   *
+   * @throws UnusableFile with etcd's message if the file cannot be opened
    */
   static PemFile read(String name) throws UnusableFile {
     try (InputStream in = Files.newInputStream(Path.of(name))) {
@@ -77,13 +82,13 @@ record PemFile(String name, String text) {
     }
   }
 
-  /** Without the text, which may hold a key. */
+  /** Returns only the file name, because the text may contain a private key. */
   @Override
   public String toString() {
     return name;
   }
 
-  /** All of them, at least one. */
+  /** Returns all certificates in the file, and throws if there is none. */
   List<X509Certificate> certificates() throws UnusableFile {
     List<X509Certificate> certificates = new ArrayList<>();
     for (Block block : blocks("CERTIFICATE")) {
@@ -99,7 +104,10 @@ record PemFile(String name, String text) {
     return certificates;
   }
 
-  /** OpenSSL 1.1 makes certificates with a doubled extension, and refuses them, as Go does. */
+  /**
+   * Describes a parse error. Duplicate extensions get their own advice: OpenSSL 1.1 can create such
+   * certificates, but rejects them, as Go does.
+   */
   private static String problem(Exception broken) {
     String reason = String.valueOf(broken.getMessage());
     return reason.contains("Duplicate extensions")
@@ -107,7 +115,7 @@ record PemFile(String name, String text) {
         : "is damaged: " + reason.replaceFirst(".*Exception: ", "");
   }
 
-  /** Lists of revoked certificates, at least one. */
+  /** Returns all certificate revocation lists in the file, and throws if there is none. */
   List<X509CRL> revocations() throws UnusableFile {
     List<X509CRL> revocations = new ArrayList<>();
     for (Block block : blocks("X509 CRL")) {
@@ -123,7 +131,7 @@ record PemFile(String name, String text) {
     return revocations;
   }
 
-  /** The first one. */
+  /** Returns the first private key in the file. */
   PrivateKey key() throws UnusableFile {
     List<Block> keys = blocks("PRIVATE KEY");
     if (keys.isEmpty()) {
@@ -164,13 +172,13 @@ record PemFile(String name, String text) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
       } catch (InvalidKeySpecException another) {
-        // The next one may know it.
+        // Try the next algorithm.
       }
     }
     throw new InvalidKeySpecException("unknown");
   }
 
-  /** PKCS#8 for a key in PKCS#1 or SEC1. */
+  /** Converts a PKCS#1 or SEC1 key to PKCS#8. */
   private static byte[] modern(Block old) throws IOException {
     String pem =
         "-----BEGIN " + old.label() + "-----" + old.text() + "-----END " + old.label() + "-----";

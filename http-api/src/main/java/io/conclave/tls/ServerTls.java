@@ -42,12 +42,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS for what Netty accepts: OpenSSL where there is a native library for the machine and nobody is
- * asked for a certificate, else the JDK's engine. The files are followed as {@link LiveTls} tells.
- * Any thread.
+ * Server-side TLS for the connections that Netty accepts. It uses OpenSSL if there is a native
+ * library for the machine and no client certificates are required, and the JDK's engine otherwise.
+ * {@link LiveTls} reloads the files when they change. Thread-safe.
  */
 public final class ServerTls implements AutoCloseable {
-  /** What all clients of the last ten years have: forward secrecy, and nothing to pad. */
+  /** Cipher suites with forward secrecy and no padding, which clients have had for ten years. */
   private static final List<String> CIPHERS =
       List.of(
           "TLS_AES_128_GCM_SHA256",
@@ -61,8 +61,8 @@ public final class ServerTls implements AutoCloseable {
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
   /**
-   * Who can speak HTTP/1.1 is to do so: in HTTP/2 only gRPC is served, whose clients offer nothing
-   * else.
+   * The ALPN protocols. HTTP/1.1 is preferred, because HTTP/2 serves only gRPC, whose clients offer
+   * nothing else.
    */
   private static final ApplicationProtocolConfig PROTOCOLS =
       new ApplicationProtocolConfig(
@@ -74,7 +74,7 @@ public final class ServerTls implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
 
-  /** Why a connection failed that was told to use {@code https}. */
+  /** The failure cause of a plain HTTP connection, whose client was told to use {@code https}. */
   private static final Exception PLAIN = new NotSslRecordException("HTTP");
 
   private static final AttributeKey<String> COMMON_NAME = AttributeKey.valueOf("common-name");
@@ -84,7 +84,7 @@ public final class ServerTls implements AutoCloseable {
   private final boolean demandsCertificate;
   private final LiveTls<SslContext> live;
 
-  /** The one before the present one: a connection that took it a moment ago may still need it. */
+  /** The previous context, kept because a connection that fetched it just now may still need it. */
   private SslContext replaced;
 
   private SslContext present;
@@ -95,14 +95,16 @@ public final class ServerTls implements AutoCloseable {
   }
 
   /**
-   * @param demandsCertificate whether a client without one that {@code files} trust is refused
-   * @throws UnusableFile for the first problem of any of the files
+   * Loads the TLS files of a server.
+   *
+   * @param demandsCertificate whether clients must present a certificate that {@code files} trust
+   * @throws UnusableFile for the first problem in any of the files
    */
   public static ServerTls open(TlsFiles files, boolean demandsCertificate) throws UnusableFile {
     return new ServerTls(files, demandsCertificate);
   }
 
-  /** Puts TLS between a new connection and whoever reads from it. */
+  /** Adds TLS at the front of a new connection's pipeline. */
   public void secure(Channel connection) {
     SslHandler tls = live.context().newHandler(connection.alloc());
     PlainText plain = new PlainText();
@@ -119,13 +121,18 @@ public final class ServerTls implements AutoCloseable {
     connection.pipeline().addFirst(plain);
   }
 
-  /** Whom the certificate of the other side names; "" without one, or before it was judged. */
+  /**
+   * Returns the common name of the client's certificate; "" if there is none or not yet verified.
+   */
   public static String commonName(Channel connection) {
     String name = connection.attr(COMMON_NAME).get();
     return name == null ? "" : name;
   }
 
-  /** A session that goes on was let in before; since then its certificate may have ended. */
+  /**
+   * Records the client's common name after the handshake. Validity is checked again, because the
+   * certificate of a resumed session may have expired since it was accepted.
+   */
   private void meet(Channel connection, SSLSession session) {
     try {
       X509Certificate shown = (X509Certificate) session.getPeerCertificates()[0];
@@ -133,7 +140,7 @@ public final class ServerTls implements AutoCloseable {
       connection.attr(COMMON_NAME).set(commonName(shown));
     } catch (SSLPeerUnverifiedException | CertificateException refusal) {
       failed(connection.remoteAddress(), refusal);
-      // A request may have come with the end of the handshake, and would still be carried out.
+      // Discard any request that arrived with the end of the handshake, or it would be executed.
       String tls = connection.pipeline().context(SslHandler.class).name();
       connection.pipeline().addAfter(tls, null, new Deaf());
       connection.close();
@@ -147,7 +154,7 @@ public final class ServerTls implements AutoCloseable {
     }
   }
 
-  /** The last one if there are several, as for Go. */
+  /** Returns the subject's common name: the last one if there are several, as in Go. */
   private static String commonName(X509Certificate shown) {
     String name = "";
     try {
@@ -163,7 +170,7 @@ public final class ServerTls implements AutoCloseable {
     return name;
   }
 
-  /** Connections that came to nothing since the start: without TLS, or without trust. */
+  /** Returns the number of connections whose TLS handshake or certificate check has failed. */
   public long refused() {
     return refused.sum();
   }
@@ -179,7 +186,7 @@ public final class ServerTls implements AutoCloseable {
     }
   }
 
-  /** The first cause, from OpenSSL without what it is called there: PEER_DID_NOT_RETURN_A_... */
+  /** Describes the root cause. OpenSSL's codes, such as PEER_DID_NOT_RETURN_A_..., become words. */
   private static String reason(Throwable cause) {
     Throwable first = Causes.root(cause);
     String text = String.valueOf(first.getMessage());
@@ -193,12 +200,12 @@ public final class ServerTls implements AutoCloseable {
     };
   }
 
-  /** As {@link LiveTls#secondsLeft}. */
+  /** Returns the seconds until the certificates expire; see {@link LiveTls#secondsLeft}. */
   public long secondsLeft() {
     return live.secondsLeft();
   }
 
-  /** Connections that are open go on. */
+  /** Stops reloading the files. Open connections are not affected. */
   @Override
   public void close() {
     live.close();
@@ -226,9 +233,10 @@ public final class ServerTls implements AutoCloseable {
   }
 
   /**
-   * OpenSSL, as Netty builds it, refuses certificates that Go takes: those of clients whose {@code
-   * keyUsage} lacks {@code digitalSignature}, or whose key is neither RSA nor on a usual curve, and
-   * our own if it has both such a usage and a key on a curve.
+   * Chooses the TLS engine. Netty's build of OpenSSL rejects certificates that Go accepts: client
+   * certificates whose {@code keyUsage} lacks {@code digitalSignature} or whose key is neither RSA
+   * nor on a common curve, and our own certificate if it has both such a usage and an
+   * elliptic-curve key.
    */
   private SslProvider engineFor(X509Certificate own) {
     boolean[] usage = own.getKeyUsage();
@@ -238,7 +246,7 @@ public final class ServerTls implements AutoCloseable {
         : SslProvider.JDK;
   }
 
-  /** Tells a client that speaks HTTP without TLS; otherwise it would only see the end. */
+  /** Responds with an explanation to plain HTTP, whose client would otherwise only see a close. */
   private static final class PlainText extends ChannelInboundHandlerAdapter {
     private static final String ANSWER =
         """

@@ -19,16 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The authorities that this machine trusts, where nobody names others. They are searched as Go does
- * it on Linux, so that etcd, etcdctl and this program trust the same ones: {@code SSL_CERT_FILE},
- * or the first bundle that there is, and all files of {@code SSL_CERT_DIR}, or of {@code
- * /etc/ssl/certs}. The JVM's own count if there are none, or if {@code javax.net.ssl.trustStore}
- * names some. Read once.
+ * The certificate authorities that this machine trusts, used when none are configured. They are
+ * located as Go does it on Linux, so that etcd, etcdctl and this program trust the same ones:
+ * {@code SSL_CERT_FILE} or the first existing bundle, plus all files in {@code SSL_CERT_DIR} or
+ * {@code /etc/ssl/certs}. The JVM's trust store is used if that finds none, or if {@code
+ * javax.net.ssl.trustStore} is set. They are read once.
  *
  * @see <a href="https://go.dev/src/crypto/x509/root_unix.go">Go, root_unix.go</a>
  */
 public final class SystemAuthorities {
-  /** Of Debian, Fedora, openSUSE, OpenELEC, Red Hat and Alpine. */
+  /** Paths of the CA bundles of Debian, Fedora, openSUSE, OpenELEC, Red Hat and Alpine. */
   private static final List<String> BUNDLES =
       List.of(
           "/etc/ssl/certs/ca-certificates.crt",
@@ -43,7 +43,7 @@ public final class SystemAuthorities {
 
   private SystemAuthorities() {}
 
-  /** For a client that has no certificate and knows no other authority. */
+  /** Returns a client context that trusts the system's CAs and presents no certificate. */
   public static SSLContext context() {
     return new TlsMaterial(List.of(), Optional.empty(), List.of(), List.of()).context();
   }
@@ -60,8 +60,10 @@ public final class SystemAuthorities {
   }
 
   /**
-   * @param file null or empty for the system's bundle
-   * @param directories separated by colons; null or empty for the system's
+   * Reads the CA certificates, and falls back to the JVM's if there are none.
+   *
+   * @param file a CA bundle; null or empty for the system's
+   * @param directories directories separated by colons; null or empty for the system's
    */
   static List<X509Certificate> read(String file, String directories) {
     List<String> names = new ArrayList<>();

@@ -15,13 +15,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The files that TLS is made of, by their names in PEM; an empty name stands for none.
+ * The names of the PEM files that configure TLS for one side of a connection. An empty name means
+ * that there is no such file.
  *
- * @param certificate whom this side shows, with what leads to its CA, in any order
- * @param key of that certificate
- * @param authorities who signs the certificates of the other side; those that the machine trusts if
- *     none
- * @param revoked lists of certificates of the other side that count no more
+ * @param certificate the file with this side's certificate and its intermediates, in any order
+ * @param key the file with the private key of that certificate
+ * @param authorities the files with the CAs that may sign the other side's certificates; without
+ *     any, the machine's CAs are trusted
+ * @param revoked the files with revocation lists for the other side's certificates
  */
 public record TlsFiles(
     String certificate, String key, List<String> authorities, List<String> revoked) {
@@ -30,7 +31,7 @@ public record TlsFiles(
     revoked = revoked.stream().filter(name -> !name.isEmpty()).toList();
   }
 
-  /** What a client needs to know a server, and possibly to show itself. */
+  /** Names a client's files: an optional certificate and key, and the CA that verifies servers. */
   public static TlsFiles of(String certificate, String key, String authority) {
     return new TlsFiles(certificate, key, List.of(authority), List.of());
   }
@@ -41,13 +42,15 @@ public record TlsFiles(
   }
 
   /**
-   * @throws UnusableFile for the first problem of any of the files
+   * Reads and parses all files.
+   *
+   * @throws UnusableFile for the first problem in any of the files
    */
   public TlsMaterial read() throws UnusableFile {
     return material(content());
   }
 
-  /** All of the files as they are now, in the order of {@link #names}. */
+  /** Reads the current content of all files, in the order of {@link #names}. */
   List<PemFile> content() throws UnusableFile {
     if (certificate.isEmpty() != key.isEmpty()) {
       throw new UnusableFile(
@@ -61,7 +64,7 @@ public record TlsFiles(
     return content;
   }
 
-  /** The same, but a file that can't be read is as it was {@code before}. */
+  /** Reads the files again. An unreadable one keeps its old content, and adds to the problems. */
   List<PemFile> content(List<PemFile> before, List<String> problems) {
     return before.stream()
         .map(file -> usable(() -> PemFile.read(file.name()), file, problems))
@@ -74,8 +77,9 @@ public record TlsFiles(
   }
 
   /**
-   * The same, but what is unusable is as it was {@code before}: certificate and key, authorities,
-   * and lists, each by itself, so that a mistake in one holds up none of the others.
+   * Parses {@code content}, keeping the value from {@code before} for each unusable part. The parts
+   * (certificate with key, CAs, revocation lists) are independent, so that an error in one does not
+   * block an update of the others.
    */
   TlsMaterial material(List<PemFile> content, TlsMaterial before, List<String> problems) {
     TlsMaterial own =
@@ -90,7 +94,7 @@ public record TlsFiles(
         usable(() -> revocations(content), before.revoked(), problems));
   }
 
-  /** Whether the time of one of the authorities has come, or ended, since {@code before}. */
+  /** Returns whether one of the CAs has become valid or has expired since {@code before}. */
   boolean trustOthers(List<PemFile> content, TlsMaterial before) {
     try {
       return !authorities(content).equals(before.authorities());
@@ -123,7 +127,7 @@ public record TlsFiles(
     return key.isEmpty() ? Optional.empty() : Optional.of(content.get(1).key());
   }
 
-  /** Those whose time is over, or still to come, are of no use, and no harm beside others. */
+  /** Returns the CAs that are valid now. Others are skipped, but it is an error if none remains. */
   private List<X509Certificate> authorities(List<PemFile> content) throws UnusableFile {
     List<X509Certificate> all = new ArrayList<>();
     int first = key.isEmpty() ? 0 : 2;
@@ -145,7 +149,9 @@ public record TlsFiles(
     return lists;
   }
 
-  /** The key's own certificate, then who signed it, and so on as far as the file goes. */
+  /**
+   * Builds the chain: the key's certificate, then its issuer, and so on as far as the file goes.
+   */
   private List<X509Certificate> chain(List<PemFile> content) throws UnusableFile {
     if (key.isEmpty()) {
       return List.of();
@@ -200,7 +206,7 @@ public record TlsFiles(
     }
   }
 
-  /** Whether the certificate confirms what the key signs. */
+  /** Returns whether the certificate verifies a signature made with {@code key}. */
   private static boolean isKeyOf(X509Certificate certificate, PrivateKey key) {
     String algorithm =
         switch (key.getAlgorithm()) {

@@ -17,10 +17,11 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Read from files that fit together: whom this side shows, and whom it trusts.
+ * The parsed and mutually consistent content of {@link TlsFiles}: the identity that this side
+ * presents, and the CAs that it trusts.
  *
- * @param chain the own certificate first; empty if this side shows nobody
- * @param authorities empty for those that the machine trusts
+ * @param chain this side's certificate, followed by its issuers; empty if it presents none
+ * @param authorities the trusted CAs; empty to trust those of the machine
  */
 public record TlsMaterial(
     List<X509Certificate> chain,
@@ -36,8 +37,8 @@ public record TlsMaterial(
   }
 
   /**
-   * TLS 1.2 and 1.3 of the JDK, for either side. What a client must add is that the certificate
-   * fits the host: {@code setEndpointIdentificationAlgorithm("HTTPS")}.
+   * Creates a JDK context for TLS 1.2 and 1.3, for a client or a server. A client must enable host
+   * name verification itself: {@code setEndpointIdentificationAlgorithm("HTTPS")}.
    */
   public SSLContext context() {
     try {
@@ -50,8 +51,8 @@ public record TlsMaterial(
   }
 
   /**
-   * When this can't be used any more: the first certificate of the chain ends, or the last of the
-   * authorities. Never if there is neither.
+   * Returns when this material becomes unusable: when any certificate of the chain has expired, or
+   * all CAs have. {@link Instant#MAX} if there is neither a chain nor a CA.
    */
   public Instant end() {
     Stream<Instant> trust = ends(authorities).max(Instant::compareTo).stream();
@@ -62,7 +63,7 @@ public record TlsMaterial(
     return certificates.stream().map(one -> one.getNotAfter().toInstant());
   }
 
-  /** Judges the certificates of the other side. */
+  /** Returns the trust manager that verifies the other side's certificates. */
   X509TrustManager trust() {
     return new Trust(authorities.isEmpty() ? SystemAuthorities.all() : authorities, revoked);
   }

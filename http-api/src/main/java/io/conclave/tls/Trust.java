@@ -19,13 +19,13 @@ import java.util.Set;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Judges the certificates of the other side by the rules of Go, which etcd 2 stands on: there is a
- * way from the certificate to an authority, and its {@code extendedKeyUsage} allows what it is used
- * for. {@code keyUsage} counts for authorities only. The JDK's own trust manager also wants {@code
- * digitalSignature} there, which many recipes for certificates leave out.
+ * Verifies the other side's certificates by the rules of Go, which etcd 2 uses: a chain must lead
+ * from the certificate to a trusted CA, and {@code extendedKeyUsage} must allow the use. {@code
+ * keyUsage} is checked only for CAs. The JDK's own trust manager also requires {@code
+ * digitalSignature} in it, which many recipes for certificates leave out.
  *
- * <p>The JDK adds to a plain {@link X509TrustManager} that the certificate of a server fits its
- * host, where that is asked for.
+ * <p>The JDK wraps a plain {@link X509TrustManager} to add host name verification, if that is
+ * enabled.
  *
  * @see <a href="https://go.dev/src/crypto/x509/verify.go">Go, verify.go</a>
  */
@@ -33,11 +33,11 @@ final class Trust implements X509TrustManager {
   private static final String ANY_USE = "2.5.29.37.0";
   private static final Set<String> CLIENT = Set.of("1.3.6.1.5.5.7.3.2", ANY_USE);
 
-  /** Also the two names of old for the same. */
+  /** Extended key usages that allow server authentication, including two legacy equivalents. */
   private static final Set<String> SERVER =
       Set.of("1.3.6.1.5.5.7.3.1", ANY_USE, "2.16.840.1.113730.4.1", "1.3.6.1.4.1.311.10.3.3");
 
-  /** Those of one connection; more take longer than a stranger may ask for. */
+  /** Maximum number of presented certificates. It bounds the work an untrusted peer can cause. */
   private static final int SHOWN_MAX = 10;
 
   private static final int KEY_CERT_SIGN = 5;
@@ -65,7 +65,7 @@ final class Trust implements X509TrustManager {
     return believed().toArray(X509Certificate[]::new);
   }
 
-  /** Whoever is believed as an authority is not asked for who signed it. */
+  /** Returns the CAs that are valid now and not revoked. Their own issuers are not checked. */
   private List<X509Certificate> believed() {
     return authorities.stream().filter(one -> TlsFiles.isInTime(one) && !isRevoked(one)).toList();
   }
@@ -107,8 +107,9 @@ final class Trust implements X509TrustManager {
   }
 
   /**
-   * Goes on from the end of the way to an authority, over what else was shown, in any order. What
-   * led nowhere once is not tried again, so it takes no longer for those who are out for that.
+   * Extends {@code way} to a trusted CA through the other presented certificates, in any order, and
+   * returns whether that succeeded. Each certificate is tried only once, so that a malicious set
+   * cannot make the search slow.
    */
   private static boolean leadsOn(
       Deque<X509Certificate> way,
@@ -137,14 +138,19 @@ final class Trust implements X509TrustManager {
     return false;
   }
 
-  /** Certificates of version 1 can't say so; as authorities they are old, but believed. */
+  /**
+   * Returns whether the certificate may act as a CA. Old ones, before version 3, cannot declare
+   * that and are accepted.
+   */
   private static boolean maySign(X509Certificate certificate) {
     boolean[] usage = certificate.getKeyUsage();
     return certificate.getVersion() < 3
         || certificate.getBasicConstraints() >= 0 && (usage == null || usage[KEY_CERT_SIGN]);
   }
 
-  /** All that RFC 5280 asks for, and besides, that nothing is revoked or signed over SHA-1. */
+  /**
+   * Validates the chain by RFC 5280, and rejects revoked certificates and SHA-1 or MD signatures.
+   */
   private void validate(Deque<X509Certificate> way) throws CertificateException {
     List<X509Certificate> path = new ArrayList<>(way);
     TrustAnchor authority = new TrustAnchor(path.removeLast(), null);

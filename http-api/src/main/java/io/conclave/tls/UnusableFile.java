@@ -2,7 +2,7 @@ package io.conclave.tls;
 
 import java.io.IOException;
 
-/** TLS can't be had from a file; the message is one sentence with its name and what is wrong. */
+/** Signals an unusable TLS file. The message is one sentence with the file name and the problem. */
 public final class UnusableFile extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -11,12 +11,16 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Holds what a client sends during its TLS handshake until it has its turn, and reads nothing more
- * meanwhile. A step takes milliseconds, hundreds of clients may begin at once, and members must
- * still hear each other.
+ * Queues the steps of a server-side TLS handshake, so that they do not monopolize the event loop.
+ * It holds the client's bytes until the step is run, and reads nothing more meanwhile. A step takes
+ * milliseconds, hundreds of clients may connect at once, and messages between members must still
+ * get through.
  */
 public final class HandshakeTurns extends ChannelDuplexHandler {
-  /** More than a ClientHello takes. When a client closes its side, Netty reads all, unasked. */
+  /**
+   * Maximum number of reads held before the server's first reply; more than a ClientHello needs.
+   * When a client closes its side, Netty reads everything even with {@code autoRead} off.
+   */
   private static final int FIRST_READS_MAX = 8;
 
   private final Turns turns;
@@ -24,7 +28,7 @@ public final class HandshakeTurns extends ChannelDuplexHandler {
   private final Runnable step = this::passOn;
   private final Queue<Object> held = new ArrayDeque<>(2);
 
-  /** That the client has closed its side, behind what is held. */
+  /** Events, such as the client closing its side, that must be delivered after the held bytes. */
   private final Queue<Object> events = new ArrayDeque<>(2);
 
   private ChannelHandlerContext context;
@@ -35,7 +39,7 @@ public final class HandshakeTurns extends ChannelDuplexHandler {
     this.tls = tls;
   }
 
-  /** Puts the server's side of TLS in front of all that reads from a connection. */
+  /** Adds {@code tls} at the front of a connection's pipeline, behind a handler of this class. */
   public static void secure(Channel connection, SslHandler tls) {
     connection.pipeline().addFirst(tls);
     EventLoops.handshakes(connection)
@@ -58,7 +62,7 @@ public final class HandshakeTurns extends ChannelDuplexHandler {
     context.channel().config().setAutoRead(false);
     held.add(bytes);
     if (answered) {
-      turns.addFirst(step); // or in a long queue no handshake would end in time
+      turns.addFirst(step); // started ones first, or none finishes in time
     } else if (held.size() <= FIRST_READS_MAX) {
       turns.add(step);
     } else {
@@ -66,7 +70,7 @@ public final class HandshakeTurns extends ChannelDuplexHandler {
     }
   }
 
-  /** TLS would ask for more. */
+  /** Suppresses the event while bytes are held, because the TLS handler would request more. */
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
     if (held.isEmpty()) {
@@ -83,7 +87,7 @@ public final class HandshakeTurns extends ChannelDuplexHandler {
     }
   }
 
-  /** A client that refuses our certificate says why, and then resets the connection. */
+  /** Delivers held bytes first: a client that rejects our certificate sends why, then resets. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (answered) {

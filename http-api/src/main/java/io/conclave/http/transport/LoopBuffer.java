@@ -5,14 +5,15 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.FastThreadLocal;
 
 /**
- * A buffer for each event loop, for bytes that are done with at once, as most are. To get one from
- * a pool and free it, for what comes and what goes, costs 5 % of a GET.
+ * One reusable buffer for each event loop, for bytes that are consumed immediately, as most are.
+ * Allocating and freeing pooled buffers for the request and the response costs 5 % of a GET.
  */
 public final class LoopBuffer {
   private final FastThreadLocal<ByteBuf> buffers;
 
   /**
-   * @param bytes small: whoever is not done with it at once keeps all of it
+   * @param bytes the capacity; keep it small, because a user that retains the buffer holds all of
+   *     it
    */
   public LoopBuffer(int bytes) {
     this.buffers =
@@ -29,7 +30,9 @@ public final class LoopBuffer {
         };
   }
 
-  /** Empty, and the caller's to release; a new one if somebody still has the last one. */
+  /**
+   * Returns an empty buffer that the caller must release; a new one if the last is still in use.
+   */
   public ByteBuf take() {
     if (buffers.get().refCnt() > 1) {
       buffers.remove();

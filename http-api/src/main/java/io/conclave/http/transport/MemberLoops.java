@@ -7,7 +7,10 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
-/** The event loops of an actor system, which has them run actors, too, and ends them. */
+/**
+ * A Pekko extension that owns the {@link EventLoops} of an actor system. It lends their threads to
+ * the system's actors, and shuts them down when the system terminates.
+ */
 public final class MemberLoops implements Extension {
   private static final Id ID = new Id();
 

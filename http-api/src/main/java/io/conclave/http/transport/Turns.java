@@ -5,8 +5,9 @@ import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
 /**
- * Jobs that share one place among the tasks of an event loop. However many wait here, sockets and
- * other tasks wait for a millisecond and one job at most. Used by the thread of the loop.
+ * A queue of jobs that together occupy one slot in an event loop's task queue. However many jobs
+ * wait here, sockets and other tasks are delayed by at most a millisecond plus one job. Must be
+ * used on the loop's thread.
  */
 public final class Turns {
   private final EventExecutor loop;
@@ -16,14 +17,14 @@ public final class Turns {
   private boolean due;
 
   /**
-   * @param afterEach runs at the end of each turn
+   * @param afterEach runs after each batch of jobs
    */
   public Turns(EventExecutor loop, Runnable afterEach) {
     this.loop = loop;
     this.afterEach = afterEach;
   }
 
-  /** A job that waits already keeps its place. */
+  /** Appends {@code job}. A job that is already queued keeps its position. */
   public void add(Runnable job) {
     jobs.add(job);
     askForTurn();
