@@ -9,15 +9,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A command line that was understood. Options may stand anywhere, with one dash or two, their value
- * as the next word or behind {@code =}. A {@code --} before the first argument ends them; behind it
- * the word is an argument itself, as all that follow, so that {@code exec-watch KEY -- COMMAND -x}
- * reaches the command. That of {@code lock} has all behind its name even without.
+ * A parsed command line of {@code conclavectl}.
  *
- * @param topic what was typed to name the command: no word, a group, or all of a command
- * @param command empty if only help can be given about {@code topic}
- * @param positional the arguments that are no options
- * @param options with all values given for each, in their order
+ * <p>Options may appear anywhere, with one dash or two, and take their value from the next word or
+ * after {@code =}. A {@code --} ends the options. If it follows a positional argument, it is kept
+ * as an argument itself, so {@code exec-watch KEY -- COMMAND -x} can find where its command starts.
+ * For {@code lock}, all words after the name of the command to run are arguments even without
+ * {@code --}.
+ *
+ * @param topic the words that name the command: none, a group, or a complete command
+ * @param command the command; empty if {@code topic} is incomplete, so that only help can be shown
+ * @param positional the arguments that are not options
+ * @param options all values given for each option, in order
  */
 record Arguments(
     String topic,
@@ -29,7 +32,7 @@ record Arguments(
     return new Reader(words).read();
   }
 
-  /** The same command for other endpoints, and for them alone. */
+  /** Returns a copy in which {@code --endpoints} is replaced by the given endpoints. */
   Arguments asking(String endpoints) {
     Map<Option, List<String>> changed = new EnumMap<>(Option.class);
     changed.putAll(options);
@@ -37,34 +40,40 @@ record Arguments(
     return new Arguments(topic, command, positional, changed);
   }
 
-  /** Refuses another number of arguments than {@code count}. */
+  /**
+   * Fails with the message {@code text} unless there are exactly {@code count} positional
+   * arguments.
+   */
   void require(int count, String text) throws Failure {
     if (positional.size() != count) {
       throw new Failure(Failure.REFUSED, text);
     }
   }
 
-  /** Whether a switch is on. */
+  /** Returns whether a boolean option is on. */
   boolean is(Option option) {
     return options.containsKey(option) && GoText.bool(options.get(option).getLast()).orElseThrow();
   }
 
-  /** The last value given for it. */
+  /** Returns the last value given for the option. */
   Optional<String> text(Option option) {
     return Optional.ofNullable(options.get(option)).map(List::getLast);
   }
 
-  /** The last value that is not empty, else that of the variable, else an empty text. */
+  /**
+   * Returns the option's last value. If that is missing or empty, returns the environment variable,
+   * or else an empty string.
+   */
   String text(Option option, String variable, Console console) {
     return text(option).filter(text -> !text.isEmpty()).orElseGet(() -> console.variable(variable));
   }
 
-  /** All values given for it. */
+  /** Returns all values given for the option. */
   List<String> all(Option option) {
     return options.getOrDefault(option, List.of());
   }
 
-  /** Zero if it is not given. */
+  /** Returns the option's numeric value, or zero if it is not given. */
   long number(Option option) {
     return GoText.number(text(option).orElse("0"));
   }
@@ -74,7 +83,10 @@ record Arguments(
   }
 
   private static final class Reader {
-    /** What Java makes of bytes that it can't read; two keys could become one. */
+    /**
+     * The character that Java substitutes for undecodable bytes. Accepting it could merge two
+     * distinct keys.
+     */
     private static final char NO_TEXT = '\ufffd';
 
     private final List<String> words;
@@ -124,7 +136,9 @@ record Arguments(
       return new Arguments(topic, command, List.copyOf(positional), options);
     }
 
-    /** {@code help} may stand anywhere among the words of a command. */
+    /**
+     * Consumes one word of the command's name. {@code help} may appear anywhere among those words.
+     */
     private void name(String word) throws Failure {
       if (word.equals("help") || word.equals("h")) {
         options.put(Option.HELP, List.of("true"));
@@ -162,7 +176,10 @@ record Arguments(
       }
     }
 
-    /** Before the command is known, an option of any may come. */
+    /**
+     * Looks up an option by name. Until the command is known, the options of all commands are
+     * accepted.
+     */
     private Option find(String name, String word) throws Failure {
       for (Option option : command.isEmpty() ? List.of(Option.values()) : known()) {
         if (option.isNamed(name)) {

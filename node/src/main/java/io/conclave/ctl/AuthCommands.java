@@ -8,7 +8,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 
-/** {@code user}, {@code role} and {@code auth}. */
+/** Implements the {@code user}, {@code role} and {@code auth} commands with the v2 auth API. */
 final class AuthCommands {
   private static final String USERS = "/v2/auth/users";
   private static final String ROLES = "/v2/auth/roles";
@@ -31,7 +31,9 @@ final class AuthCommands {
     }
   }
 
-  /** A role each has a blank of its own in front of all names, as etcdctl 2.3.8 prints them. */
+  /**
+   * Prints a user's roles. Like etcdctl 2.3.8, it prints one extra space per role before the names.
+   */
   void getUser() throws Failure {
     String name = user();
     Json user = get(connect(), at(USERS, name));
@@ -73,6 +75,8 @@ final class AuthCommands {
   }
 
   /**
+   * Grants roles to a user, or revokes them.
+   *
    * @param change {@code grant} or {@code revoke}
    */
   void changeRoles(String change) throws Failure {
@@ -128,6 +132,8 @@ final class AuthCommands {
   }
 
   /**
+   * Grants a role a permission, or revokes it.
+   *
    * @param change {@code grant} or {@code revoke}
    */
   void changePermissions(String change) throws Failure {
@@ -202,7 +208,7 @@ final class AuthCommands {
     change(connect(), new Request("DELETE", target, Map.of(), Bytes.EMPTY));
   }
 
-  /** Not twice: the second time it would be refused. */
+  /** Sends a change as not repeatable, because the server would reject a second attempt. */
   private static void change(Cluster cluster, Request request) throws Failure {
     MemberCommands.json(cluster.ask(request, false));
   }

@@ -26,22 +26,26 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * {@code backup}: of a member's disk, as etcdctl does it, or of a running cluster, once or again
- * and again. A backup is one file, and has its name only when it is whole.
+ * Implements {@code backup}. It backs up a member's data directory, as etcdctl does, or a running
+ * cluster, once or periodically. A backup is one file, which gets its final name only when it is
+ * complete.
  */
 final class Backups {
   private static final Request BACKUP = Request.get("/v2/backup");
   private static final String PREFIX = "conclave-";
   private static final String SUFFIX = ".backup";
 
-  /** In the order of time when sorted by name. */
+  /** Timestamp format of file names, chosen so that names sort chronologically. */
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
   private static final Pattern OWN =
       Pattern.compile(Pattern.quote(PREFIX) + "\\d{8}T\\d{6}Z" + Pattern.quote(SUFFIX));
 
-  /** A member writes a backup to its disk before it sends the first byte. */
+  /**
+   * Read timeout. It is long because a member writes the backup to its disk before it sends the
+   * first byte.
+   */
   private static final Duration SILENCE_MAX = Duration.ofMinutes(10);
 
   private static final long READ_BYTES_MAX = 64 << 20;
@@ -108,7 +112,10 @@ final class Backups {
     return arguments.text(Option.WAL_DIR).filter(given -> !given.isEmpty()).map(Backups::path);
   }
 
-  /** Of the running cluster if no data directory is given. */
+  /**
+   * Writes a data directory for etcd, from {@code data} or, if that is empty, from the running
+   * cluster.
+   */
   private void forEtcd(String version, String data, String copy) throws Failure {
     Version etcd =
         Version.named(version)
@@ -138,7 +145,7 @@ final class Backups {
     }
   }
 
-  /** A round that fails is told, and the next one comes in its time. */
+  /** Saves a backup at every interval. A failure is reported, and does not stop later backups. */
   private void again(Path directory) throws Failure {
     Duration every = arguments.duration(Option.EVERY, Duration.ZERO);
     long keep = arguments.text(Option.KEEP).isEmpty() ? 0 : arguments.number(Option.KEEP);
@@ -163,13 +170,14 @@ final class Backups {
   }
 
   /**
-   * The member writes and checks the whole file before it answers.
+   * Downloads a backup from the cluster. The member writes and verifies the whole file before it
+   * responds.
    *
-   * @return what was saved
+   * @return a summary of what was saved
    */
   private String save(Path file) throws Failure {
     Cluster cluster = Cluster.connect(arguments, console, Failures.IN_SHORT);
-    cluster.takeAnyTime(); // a member that can't may say so late, and the next one can
+    cluster.takeAnyTime(); // A member may fail late, and the next one must still get its chance.
     Path part = file.resolveSibling(file.getFileName() + ".part");
     try (Exchange answer = ask(cluster)) {
       if (answer.status() != 200) {
@@ -214,7 +222,7 @@ final class Backups {
     }
   }
 
-  /** Large ones are not read again for it. */
+  /** Describes a backup. A large one is not read again; only its size is reported. */
   private static String summary(Path file) throws IOException {
     long bytes = Files.size(file);
     return bytes < READ_BYTES_MAX ? Backup.read(file).summary() : (bytes >> 20) + " MB of keys";
@@ -229,10 +237,11 @@ final class Backups {
   }
 
   /**
-   * Deletes only what has a name of ours.
+   * Deletes the oldest backups beyond {@code keep}. Only files named like periodic backups are
+   * deleted.
    *
-   * @param newest stays, whatever the clock said to others
-   * @param keep 0 for all
+   * @param newest the backup just saved; it is kept even if other files have later timestamps
+   * @param keep the number of backups to keep; 0 keeps all
    */
   private static void deleteOldest(Path directory, Path newest, long keep) throws IOException {
     List<Path> backups = new ArrayList<>();

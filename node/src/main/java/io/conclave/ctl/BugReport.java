@@ -18,8 +18,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * {@code debug}: what all members tell of themselves, and what the doctor makes of it, in one file
- * for whoever looks for a fault. Nothing that it asks for shows a key, a value or a password.
+ * Implements {@code debug}: collects the status and metrics of all members, and the output of
+ * {@code doctor}, in one zip file for troubleshooting. None of the responses contains a key, a
+ * value or a password.
  */
 final class BugReport {
   private static final List<String> QUESTIONS =

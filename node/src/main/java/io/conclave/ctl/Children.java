@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Processes that this one started. A signal that it gets goes on to them, and none outlives it:
- * what has not ended ten seconds after a signal is killed.
+ * Manages child processes. Termination signals are forwarded to them, and a child that still runs
+ * ten seconds after the signal is killed, so that it does not outlive this process.
  */
 final class Children {
   private static final int SECONDS_TO_END = 10;
@@ -18,16 +18,18 @@ final class Children {
   private final List<Process> running = new ArrayList<>();
 
   /**
-   * @param max most at once; the next one waits for the oldest to end
+   * Creates an empty set of children.
+   *
+   * @param max maximum number running at once; a further start waits for the oldest to exit
    */
   Children(int max) {
     this.max = max;
   }
 
   /**
-   * From now on signals go to the children, and then this process ends.
+   * Installs handlers that forward termination signals to the children and then exit this process.
    *
-   * @param afterInterrupt its status after a Ctrl-C
+   * @param afterInterrupt the exit status after Ctrl-C
    */
   void takeSignals(int afterInterrupt) {
     Signals.ENDING.forEach(
@@ -37,7 +39,7 @@ final class Children {
         });
   }
 
-  /** Starts one; it writes where this process writes. */
+  /** Starts a child. If the maximum number is running, first waits for the oldest to exit. */
   Process start(ProcessBuilder command) throws IOException, InterruptedException {
     Process oldest = null;
     synchronized (running) {
@@ -54,7 +56,9 @@ final class Children {
     }
   }
 
-  /** Passes a signal on and waits for the children; those that stay are killed. */
+  /**
+   * Sends a signal to the children and waits for them. Those that do not exit in time are killed.
+   */
   void stop(String signal) {
     List<ProcessHandle> all = new ArrayList<>();
     synchronized (running) {
@@ -64,7 +68,7 @@ final class Children {
     awaitEnd(all, TimeUnit.SECONDS.toNanos(SECONDS_TO_END));
   }
 
-  /** Kills what is left after so long. */
+  /** Waits up to {@code nanos} for the processes to exit, and kills the rest. */
   static void awaitEnd(List<ProcessHandle> all, long nanos) {
     long deadlineNanos = System.nanoTime() + nanos;
     for (ProcessHandle one : all) {

@@ -27,15 +27,20 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
- * The endpoints that a command asks, in this order: the first that answers counts, one that fails
- * or answers with a status from 500 on does not. A change is sent to another endpoint only if the
- * first certainly has not made it, or if making it twice is the same.
+ * The HTTP client of {@code conclavectl}: sends each request to the cluster's endpoints in turn,
+ * with the timeouts, TLS files and credentials of the command line.
+ *
+ * <p>The first response with a status below 500 is used. A write is retried at another endpoint
+ * only if the first certainly did not apply it, or if it is idempotent.
  */
 final class Cluster {
   private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
   private static final String UNAVAILABLE = "client: etcd cluster is unavailable or misconfigured";
 
-  /** Members send it with whatever they have done. */
+  /**
+   * The header that members send with successful responses. It distinguishes them from other
+   * servers.
+   */
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
   private static final Pattern WITHOUT_CLUSTER_ID = Pattern.compile("/version|/v3/.*");
@@ -50,10 +55,10 @@ final class Cluster {
   private static final int BAD_REQUEST = 400;
   private static final int UNREADY = 503;
 
-  /** What ports for https say to a request without TLS: ours, and those of Go's servers. */
+  /** Matches the response of an https port, Conclave's or Go's, to a request without TLS. */
   private static final Pattern WANTS_HTTPS = Pattern.compile("speaks HTTPS|to an HTTPS server");
 
-  /** Of the question why a member can't do what it was asked for. */
+  /** Timeout of the {@code /readyz} request that finds out why a member failed. */
   private static final Duration REASON_PATIENCE = Duration.ofSeconds(1);
 
   private final Console console;
@@ -66,17 +71,19 @@ final class Cluster {
   private final Optional<SSLContext> tls;
   private final List<Endpoint> endpoints;
 
-  /** Told where the others are and is none of them, by its name: it is asked first. */
+  /**
+   * The endpoint that supplied the member list, if its URL is not in that list. It is tried first.
+   */
   private Optional<Endpoint> answered = Optional.empty();
 
   private final boolean secured;
   private final Failures failures;
 
-  /** How failures are told. */
+  /** The format in which failures are reported. */
   enum Failures {
-    /** {@code Error: } with what each endpoint said, as commands about keys do. */
+    /** {@code Error: } followed by each endpoint's error. Used by the key commands. */
     IN_DETAIL,
-    /** One sentence, as the others do. */
+    /** One sentence. Used by most other commands. */
     IN_SHORT
   }
 
@@ -94,7 +101,10 @@ final class Cluster {
     begin();
   }
 
-  /** Knows the endpoints that the members publish, unless it shall not ask for them. */
+  /**
+   * Creates a client for the endpoints that the members publish, or the given ones with {@code
+   * --no-sync}.
+   */
   static Cluster connect(Arguments arguments, Console console, Failures failures) throws Failure {
     var cluster = new Cluster(arguments, console, failures);
     if (!cluster.given) {
@@ -104,7 +114,7 @@ final class Cluster {
     return cluster;
   }
 
-  /** Knows only the endpoints that are given. */
+  /** Creates a client for the given endpoints only. */
   static Cluster given(Arguments arguments, Console console, Failures failures) throws Failure {
     var cluster = new Cluster(arguments, console, failures);
     cluster.trace("Cluster-Endpoints: " + cluster.list(", "));
@@ -126,33 +136,33 @@ final class Cluster {
     this.secured = other.secured;
   }
 
-  /** Asks the same endpoints as the same user. */
+  /** Returns a copy with the same endpoints and user, because an instance is not thread-safe. */
   Cluster forAnotherThread() {
     return new Cluster(this);
   }
 
-  /** The time for the whole command begins now: before, it waited for its input. */
+  /** Restarts the total timeout, for example after waiting for the user's input. */
   void begin() {
     deadlineNanos = System.nanoTime() + total.toNanos();
   }
 
-  /** Lifts the limit for the whole command, as for watches. */
+  /** Removes the total timeout, as watches need. */
   void takeAnyTime() {
     deadlineNanos = System.nanoTime() + NO_LIMIT.toNanos();
   }
 
-  /** Asks again which endpoints there are; if nobody answers, those known stay. */
+  /** Fetches the published endpoints again. If no endpoint responds, the known ones are kept. */
   void refresh() {
     try {
       if (!given) {
         sync();
       }
     } catch (Failure nobodyThere) {
-      // Then the next request says so.
+      // The next request will report the failure.
     }
   }
 
-  /** Shows a line to who asked for all. */
+  /** Prints a line to stderr if {@code --debug} is set. */
   void trace(String line) {
     if (debug) {
       console.err().println(line);
@@ -166,10 +176,10 @@ final class Cluster {
   }
 
   /**
-   * Asks one endpoint after the other.
+   * Sends a request to one endpoint after the other, until one responds.
    *
-   * @param repeatable whether doing it twice is the same as doing it once
-   * @return an answer with a status below 500
+   * @param repeatable whether the request is idempotent
+   * @return a response with a status below 500
    */
   Answer ask(Request request, boolean repeatable) throws Failure {
     var tries = new Tries(repeatable);
@@ -194,33 +204,34 @@ final class Cluster {
         });
   }
 
-  /** Whether no endpoints were given. */
+  /** Returns whether the endpoints are the default ones. */
   boolean usesDefaults() {
     return list(",").equals(DEFAULT_ENDPOINTS);
   }
 
-  /** Asks one URL only, and takes any answer. */
+  /** Sends a request to one URL only, and returns the response whatever its status. */
   Answer askOnly(String url, Request request) throws IOException, Failure {
     return client(Endpoint.parse(url), timeout).ask(request);
   }
 
-  /** Of {@code --username}. */
+  /** Returns the credentials of {@code --username}. */
   Optional<Credentials> credentials() {
     return credentials;
   }
 
-  /** Made of the given files, if any. */
+  /** Returns the TLS context built from the certificate options; empty if none was given. */
   Optional<SSLContext> tls() {
     return tls;
   }
 
   /**
-   * Begins an answer that may take for ever.
+   * Sends a request whose response is streamed and may never end.
    *
-   * @param head longest wait for the head of the answer; zero for as long as other requests wait
-   * @param silence longest wait for the next bytes of its body
-   * @param again whether it only goes on with what was shown to who asked for all
-   * @return with a status below 500, to be closed by the caller
+   * @param head timeout for the response headers; zero for the timeout of ordinary requests
+   * @param silence timeout for each read of the body
+   * @param again whether this continues an earlier request, so that {@code --debug} does not print
+   *     it again
+   * @return a response with a status below 500, which the caller must close
    */
   Exchange open(Request request, Duration head, Duration silence, boolean again) throws Failure {
     var tries = new Tries(true);
@@ -243,7 +254,7 @@ final class Cluster {
         });
   }
 
-  /** In the words of this kind of commands. */
+  /** Creates a failure with the format and exit status of the current command. */
   Failure failure(String text) {
     return failures == Failures.IN_DETAIL
         ? Failure.error(Failure.SERVER, text)
@@ -251,9 +262,9 @@ final class Cluster {
   }
 
   /**
-   * Replaces the endpoints by those that the members publish; the one that answered stays first.
-   * Where nothing can be connected to, the command ends here. Any other trouble shows again when it
-   * asks for what it is about.
+   * Replaces the endpoints with those that the members publish. The one that responded stays first.
+   * Fails only if no endpoint accepts a connection; any other problem recurs with the command's own
+   * request.
    */
   private void sync() throws Failure {
     trace("start to sync cluster using endpoints(" + list(",") + ")");
@@ -363,12 +374,18 @@ final class Cluster {
     return new ClusterClient(urls, settings);
   }
 
-  /** Whoever was told to ask with TLS tells no password without. */
+  /**
+   * Returns the credentials for these URLs. If any given endpoint is https, none are sent without
+   * TLS.
+   */
   private Optional<Credentials> credentialsFor(List<MemberUrl> urls) {
     return secured && !urls.stream().allMatch(MemberUrl::isHttps) ? Optional.empty() : credentials;
   }
 
-  /** A v3 request contains the password or a token itself, so it is not sent there at all. */
+  /**
+   * Refuses a v3 request to an endpoint that may not get credentials, because the request itself
+   * contains the password or a token.
+   */
   private void refuseV3SecretsWithoutTls(Endpoint endpoint, Request request) throws Unanswered {
     if (request.target().startsWith("/v3/")
         && !credentialsFor(List.of(endpoint.url())).equals(credentials)) {
@@ -376,14 +393,14 @@ final class Cluster {
     }
   }
 
-  /** Asks all endpoints, for who has requests of its own. */
+  /** Returns a plain client for all endpoints, for callers that send their own requests. */
   ClusterClient client() throws Failure {
     List<MemberUrl> urls = new ArrayList<>();
     inOrder().forEach(endpoint -> urls.add(endpoint.url()));
     return client(urls, left());
   }
 
-  /** How long one endpoint may take now. */
+  /** Returns the timeout for the next endpoint, or fails if the total timeout has expired. */
   private Duration left() throws Failure {
     Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
     if (left.toMillis() <= 0) {
@@ -392,7 +409,7 @@ final class Cluster {
     return timeout.isPositive() && timeout.compareTo(left) < 0 ? timeout : left;
   }
 
-  /** What a member says about its trouble. */
+  /** Extracts the message and cause from an error response; empty if the body is not JSON. */
   private static String reason(Bytes body) {
     try {
       Json error = Json.parse(body);
@@ -449,7 +466,7 @@ final class Cluster {
     return endpoints;
   }
 
-  /** Only where files are named: the JVM knows the usual authorities by itself. */
+  /** Builds a TLS context only if files are given. Otherwise the JVM's default CAs apply. */
   private static Optional<SSLContext> tls(Arguments arguments, Console console) throws Failure {
     List<String> files = tlsFiles(arguments, console);
     if (files.stream().allMatch(String::isEmpty)) {
@@ -462,7 +479,7 @@ final class Cluster {
     }
   }
 
-  /** Certificate, key and CA; empty texts for those that are not given. */
+  /** Returns the paths of certificate, key and CA, with empty strings for those not given. */
   private static List<String> tlsFiles(Arguments arguments, Console console) {
     return List.of(
         arguments.text(Option.CERT_FILE, "ETCDCTL_CERT_FILE", console),
@@ -470,7 +487,10 @@ final class Cluster {
         arguments.text(Option.CA_FILE, "ETCDCTL_CA_FILE", console));
   }
 
-  /** Whoever was asked for the password once has given it for all that the command asks. */
+  /**
+   * Parses {@code --username}, and prompts for a missing password. The password is stored in the
+   * arguments, so that a command prompts only once.
+   */
   private static Optional<Credentials> credentials(Arguments arguments, Console console)
       throws Failure {
     String user = arguments.text(Option.USERNAME).orElse("");
@@ -485,7 +505,7 @@ final class Cluster {
     return Optional.of(new Credentials(user.substring(0, colon), user.substring(colon + 1)));
   }
 
-  /** One way along the endpoints, and how its failure is told. */
+  /** One pass over the endpoints for one request. Builds the error message if all of them fail. */
   private final class Tries {
     private final Failover<Endpoint> failover;
     private final List<Endpoint> unable = new ArrayList<>();
@@ -507,7 +527,7 @@ final class Cluster {
               return attempt.at(endpoint);
             } catch (Unanswered why) {
               if (isSilent(why)) {
-                left(); // ends the command if its time is over
+                left(); // throws if the total timeout has expired
               }
               throw why;
             }
@@ -529,7 +549,10 @@ final class Cluster {
               : text + (why.isEmpty() ? "" : "; " + why));
     }
 
-    /** What a member that runs, and could not answer, says of itself; empty if it is ready. */
+    /**
+     * Returns the {@code /readyz} text of a member that timed out or responded with a server error;
+     * empty if none reports that it is not ready.
+     */
     private String unreadiness() {
       for (Failed<Endpoint> failed : failover.failed()) {
         Endpoint endpoint = failed.endpoint();
@@ -544,7 +567,7 @@ final class Cluster {
             return says + " ('conclavectl doctor' tells what to do)";
           }
         } catch (IOException silent) {
-          // Another one may know.
+          // Try the next endpoint.
         }
       }
       return "";

@@ -51,8 +51,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The commands: what help, the errors about their use and the completion of shells are made of. One
- * of two words belongs to a group, {@code member add} to {@code member}.
+ * The table of {@code conclavectl} commands, from which help, usage errors and shell completion are
+ * generated. A two-word command belongs to a group: {@code member add} is in {@code member}.
  */
 enum Command {
   GET("get", "KEY", "print the value of a key", SORT, QUORUM),
@@ -118,7 +118,7 @@ enum Command {
   DEBUG_REPORT("debug", "FILE.zip", "collect what helps to find a fault, without keys and values"),
   COMPLETION("completion", "bash|zsh|fish", "print a script that makes a shell complete all this");
 
-  /** Those that every command has. */
+  /** The options that every command accepts. */
   static final List<Option> GLOBAL =
       List.of(
           ENDPOINTS,
@@ -148,7 +148,7 @@ enum Command {
     this.options = List.of(options);
   }
 
-  /** As it is typed. */
+  /** Returns the command's name as it is typed. */
   String words() {
     return words;
   }
@@ -161,12 +161,12 @@ enum Command {
     return help;
   }
 
-  /** Its own, on top of {@link #GLOBAL}. */
+  /** Returns the command's own options, which it accepts in addition to {@link #GLOBAL}. */
   List<Option> options() {
     return options;
   }
 
-  /** The first of two words; empty if there is one. */
+  /** Returns the first word of a two-word command, or an empty string for a one-word command. */
   String group() {
     int blank = words.indexOf(' ');
     return blank < 0 ? "" : words.substring(0, blank);
@@ -181,7 +181,7 @@ enum Command {
     return Optional.empty();
   }
 
-  /** The commands of a group; those of one word for an empty name. */
+  /** Returns the commands of a group, or the one-word commands if {@code group} is empty. */
   static List<Command> of(String group) {
     List<Command> members = new ArrayList<>();
     for (Command command : values()) {
@@ -192,7 +192,7 @@ enum Command {
     return members;
   }
 
-  /** What may be typed first: commands of one word, and groups. */
+  /** Returns the words that can start a command: the one-word commands and the groups. */
   static List<String> firstWords() {
     List<String> first = new ArrayList<>();
     for (Command command : values()) {

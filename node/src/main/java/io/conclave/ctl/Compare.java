@@ -13,12 +13,12 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * {@code compare}: whether two clusters hold the same, as before and after a move. Keys that
- * clients have changed at the first since the second was made are counted, not listed. Hidden keys
- * can't be listed over the API and are left out.
+ * Implements {@code compare}: checks whether two clusters hold the same keys, users and roles, for
+ * example after a migration. Keys that changed in the first cluster since the second was created
+ * are counted, not listed. Hidden keys are skipped, because the API cannot list them.
  */
 final class Compare {
-  /** Differences that are printed; the others are counted. */
+  /** Maximum number of differences that are printed. The rest are only counted. */
   private static final int SHOWN_MAX = 100;
 
   private static final int UNAUTHORIZED = 401;
@@ -28,7 +28,7 @@ final class Compare {
   private final Console console;
   private final List<Difference> differences = new ArrayList<>();
 
-  /** Of differences that are only counted: what {@link Difference#modified} would be. */
+  /** The {@link Difference#modified} index of each difference that is counted but not stored. */
   private final LongStream.Builder others = LongStream.builder();
 
   private long compared;
@@ -36,7 +36,10 @@ final class Compare {
   private long ttlDifferenceMax;
 
   /**
-   * @param modified at the first cluster; 0 if it is not there, or no key
+   * One difference between the clusters.
+   *
+   * @param modified the key's modified index in the first cluster; 0 if it is missing there or is
+   *     not a key
    */
   private record Difference(long modified, String text) {}
 
@@ -124,7 +127,10 @@ final class Compare {
     }
   }
 
-  /** Passwords are not told; a user must have the same roles. */
+  /**
+   * Compares the users or the roles. The API does not return passwords, so users are compared by
+   * their roles.
+   */
   private void compareUsers(Cluster first, Cluster second, String what, String name)
       throws Failure {
     Map<String, String> ofFirst = users(first, what, name);

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Scripts that make shells complete commands and options, from the table of commands, and keys, for
- * which they ask the cluster. Only where a file is wanted do they offer files.
+ * Generates shell completion scripts. Commands and options come from the {@link Command} table;
+ * keys are completed by querying the cluster. File names are offered only where a file is expected.
  */
 final class Completion {
   private static final List<String> PROGRAMS = List.of("conclavectl", "etcdctl");
@@ -14,6 +14,8 @@ final class Completion {
   private Completion() {}
 
   /**
+   * Returns the completion script for a shell.
+   *
    * @param shell {@code bash}, {@code zsh} or {@code fish}
    */
   static String script(String shell) throws Failure {
@@ -25,7 +27,10 @@ final class Completion {
     };
   }
 
-  /** What is typed so far names a command if its words are one, whatever stands between them. */
+  /**
+   * Returns the bash script. It recognizes a command by its words, even if other words stand
+   * between them.
+   */
   private static String bash() {
     var names = new TreeSet<String>();
     var cases = new StringBuilder();
@@ -82,7 +87,7 @@ final class Completion {
             String.join(" ", PROGRAMS));
   }
 
-  /** What a command is about, beside its options: {@code key}, {@code file} or nothing. */
+  /** Returns the kind of a command's argument: {@code key}, {@code file} or an empty string. */
   private static String wanted(Command command) {
     String arguments = command.arguments();
     boolean isKey = arguments.matches("\\[?KEY.*") || command == Command.LOCK;

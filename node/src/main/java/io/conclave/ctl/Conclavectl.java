@@ -15,15 +15,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The command line of a cluster. What etcdctl 2.3.8 has prints the same texts and ends with the
- * same status, but for mistakes in its use, which never end with success here.
+ * The entry point of {@code conclavectl}, the command-line client. Commands that etcdctl 2.3.8 has
+ * print the same output and exit with the same status, except that a usage error never exits with
+ * 0.
  */
 public final class Conclavectl {
   private Conclavectl() {}
 
   /** Runs the command and ends the process with its status. */
   public static void main(String[] words) {
-    Locale.setDefault(Locale.ROOT); // others have other digits
+    Locale.setDefault(Locale.ROOT); // other locales format digits differently
     var out = new PrintStream(new BufferedOutputStream(new Output()), false, UTF_8);
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
     int status = run(List.of(words), new Console(System.in, out, err, System.getenv()));
@@ -31,11 +32,14 @@ public final class Conclavectl {
       err.println("cannot write the output");
       status = Failure.REFUSED;
     }
-    // Not exit: nothing is left to be done, and it takes its time.
+    // Halt instead of exit: nothing is left to clean up, and exit is slow.
     Runtime.getRuntime().halt(status);
   }
 
-  /** Ends the process when nobody reads on, as behind {@code | head}, without a word. */
+  /**
+   * Standard output that exits the process silently when its pipe is closed, as with {@code |
+   * head}.
+   */
   private static final class Output extends FileOutputStream {
     private static final int KILLED_BY_SIGPIPE = 141;
 
@@ -62,7 +66,7 @@ public final class Conclavectl {
     }
   }
 
-  /** Runs a command, in a process that may go on after it. */
+  /** Runs a command and returns its exit status, so that the process can continue. */
   public static int run(List<String> words, Console console) {
     try {
       run(Arguments.parse(words), console);

@@ -13,31 +13,31 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What surrounds a command.
+ * The standard streams and the environment of a command.
  *
- * @param out buffered; whoever prints one of several results flushes
- * @param variables of the environment
+ * @param out standard output; it is buffered, so a command that prints results over time must flush
+ * @param variables the environment variables
  */
 public record Console(
     InputStream in, PrintStream out, PrintStream err, Map<String, String> variables) {
-  /** More than a key may hold. */
+  /** Maximum size of a value read from standard input. No key can hold that much. */
   private static final int INPUT_BYTES_MAX = 64 << 20;
 
-  /** The variable, if it is set and not empty. */
+  /** Returns an environment variable, or an empty string if it is not set. */
   String variable(String name) {
     return variables.getOrDefault(name, "");
   }
 
-  /** Writes a line in bytes: values are not always text. */
+  /** Writes raw bytes and a newline. Values are not always text. */
   void line(Bytes bytes) {
     out.write(bytes.unsafeArray(), 0, bytes.length());
     out.write('\n');
   }
 
   /**
-   * All of the input that is left.
+   * Reads the rest of standard input.
    *
-   * @throws Failure if it can't be read or is longer than any value
+   * @throws Failure if it cannot be read, or is longer than any value may be
    */
   Bytes rest() throws Failure {
     try {
@@ -51,11 +51,11 @@ public record Console(
     }
   }
 
-  /** One line of the input without the blanks around it, not shown while it is typed. */
+  /** Prompts for one line of input without echoing it, and returns it stripped of whitespace. */
   String secret(String prompt) throws Failure {
     out.print(prompt);
     out.flush();
-    // Not java.io.Console: it shows what is typed as soon as the output goes to a file.
+    // Not java.io.Console, which echoes the input when the output is redirected to a file.
     boolean hidden = terminal("-echo");
     Thread restoring = new Thread(() -> terminal("echo"));
     if (hidden) {
@@ -78,7 +78,7 @@ public record Console(
     }
   }
 
-  /** Lets some time pass. */
+  /** Sleeps. If interrupted, returns early with the interrupt flag set. */
   static void pause(Duration time) {
     try {
       Thread.sleep(time);
@@ -87,12 +87,15 @@ public record Console(
     }
   }
 
-  /** Fails quietly where the input is no terminal. */
+  /**
+   * Sets terminal modes with {@code stty}. Returns false, without a message, if the input is not a
+   * terminal.
+   */
   static boolean terminal(String... modes) {
     return succeeds(Stream.concat(Stream.of("stty"), Stream.of(modes)).toArray(String[]::new));
   }
 
-  /** Whether a program is there and ends well; what it says is thrown away. */
+  /** Runs a program, discards its output, and returns whether it exists and exits with 0. */
   static boolean succeeds(String... words) {
     try {
       return new ProcessBuilder(words)

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** {@code doctor}: asks all members of a cluster and prints its {@link Diagnosis}. */
+/** Implements {@code doctor}: queries all members of a cluster and prints its {@link Diagnosis}. */
 final class Doctor {
   private final Console console;
   private final Cluster cluster;
@@ -25,7 +25,9 @@ final class Doctor {
   }
 
   /**
-   * @throws Failure with the status for an unhealthy cluster if there is anything to do
+   * Prints the diagnosis and the findings.
+   *
+   * @throws Failure with status {@link Failure#UNHEALTHY} if there is any finding
    */
   void run() throws Failure {
     List<String> findings = endpoints();
@@ -41,13 +43,13 @@ final class Doctor {
     }
   }
 
-  /** What is wrong with the endpoints that were given. */
+  /** Checks the given endpoints, and returns the findings about them. */
   private List<String> endpoints() throws Failure {
     List<String> findings = new ArrayList<>();
     Set<String> answered = new HashSet<>();
     Map<String, String> silences = new LinkedHashMap<>();
     for (String url : cluster.list(",").split(",")) {
-      // A URL without a port stands for two.
+      // A URL without a port expands to two endpoints; one response is enough.
       String host = url.replaceFirst(":(80|443|2379)$", "");
       try {
         Answer version = cluster.askOnly(url, Request.get("/version"));
@@ -62,13 +64,16 @@ final class Doctor {
     }
     silences.keySet().removeAll(answered);
     if (!answered.isEmpty() && cluster.usesDefaults()) {
-      silences.clear(); // most members listen on one of them only
+      silences.clear(); // Most members listen on only one of the default endpoints.
     }
     findings.addAll(silences.values());
     return findings;
   }
 
-  /** None if nobody answers, which is a finding already. */
+  /**
+   * Returns the members' reports, or none if the member list is unavailable and a finding already
+   * exists.
+   */
   private List<MemberReport> members(List<String> findings) throws Failure {
     try {
       return Reports.ofAll(cluster);
@@ -80,7 +85,7 @@ final class Doctor {
     }
   }
 
-  /** Who answers, or is heard by a member that does. */
+  /** Returns the ids of the members that respond, or are in contact with one that does. */
   static Set<String> running(List<MemberReport> members) {
     Set<String> running = new HashSet<>();
     members.stream()

@@ -4,19 +4,20 @@ import io.conclave.http.MemberUrl;
 import java.util.List;
 
 /**
- * Where a member, or something in front of it, serves clients.
+ * A base URL at which a member, or a proxy in front of it, serves clients.
  *
- * @param url of the host
- * @param path in front of all paths of the API, without a slash at its end
+ * @param url the scheme, host and port
+ * @param path the prefix of all API paths, without a trailing slash
  */
 record Endpoint(MemberUrl url, String path) {
   private static final String PORT = ":2379";
 
   /**
-   * Reads what people type: a URL, {@code host:port} or a host alone, whose port is 2379. A URL
-   * without a port stands for that of its scheme, where a proxy may be, and for 2379.
+   * Parses an endpoint as users type it: a URL, {@code host:port}, or a bare host, which gets port
+   * 2379. A URL without a port yields two endpoints: the scheme's default port, where a proxy may
+   * listen, and 2379.
    *
-   * @param scheme if none is typed
+   * @param scheme the scheme to use if the text has none
    */
   static List<Endpoint> typed(String text, String scheme) throws Failure {
     int slashes = text.indexOf("//");
@@ -36,7 +37,7 @@ record Endpoint(MemberUrl url, String path) {
     return hasScheme && !isBareIpv6 ? List.of(parse(url), usual) : List.of(usual);
   }
 
-  /** Reads a URL; a path is allowed, and a missing port is that of its scheme. */
+  /** Parses a URL. It may have a path, and a missing port defaults to that of the scheme. */
   static Endpoint parse(String text) throws Failure {
     int slashes = text.indexOf("://");
     if (slashes < 0) {
@@ -64,7 +65,10 @@ record Endpoint(MemberUrl url, String path) {
   }
 
   /**
-   * @param isUrl whether it is a URL, though none that can be asked
+   * Creates the failure for an invalid endpoint.
+   *
+   * @param isUrl whether the text is a well-formed but unusable URL, which has a different exit
+   *     status
    */
   private static Failure refused(boolean isUrl, String text, String why) {
     return Failure.error(

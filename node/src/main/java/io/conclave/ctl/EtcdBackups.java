@@ -19,7 +19,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Backups on the way from etcd to us, and back. */
+/**
+ * Converts etcd data directories to Conclave backups, and Conclave data to etcd data directories.
+ */
 final class EtcdBackups {
   private final Console console;
 
@@ -27,7 +29,10 @@ final class EtcdBackups {
     this.console = console;
   }
 
-  /** Of the data of an etcd. If its cluster has ended with it, a new one can go on from there. */
+  /**
+   * Backs up an etcd data directory. If the whole etcd cluster has stopped, a new cluster can
+   * continue from the backup's indexes.
+   */
   void ofEtcd(EtcdDirectory etcd, Path copy, boolean dropV3Data) throws IOException {
     EtcdUse use = new EtcdUse(etcd);
     boolean runs = use.isUsed();
@@ -57,7 +62,7 @@ final class EtcdBackups {
                     follows));
   }
 
-  /** Makes a data directory for etcd of that of a member of ours. */
+  /** Writes an etcd data directory from a Conclave member's data directory. */
   void ofMember(Path member, Path journal, EtcdWriter.Version version, Path target)
       throws IOException {
     Backup backup = Backup.ofMember(member, journal);
@@ -72,7 +77,7 @@ final class EtcdBackups {
   private static boolean runs(Path member) throws IOException {
     Path file = member.resolve("lock");
     if (Files.notExists(file)) {
-      return false; // a copy
+      return false; // a copied directory has no lock file
     }
     try (FileChannel channel = FileChannel.open(file, WRITE);
         FileLock lock = channel.tryLock()) {
@@ -81,8 +86,10 @@ final class EtcdBackups {
   }
 
   /**
-   * @param ended whether nobody can have written since; else indexes jump, above all that clients
-   *     may see until etcd starts
+   * Writes an etcd data directory from a backup, and prints how to start etcd on it.
+   *
+   * @param ended whether the cluster has stopped, so that nothing was written after the backup;
+   *     otherwise the indexes jump above any that clients may see before etcd starts
    */
   void write(Backup backup, boolean ended, EtcdWriter.Version version, Path target)
       throws IOException {

@@ -1,22 +1,22 @@
 package io.conclave.ctl;
 
-/** Why a command ends early: a text for stderr, and the status of the process. */
+/** Ends a command with a message for stderr and an exit status. */
 final class Failure extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** Bad arguments, and all failures of commands that are not about keys. */
+  /** Exit status for bad arguments, and for failures of commands that are not about keys. */
   static final int REFUSED = 1;
 
-  /** No endpoint could be reached to begin with. */
+  /** Exit status if no endpoint could be reached at the start. */
   static final int NO_CONNECTION = 2;
 
-  /** A command about keys failed. */
+  /** Exit status if a key command failed. */
   static final int SERVER = 4;
 
-  /** No member is healthy. */
+  /** Exit status if no member is healthy, or {@code doctor} has findings. */
   static final int UNHEALTHY = 5;
 
-  /** Two clusters hold different keys. */
+  /** Exit status if {@code compare} found differences. */
   static final int DIFFERENT = 5;
 
   private final int status;
@@ -26,12 +26,12 @@ final class Failure extends Exception {
     this.status = status;
   }
 
-  /** In the form that commands about keys have. */
+  /** Creates a failure with the {@code Error:} prefix that key commands use. */
   static Failure error(int status, String text) {
     return new Failure(status, "Error:  " + text);
   }
 
-  /** What is typed wrongly, and how it would be right. */
+  /** Creates a usage error. The text should say what is wrong and how to correct it. */
   static Failure usage(String text) {
     return new Failure(REFUSED, text);
   }

@@ -5,9 +5,9 @@ import io.conclave.node.flags.NearestWord;
 import java.util.List;
 import java.util.Map;
 
-/** Texts about the commands, and scripts that make shells complete them, all from their table. */
+/** Generates the help texts from the {@link Command} and {@link Option} tables. */
 final class Help {
-  /** Stands above a command, and is the title of those up to the next one. */
+  /** Section titles of the command list, keyed by the first command of each section. */
   private static final Map<Command, String> TITLES =
       Map.of(
           Command.GET, "keys",
@@ -58,7 +58,7 @@ final class Help {
 
   private Help() {}
 
-  /** About a command, a group, or everything for no word. */
+  /** Returns the help for a command or a group, or the overview if {@code topic} is empty. */
   static String about(String topic) {
     var text = new StringBuilder();
     Command command = Command.named(topic).orElse(null);
@@ -126,7 +126,9 @@ final class Help {
     text.append(right).append('\n');
   }
 
-  /** What was probably meant; otherwise which help lists what there is. */
+  /**
+   * Returns a suffix for an error message: the closest known word, or else a pointer to the help.
+   */
   static String nearest(String typed, List<String> known, String help) {
     return NearestWord.to(typed, known)
         .map(candidate -> "; did you mean " + candidate + "?")

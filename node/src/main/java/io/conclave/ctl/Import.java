@@ -16,9 +16,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * {@code import}: sets the keys of a snapshot that etcd 0.4 wrote, through several connections at
- * once. A key with a TTL lives for five minutes at least, because the snapshot may be old.
- * Directories come with the keys in them.
+ * Implements {@code import}: writes the keys of an etcd 0.4 snapshot to the cluster, over several
+ * connections in parallel. A key with a TTL gets at least five minutes, because the snapshot may be
+ * old. Directories are created implicitly by the keys in them.
  */
 final class Import {
   private static final int CLIENTS = 10;
@@ -67,7 +67,7 @@ final class Import {
     return (int) clients;
   }
 
-  /** The store in a snapshot, whether it stands there alone or as etcd 0.4 packs it. */
+  /** Reads the store from a file that holds either the bare JSON or etcd 0.4's snapshot wrapper. */
   private Json read(String file) throws Failure {
     Bytes text;
     try {
@@ -89,12 +89,12 @@ final class Import {
         return store;
       }
     } catch (IOException | IllegalArgumentException none) {
-      // As below.
+      // Reported below.
     }
     throw refused(file + " is no snapshot of etcd 0.4");
   }
 
-  /** All keys from here on down that are not hidden. */
+  /** Queues this key, or all keys below this directory that are not hidden. */
   private void add(Json node) {
     if (!isDirectory(node)) {
       Bytes value = Bytes.utf8(node.at("Value").text());
@@ -116,7 +116,7 @@ final class Import {
   private static long ttlSeconds(Json node) {
     try {
       Instant end = OffsetDateTime.parse(node.at("ExpireTime").text()).toInstant();
-      // Go's zero time stands for none.
+      // Go's zero time means no expiry.
       return end.getEpochSecond() < 0
           ? 0
           : Math.max(TTL_SECONDS_MIN, end.getEpochSecond() - Instant.now().getEpochSecond());
@@ -175,7 +175,7 @@ final class Import {
     }
   }
 
-  /** What is wrong with the file is told on stdout, as etcdctl does. */
+  /** Prints the error on stdout, as etcdctl does, and returns a failure without a message. */
   private Failure refused(String text) {
     console.out().println(text);
     return new Failure(Failure.REFUSED, "");

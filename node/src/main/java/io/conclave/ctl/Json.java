@@ -15,15 +15,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A value in an answer. What is absent or of another kind than asked for counts as empty, zero or
- * false, as it does for clients in Go.
+ * A JSON value from a response. A value that is missing or has another type reads as empty, zero or
+ * false, as it does in Go clients.
  *
- * @param text of a string or a number
- * @param raw a string as the server wrote it, in quotes: what we print again is escaped alike
- * @param isObject also if it has no fields
+ * @param text the text of a string, number or boolean
+ * @param raw the value as the server wrote it, including quotes, so it can be printed with the same
+ *     escapes
+ * @param isObject whether the value is an object, even an empty one
  */
 record Json(String text, Bytes raw, List<Json> items, Map<String, Json> fields, boolean isObject) {
-  /** Keys may be a thousand levels deep, and a whole store may be one string in a snapshot. */
+  /**
+   * Parser factory with raised limits: keys may be nested a thousand levels deep, and a snapshot
+   * may hold a whole store in one string.
+   */
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -36,7 +40,9 @@ record Json(String text, Bytes raw, List<Json> items, Map<String, Json> fields, 
   static final Json NONE = new Json("", Bytes.EMPTY, List.of(), Map.of(), false);
 
   /**
-   * @throws IOException if it is not JSON
+   * Parses a complete document.
+   *
+   * @throws IOException if the text is not JSON
    */
   static Json parse(Bytes text) throws IOException {
     try (JsonParser parser = FACTORY.createParser(text.unsafeArray())) {
@@ -47,23 +53,23 @@ record Json(String text, Bytes raw, List<Json> items, Map<String, Json> fields, 
     }
   }
 
-  /** A long answer, read piece by piece. */
+  /** Returns a streaming parser, for long responses. */
   static JsonParser stream(InputStream text) throws IOException {
     return FACTORY.createParser(text);
   }
 
-  /** A request with a body of JSON. */
+  /** Creates a request with a JSON body. */
   static Request request(String method, String target, String body) {
     return new Request(
         method, target, Map.of("Content-Type", "application/json"), Bytes.utf8(body));
   }
 
-  /** A text in quotes. */
+  /** Returns the text as a quoted JSON string. */
   static String quote(String text) {
     return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
   }
 
-  /** A list of texts in quotes. */
+  /** Returns the texts as a JSON array of strings. */
   static String list(List<String> texts) {
     List<String> quoted = new ArrayList<>();
     texts.forEach(text -> quoted.add(quote(text)));
@@ -82,7 +88,7 @@ record Json(String text, Bytes raw, List<Json> items, Map<String, Json> fields, 
     return number(text);
   }
 
-  /** Zero if the text is none. */
+  /** Parses a number, or returns zero if the text is not one. */
   static long number(String text) {
     try {
       return Long.parseLong(text);
@@ -91,7 +97,7 @@ record Json(String text, Bytes raw, List<Json> items, Map<String, Json> fields, 
     }
   }
 
-  /** The texts of a list. */
+  /** Returns the text of each item of this array. */
   List<String> texts() {
     List<String> texts = new ArrayList<>();
     items.forEach(item -> texts.add(item.text));

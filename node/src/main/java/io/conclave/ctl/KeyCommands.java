@@ -7,7 +7,10 @@ import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The commands that ask for a key, or change it, once. */
+/**
+ * Implements the commands that read or change a v2 key with one request, such as {@code get} and
+ * {@code set}.
+ */
 final class KeyCommands {
   private static final String NO_JSON =
       "client: response is invalid json. The endpoint is probably not valid etcd cluster endpoint.";
@@ -116,7 +119,7 @@ final class KeyCommands {
     }
   }
 
-  /** Without a TTL where it is zero or less. */
+  /** Adds the {@code --ttl} to the request, unless it is zero or negative. */
   private KeyRequests withTtl(KeyRequests request) {
     long seconds = arguments.number(Option.TTL);
     return seconds > 0 ? request.withForm("ttl", Bytes.utf8(Long.toString(seconds))) : request;
@@ -166,9 +169,9 @@ final class KeyCommands {
   }
 
   /**
-   * Reads an answer of the keys API.
+   * Parses a response of the keys API.
    *
-   * @throws Failure if it tells of an error, in the words of etcd's client
+   * @throws Failure if the response is an error, with the message of etcd's client
    */
   static KeyEvent event(int status, String index, Bytes body) throws Failure {
     Json json;

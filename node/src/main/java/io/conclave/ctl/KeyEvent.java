@@ -5,14 +5,14 @@ import java.io.PrintStream;
 import java.util.regex.Pattern;
 
 /**
- * What an answer about a key says: the action, the node after it and the one before.
+ * A response of the v2 keys API: the action, the resulting node and the previous node.
  *
- * @param index of the store when it answered, or when a watch began
+ * @param index the store's index at the time of the response, or when a watch began
  */
 record KeyEvent(Json json, String index) {
   private static final String SHOWN_WITHOUT_VALUE = "delete";
 
-  /** Escaped, behind whole escapes of backslashes only. */
+  /** Matches the JSON escape of U+FFFD, unless its backslash is itself escaped. */
   private static final Pattern NO_CHARACTER = Pattern.compile("(?<!\\\\)((?:\\\\\\\\)*)\\\\ufffd");
 
   String action() {
@@ -35,7 +35,7 @@ record KeyEvent(Json json, String index) {
     return node().at("modifiedIndex").number();
   }
 
-  /** Prints it in a format of {@code --output}. */
+  /** Prints the event in one of the formats of {@code --output}. */
   void print(Console console, String format) {
     boolean deleted = action().equals(SHOWN_WITHOUT_VALUE);
     PrintStream out = console.out();
@@ -75,7 +75,10 @@ record KeyEvent(Json json, String index) {
     console.line(Bytes.utf8(json.at("prevNode").at("value").text()));
   }
 
-  /** In the order and with the fields of etcd's client, which are not quite those of the API. */
+  /**
+   * Formats the event with the fields and order of etcd's client, which differ slightly from the
+   * API's.
+   */
   private Bytes asJson() {
     String text =
         "{\"action\":"
@@ -106,7 +109,10 @@ record KeyEvent(Json json, String index) {
     return text.append(ttl == 0 ? "" : ",\"ttl\":" + ttl).append('}').toString();
   }
 
-  /** As the member wrote it, but that etcd's client shows what was no character as one. */
+  /**
+   * Returns a field as the member wrote it, except that U+FFFD is unescaped, as etcd's client
+   * prints it.
+   */
   private static String raw(Json node, String name) {
     Bytes raw = node.at(name).raw();
     return raw.isEmpty() ? "\"\"" : NO_CHARACTER.matcher(raw.utf8()).replaceAll("$1\ufffd");

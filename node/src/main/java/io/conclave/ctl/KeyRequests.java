@@ -10,8 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Requests to the keys API in the form that etcd's client gives them: parameters in the order of
- * their names.
+ * Builds a request to the v2 keys API as etcd's client does, with the parameters sorted by name.
  */
 final class KeyRequests {
   private static final String IN_QUERIES = "-_.~";
@@ -47,7 +46,7 @@ final class KeyRequests {
     return new Request(method, target, headers, Bytes.utf8(encode(form)));
   }
 
-  /** A path from the root on without dots and empty parts; a slash at its end stays. */
+  /** Returns the absolute path without dot segments or empty segments. A trailing slash is kept. */
   static String clean(String path) {
     return RequestTarget.clean(Bytes.utf8(path)).utf8();
   }
@@ -61,7 +60,7 @@ final class KeyRequests {
     return text.toString();
   }
 
-  /** A part of a path that is a name, with all that could end it escaped. */
+  /** Percent-encodes a name for use as one path segment. */
   static String part(String name) {
     return PercentEncoding.encode(Bytes.adopt(name.getBytes(UTF_8)), IN_QUERIES);
   }

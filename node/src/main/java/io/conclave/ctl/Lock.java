@@ -28,7 +28,10 @@ final class Lock {
   private static final long TTL_SECONDS = 30;
   private static final long TTL_SECONDS_MIN = 5;
 
-  /** Parts of the TTL: how often it is renewed, and what is left when the command must end. */
+  /**
+   * Divisors of the TTL: the renewal interval, and the time left at which the command gets TERM and
+   * KILL.
+   */
   private static final int RENEWALS = 6;
 
   private static final int TERM_AT = 3;
@@ -41,7 +44,7 @@ final class Lock {
   private final long ttlSeconds;
   private final long ttlNanos;
 
-  /** For the thread that renews. */
+  /** The client of the renewal thread. */
   private final Cluster renewing;
 
   private final Cluster cluster;
@@ -51,10 +54,10 @@ final class Lock {
 
   private Optional<Process> child = Optional.empty();
 
-  /** Who got a signal: the lock is theirs as long as one of them runs. */
+  /** The processes that a signal was forwarded to. The lock is held while any of them runs. */
   private List<ProcessHandle> told = List.of();
 
-  /** When the last renewal was asked for that was granted: the TTL can't have begun before. */
+  /** Time at which the last successful renewal was sent. The TTL cannot have started earlier. */
   private volatile long renewedNanos;
 
   Lock(Arguments arguments, Console console) throws Failure {
@@ -79,7 +82,10 @@ final class Lock {
     return words.subList(Math.min(first, words.size()), words.size());
   }
 
-  /** Ends with the status of the command. */
+  /**
+   * Acquires the lock, runs the command and releases the lock. Fails with the command's exit status
+   * if that is not 0.
+   */
   void run() throws Failure {
     String name = arguments.positional().getFirst();
     Signals.ENDING.forEach((signal, number) -> Signals.on(signal, () -> end(signal, number)));
@@ -102,7 +108,9 @@ final class Lock {
     }
   }
 
-  /** A signal is for the command; without one there is only a place in the queue to give up. */
+  /**
+   * Forwards a signal to the command. If the command has not started, leaves the queue and exits.
+   */
   private synchronized void end(String signal, int number) {
     if (child.isPresent()) {
       told = Signals.family(child.get());
@@ -140,7 +148,7 @@ final class Lock {
     }
   }
 
-  /** As this machine calls itself; what DNS says may take its time. */
+  /** Returns the local host name without DNS, which may be slow. */
   private static String host() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
@@ -198,7 +206,10 @@ final class Lock {
     }
   }
 
-  /** Whether the command can be made not to outlive this process, even if that is killed. */
+  /**
+   * Returns whether {@code setpriv} can make the command die with this process, even if it is
+   * killed.
+   */
   private static boolean endsWithParent() {
     return Console.succeeds(SETPRIV, "--pdeathsig", "KILL", "true");
   }
@@ -207,14 +218,16 @@ final class Lock {
     return told;
   }
 
-  /** A signal that comes meanwhile waits, and is for the command then. */
+  /**
+   * Starts the command. Synchronized, so that a signal that arrives meanwhile is forwarded to it.
+   */
   private synchronized Process start(ProcessBuilder builder) throws IOException {
     Process started = builder.start();
     child = Optional.of(started);
     return started;
   }
 
-  /** Until this part of the TTL is left. */
+  /** Returns the time until only 1/{@code part} of the TTL is left. */
   private long leftNanos(int part) {
     return renewedNanos + ttlNanos - ttlNanos / part - System.nanoTime();
   }
@@ -233,13 +246,16 @@ final class Lock {
         }
         renewedNanos = now;
       } catch (Failure notNow) {
-        // The next try may do; whoever runs the command looks at the time that is left.
+        // Retry. The thread that runs the command checks the remaining time.
         Console.pause(PAUSE);
       }
     }
   }
 
-  /** Else the turn would never come; whoever runs the command looks at the time that is left. */
+  /**
+   * Exits if the lock is still awaited, since it can no longer be acquired. A running command is
+   * stopped by {@link #runCommand}, which checks the remaining time.
+   */
   private synchronized void endIfWaiting() {
     if (child.isEmpty()) {
       console.err().println(lost().getMessage());
@@ -252,7 +268,10 @@ final class Lock {
     return new Failure(Failure.SERVER, "the place in the queue for " + name + " is lost");
   }
 
-  /** Lets the next one in at once; if that fails, the TTL does it. */
+  /**
+   * Deletes this process's keys, so that the next process gets the lock at once. If that fails,
+   * they expire.
+   */
   private void leave(Cluster from) {
     try {
       for (LockEntry entry : List.copyOf(entries).reversed()) {

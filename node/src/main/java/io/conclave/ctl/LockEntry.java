@@ -13,7 +13,7 @@ sealed interface LockEntry permits V2LockEntry, V3LockEntry {
   /** The last part of a key of {@code etcdctl lock}, Go's Mutex or the Lock service: a lease id. */
   Pattern LEASE_NAME = Pattern.compile("-?[0-9a-f]{1,16}");
 
-  /** The result of one look at the queue. */
+  /** The position of an entry, as found by one read of the queue. */
   enum Position {
     FIRST,
     /** There was an older entry. It may have gone since, so the queue has to be read again. */

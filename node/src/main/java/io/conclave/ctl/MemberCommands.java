@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** {@code member} and {@code cluster-health}. */
+/** Implements the {@code member} commands, {@code discovery new} and {@code cluster-health}. */
 final class MemberCommands {
   private static final String MEMBERS = "/v2/members";
   private static final String ABOUT_REMOVING =
@@ -78,7 +78,9 @@ final class MemberCommands {
     out.println("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
   }
 
-  /** Prints what the members of a new cluster get as {@code --discovery}. */
+  /**
+   * Creates a discovery token, and prints the URL to pass to new members as {@code --discovery}.
+   */
   void newDiscovery() throws Failure {
     arguments.require(0, "No arguments accepted");
     long size = arguments.text(Option.SIZE).isEmpty() ? 3 : arguments.number(Option.SIZE);
@@ -148,7 +150,10 @@ final class MemberCommands {
     out.println("Updated member with ID " + id + " in cluster");
   }
 
-  /** One healthy member is enough: it answers for a majority. */
+  /**
+   * Implements {@code cluster-health}. One healthy member is enough, since it implies a working
+   * majority.
+   */
   void health() throws Failure {
     boolean forever = arguments.is(Option.FOREVER);
     Cluster cluster = Cluster.given(arguments, console, Failures.IN_DETAIL);
@@ -182,7 +187,10 @@ final class MemberCommands {
     }
   }
 
-  /** What the first of its URLs says that answers. */
+  /**
+   * Prints and returns a member's health, as reported by the first of its client URLs that
+   * responds.
+   */
   private boolean isHealthy(Cluster cluster, Json member) {
     String id = member.at("id").text();
     List<String> urls = member.at("clientURLs").texts();
@@ -223,7 +231,7 @@ final class MemberCommands {
     return Json.request(method, target, "{\"peerURLs\":" + Json.list(urls) + "}");
   }
 
-  /** What a member says to something that it has done; else why it refuses. */
+  /** Returns the body of a successful response, or fails with the server's error. */
   static Json json(Answer answer) throws Failure {
     if (answer.status() / 100 != 2) {
       throw refusal(answer);
@@ -231,7 +239,7 @@ final class MemberCommands {
     return body(answer);
   }
 
-  /** In the member's words, if it has any. */
+  /** Converts an error response to a failure, with the server's message if there is one. */
   static Failure refusal(Answer answer) {
     String message = message(answer);
     String unknown = "unexpected status code " + answer.status() + " from " + answer.endpoint();
@@ -250,7 +258,10 @@ final class MemberCommands {
     }
   }
 
-  /** What only root may change is refused without a reason. */
+  /**
+   * Sends a membership change. A 401, which means that root is required, is reported without the
+   * server's message.
+   */
   private static Json change(Cluster cluster, Request request, boolean repeatable) throws Failure {
     Answer answer = cluster.ask(request, repeatable);
     if (answer.status() == 401) {

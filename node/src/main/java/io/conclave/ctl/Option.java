@@ -2,7 +2,10 @@ package io.conclave.ctl;
 
 import io.conclave.go.GoText;
 
-/** What can be asked for with a dash. An option means the same wherever it stands. */
+/**
+ * The command-line options of {@code conclavectl}. An option has the same meaning in every command
+ * and position.
+ */
 enum Option {
   DEBUG("debug", Kind.SWITCH, "", "show on stderr what is asked, as curl commands"),
   NO_SYNC(
@@ -78,7 +81,7 @@ enum Option {
   HELP("help", "h", Kind.SWITCH, "", "show this"),
   VERSION("version", "v", Kind.SWITCH, "", "show the version of etcdctl whose output this is");
 
-  /** What follows an option, and how it is checked. */
+  /** The type of an option's value. */
   enum Kind {
     SWITCH("true or false"),
     TEXT("a text"),
@@ -132,17 +135,17 @@ enum Option {
     return kind == Kind.SWITCH;
   }
 
-  /** {@code --ttl}. */
+  /** Returns the name with its dashes, such as {@code --ttl}. */
   String dashed() {
     return (word.length() == 1 ? "-" : "--") + word;
   }
 
-  /** All spellings with a dash. */
+  /** Returns the long and the short spelling, with dashes. */
   String spellings() {
     return dashed() + (letter.isEmpty() ? "" : " -" + letter);
   }
 
-  /** {@code --output FORMAT, -o}. */
+  /** Returns the form shown in help, such as {@code --output FORMAT, -o}. */
   String usage() {
     return dashed()
         + (placeholder.isEmpty() ? "" : " " + placeholder)
@@ -153,7 +156,7 @@ enum Option {
     return help;
   }
 
-  /** Refuses a value that is none for this option. */
+  /** Fails with a usage error if the value is not valid for this option. */
   void check(String value) throws Failure {
     if (!kind.accepts(value)) {
       throw Failure.usage(dashed() + " takes " + kind.meaning + ", not '" + value + "'");

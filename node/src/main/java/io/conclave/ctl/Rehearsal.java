@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Commands ask something that answers as a member does. The build runs it to make the AOT cache
- * with which the launcher starts (docs/adr/0005-aot-cache.md); only speed depends on it.
+ * The training run for the AOT cache with which the launcher starts {@code conclavectl}
+ * (docs/adr/0005-aot-cache.md). The build runs typical commands against a stub member. Only startup
+ * speed depends on it.
  */
 final class Rehearsal {
   private static final String NODE =
@@ -41,7 +42,7 @@ final class Rehearsal {
 
   private Rehearsal() {}
 
-  /** Rehearses; what goes wrong here would go wrong in front of people, too. */
+  /** Starts the stub and runs the commands. An exception here would also occur in real use. */
   public static void main(String[] words) throws IOException {
     try (var server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         var nowhere = new PrintStream(PrintStream.nullOutputStream(), false, UTF_8)) {
@@ -69,7 +70,7 @@ final class Rehearsal {
         in.skip(length);
         client.getOutputStream().write(answer(first, url).getBytes(ISO_8859_1));
       } catch (IOException ended) {
-        // By the client, or with the rehearsal.
+        // The client closed the connection, or the training run has ended.
       }
     }
   }

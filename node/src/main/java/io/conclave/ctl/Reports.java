@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Asks the members of a cluster at their client URLs how they are. */
+/** Collects a {@link MemberReport} from the {@code /metrics} of each member of a cluster. */
 final class Reports {
   private Reports() {}
 
-  /** Asks all members at once; a silent one costs the time for one endpoint. */
+  /**
+   * Queries all members in parallel, so that the timeouts of unresponsive members do not add up.
+   */
   static List<MemberReport> ofAll(Cluster cluster) throws Failure {
     List<Json> members = MemberCommands.members(cluster);
     MemberReport[] reports = new MemberReport[members.size()];

@@ -10,30 +10,34 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Signals that this process does not die of at once. Java has no other way than {@code
- * sun.misc.Signal}, which is there to stay (JEP 260); reflection, because the compiler warns of it.
+ * Handles and sends POSIX signals. Java's only API for handling them is {@code sun.misc.Signal},
+ * which remains supported (JEP 260). It is called by reflection to avoid the compiler's warning.
  */
 public final class Signals {
-  /** What asks a process to end, with the numbers. */
+  /** The signals that request termination, with their numbers. */
   public static final Map<String, Integer> ENDING = Map.of("HUP", 1, "INT", 2, "TERM", 15);
 
-  /** What an ending by a signal adds to its number, as shells count. */
+  /** The value that shells add to a signal's number to form the exit status. */
   public static final int STATUS = 128;
 
-  /** In what Linux tells of a process, behind its name (proc_pid_stat(5): 5 and 8). */
+  /**
+   * Positions in {@code /proc/self/stat}, counted after the process name (proc_pid_stat(5): fields
+   * 5 and 8).
+   */
   private static final int GROUP = 2;
 
   private static final int FOREGROUND_GROUP = 5;
 
   private Signals() {}
 
-  /** A process with all that it has started: a shell passes no signal on. */
+  /** Returns a process and all its descendants, because a shell does not forward signals. */
   static List<ProcessHandle> family(Process first) {
     return Stream.concat(Stream.of(first.toHandle()), first.descendants()).toList();
   }
 
   /**
-   * A Ctrl-C is not passed on: the terminal has told everybody, and many take a second for more.
+   * Sends a signal to the processes. A Ctrl-C is not forwarded: the terminal has already sent it to
+   * all of them, and many programs react more drastically to a second one.
    */
   static void send(String name, List<ProcessHandle> to) {
     if (name.equals("INT") && isInForeground()) {
@@ -54,7 +58,10 @@ public final class Signals {
     }
   }
 
-  /** Whether this process is among those that a terminal tells; its output may go elsewhere. */
+  /**
+   * Returns whether this process is in the terminal's foreground group, even if its output is
+   * redirected.
+   */
   private static boolean isInForeground() {
     try {
       String stat = Files.readString(Path.of("/proc/self/stat"));
@@ -65,7 +72,10 @@ public final class Signals {
     }
   }
 
-  /** Lets {@code action} follow a signal: {@code INT}, {@code TERM}, {@code HUP}. */
+  /**
+   * Installs {@code action} as the handler of a signal, such as {@code INT}, {@code TERM} or {@code
+   * HUP}.
+   */
   public static void on(String name, Runnable action) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");

@@ -11,12 +11,12 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * All keys and directories of a cluster, one after the other: a directory comes before what is in
- * it, and names come in the order of their bytes. However many there are, few are in memory: where
- * a member refuses to list a whole subtree at once, its directories are asked for one by one.
+ * Iterates over all v2 keys and directories of a cluster, holding only a few in memory. A directory
+ * comes before its contents, and names are in byte order. If a member refuses to list a subtree
+ * recursively, its directories are requested one by one.
  */
 final class StoredKeys implements AutoCloseable {
-  /** How long a member may take to put a listing together. */
+  /** Read timeout, which allows a member time to assemble a listing. */
   private static final Duration SILENCE_MAX = Duration.ofMinutes(10);
 
   private final Cluster cluster;
@@ -25,17 +25,20 @@ final class StoredKeys implements AutoCloseable {
   /**
    * A key or a directory.
    *
-   * @param value empty for a directory
-   * @param ttl in seconds; 0 for none
-   * @param modified index of the newest change; 0 for a directory
+   * @param value the value; empty for a directory
+   * @param ttl the TTL in seconds; 0 for none
+   * @param modified the index of the last change; 0 for a directory
    */
   record Stored(String key, boolean directory, String value, long ttl, long modified) {
-    /** Negative if this comes first. */
+    /** Compares by iteration order. The result is negative if this entry comes first. */
     int compareOrder(Stored other) {
       return order(key).compareTo(order(other.key));
     }
 
-    /** Of all bytes the slash comes first, so that what is in a directory follows it at once. */
+    /**
+     * Returns a sort key in which the slash is the lowest byte, so a directory's contents directly
+     * follow it.
+     */
     private static Bytes order(String key) {
       return Bytes.utf8(key.replace('/', '\0'));
     }
@@ -46,7 +49,7 @@ final class StoredKeys implements AutoCloseable {
     open("/");
   }
 
-  /** Empty at the end. */
+  /** Returns the next entry, or empty at the end. */
   Optional<Stored> next() throws Failure, IOException {
     while (!open.isEmpty()) {
       Listing listing = open.element();
@@ -66,7 +69,7 @@ final class StoredKeys implements AutoCloseable {
   private void open(String key) throws Failure, IOException {
     try {
       open.push(new Listing(ask(key, true), true));
-    } catch (Failure refused) { // it has no room for so long an answer
+    } catch (Failure refused) { // the member has no budget for so large a response
       open.push(new Listing(ask(key, false), false));
     }
   }
@@ -92,7 +95,7 @@ final class StoredKeys implements AutoCloseable {
     }
   }
 
-  /** One answer, read as it comes. */
+  /** One listing response, parsed as it arrives. */
   private static final class Listing implements AutoCloseable {
     private final Exchange answer;
     private final boolean isRecursive;
@@ -111,7 +114,10 @@ final class StoredKeys implements AutoCloseable {
       while (json.nextToken() != null && !"nodes".equals(json.currentName())) {}
     }
 
-    /** What is in a directory is told before the directory's own object ends. */
+    /**
+     * Returns the next entry. A directory is returned at its {@code nodes} field, ahead of its
+     * contents.
+     */
     private Optional<Stored> next() throws IOException {
       for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
         if (token == JsonToken.START_OBJECT) {

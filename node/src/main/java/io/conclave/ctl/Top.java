@@ -13,8 +13,8 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * {@code top}: what the members do, again every two seconds. On a terminal each look takes the
- * place of the one before, within 80 columns, until {@code q}.
+ * Implements {@code top}: shows the members' activity every two seconds. On a terminal, each update
+ * replaces the previous one and fits in 80 columns, and {@code q} quits.
  */
 final class Top {
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(2);
@@ -35,7 +35,7 @@ final class Top {
     this.console = console;
   }
 
-  /** Until {@code q} or Ctrl-C, or as often as {@code --count} says. */
+  /** Runs until {@code q} or Ctrl-C, or for {@code --count} updates. */
   void run() throws Failure {
     Cluster cluster = Cluster.connect(arguments, console, Failures.IN_SHORT);
     cluster.takeAnyTime();
@@ -55,10 +55,12 @@ final class Top {
   }
 
   /**
-   * @param count 0 for ever
+   * Samples and prints the members' metrics repeatedly.
+   *
+   * @param count the number of updates; 0 for no limit
    */
   private void look(Cluster cluster, long count) throws Failure {
-    // The first look has nothing to compare with.
+    // The first sample is only the baseline for rates.
     before = byId(Reports.ofAll(cluster));
     for (long i = 0; (count == 0 || i < count) && !console.out().checkError(); i++) {
       Console.pause(BETWEEN_LOOKS);
@@ -80,7 +82,7 @@ final class Top {
         }
       }
     } catch (IOException closed) {
-      // Then Ctrl-C ends it.
+      // Ctrl-C still quits.
     }
   }
 
@@ -107,7 +109,7 @@ final class Top {
     before = byId(members);
   }
 
-  /** Cut to the width of a terminal, so that a look never scrolls. */
+  /** Prints a line. On a terminal it is truncated, so that an update does not wrap and scroll. */
   private void line(String text, String style) {
     String line = text.strip();
     if (terminal && line.length() > WIDTH) {
@@ -138,7 +140,7 @@ final class Top {
     return member.leads() ? "leader" : member.knowsLeader() ? "follower" : "no leader";
   }
 
-  /** How much a figure has grown since the last look; empty if it is not known. */
+  /** Returns the increase of a metric since the previous sample; empty if it is unknown. */
   private OptionalDouble growth(MemberReport now, String metric) {
     MemberReport last = before.get(now.id());
     if (last == null || last.figure(metric).isEmpty() || now.figure(metric).isEmpty()) {
@@ -157,7 +159,7 @@ final class Top {
     return whole(OptionalDouble.of(more.getAsDouble() / seconds));
   }
 
-  /** Of the times since the last look. */
+  /** Formats the average of a duration metric since the previous sample. */
   private String average(MemberReport now, String metric) {
     double count = growth(now, metric + "_count").orElse(0);
     double seconds = growth(now, metric + "_sum").orElse(0);

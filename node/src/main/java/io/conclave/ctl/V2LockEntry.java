@@ -29,7 +29,7 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
     return new V2LockEntry(created.key(), created.modifiedIndex(), ttlSeconds);
   }
 
-  /** The directory of the lock, with a slash at its end. */
+  /** Returns the directory of the lock, with a trailing slash. */
   String prefix() {
     return key.substring(0, key.lastIndexOf('/') + 1);
   }

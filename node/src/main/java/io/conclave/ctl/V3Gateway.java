@@ -21,7 +21,10 @@ final class V3Gateway {
 
   private volatile String token = "";
 
-  /** Gets a token if there is a user. A refusal shows in later calls, if they need a token. */
+  /**
+   * Fetches a token if a user is given. A refusal is not reported here, but by later calls that
+   * need a token.
+   */
   void authenticate(Cluster cluster) throws Failure {
     Optional<Credentials> user = cluster.credentials();
     if (user.isPresent()) {
@@ -59,6 +62,8 @@ final class V3Gateway {
   }
 
   /**
+   * Returns the JSON body of a successful response.
+   *
    * @throws Failure if the response is an error
    */
   static Json result(Answer answer) throws Failure {
@@ -69,13 +74,13 @@ final class V3Gateway {
     return json;
   }
 
-  /** The message of an error response, or else its status. */
+  /** Returns the message of an error response, or else a text with its status. */
   static String problem(Answer answer) {
     String message = json(answer).at("message").text();
     return message.isEmpty() ? "the v3 API responds with status " + answer.status() : message;
   }
 
-  /** The body; {@link Json#NONE} if it is not JSON. */
+  /** Returns the parsed body, or {@link Json#NONE} if it is not JSON. */
   static Json json(Answer answer) {
     try {
       return Json.parse(answer.body());
@@ -84,7 +89,7 @@ final class V3Gateway {
     }
   }
 
-  /** Keys and values are in base64. */
+  /** Encodes a key or value in base64, as the JSON API requires. */
   static String encode(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
   }

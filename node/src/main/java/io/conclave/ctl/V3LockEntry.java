@@ -192,7 +192,10 @@ final class V3LockEntry implements LockEntry {
     return "{\"ID\":\"%d\"}".formatted(lease);
   }
 
-  /** The digit 0 follows the slash in ASCII. */
+  /**
+   * Returns the range request for the queue. The range ends at the digit 0, which follows the slash
+   * in ASCII.
+   */
   private String rangeOfQueue() {
     return "{\"key\":\"%s\",\"range_end\":\"%s\",\"keys_only\":true}"
         .formatted(encode(lock + "/"), encode(lock + "0"));

@@ -9,10 +9,11 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 
 /**
- * The changes of a key, one after the other, from whichever member there is: it goes on where it
- * was when a member dies. Members remember a thousand events for all keys together, so while
- * nothing happens to its key it asks now and then how far its member is: there it goes on
- * elsewhere.
+ * Returns the changes of a v2 key one by one, and resumes at another member if one fails.
+ *
+ * <p>Members keep only the last thousand events of all keys together. So while the key is idle, the
+ * watch is reopened periodically to advance its start index to the member's current index. Another
+ * member can then still resume it.
  */
 final class Watch {
   private static final String INDEX = "X-Etcd-Index";
@@ -26,13 +27,15 @@ final class Watch {
   private final String key;
   private final boolean recursive;
 
-  /** The first index that counts; zero for whatever happens from now on. */
+  /** The first index to report; zero to start from now. */
   private long from;
 
   private boolean begun;
 
   /**
-   * @param from the first index that counts; zero for whatever happens from now on
+   * Creates a watch. No request is sent until {@link #next}.
+   *
+   * @param from the first index to report; zero to start from now
    */
   Watch(Cluster cluster, String key, boolean recursive, long from) {
     this.cluster = cluster;
@@ -66,7 +69,7 @@ final class Watch {
           return event;
         }
       } catch (IOException broken) {
-        // The next member knows what this one did not say.
+        // Reconnect. The next member will deliver the missed event.
       } finally {
         exchange.close();
       }
@@ -76,7 +79,9 @@ final class Watch {
   }
 
   /**
-   * @return the first byte, -1 at the end, or {@link #SILENT}
+   * Waits for the response body to begin, and advances {@code from} if nothing happens.
+   *
+   * @return the first byte, -1 at the end of the body, or {@link #SILENT} on a timeout
    */
   private int read(Exchange exchange) throws IOException {
     long told = Json.number(exchange.header(INDEX).orElse("0"));
@@ -84,13 +89,17 @@ final class Watch {
     try {
       return exchange.body().read();
     } catch (SocketTimeoutException nothingHappened) {
-      // Not up to where the member was when it looked, whichever it is behind a load balancer.
+      // No event occurred up to the index at which this member opened the watch. That holds
+      // whichever member is behind a load balancer.
       from = Math.max(from, told + 1);
       return SILENT;
     }
   }
 
-  /** The same one if too much has happened to other keys for another to go on where it is. */
+  /**
+   * Replaces an idle watch with a new one. Keeps the old one if the new one is refused, because
+   * changes of other keys have pushed its start index out of the history.
+   */
   private Exchange goneOnFrom(Exchange silent) throws Failure {
     Exchange next = open(true);
     boolean goesOn = next.status() == 200;
@@ -98,7 +107,9 @@ final class Watch {
     return goesOn ? next : silent;
   }
 
-  /** A member that falls silent in the middle of an event has not said that nothing happened. */
+  /**
+   * Reads the rest of an event. A timeout here is a failure, and must not be taken for an idle key.
+   */
   private static Bytes rest(Exchange exchange) throws IOException {
     try {
       return Bytes.adopt(exchange.body().readNBytes(EVENT_BYTES_MAX));
@@ -107,7 +118,10 @@ final class Watch {
     }
   }
 
-  /** The cluster may be between two leaders, or its last member between two lives. */
+  /**
+   * Opens the watch request. Once the watch has begun, it retries during an outage, because the
+   * cluster may be electing a leader or its last member may be restarting.
+   */
   private Exchange open(boolean again) throws Failure {
     Request request =
         new KeyRequests("GET", key)

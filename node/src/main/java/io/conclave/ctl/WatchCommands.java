@@ -6,11 +6,13 @@ import java.lang.ProcessBuilder.Redirect;
 import java.util.List;
 import java.util.Map;
 
-/** {@code watch} and {@code exec-watch}. */
+/** Implements {@code watch} and {@code exec-watch}. */
 final class WatchCommands {
   private static final int CHILDREN_MAX = 256;
 
-  /** Linux gives a variable 128 KiB, its name included. */
+  /**
+   * Maximum size of a value in an environment variable. Linux allows 128 KiB, including the name.
+   */
   private static final int VARIABLE_BYTES_MAX = 131_000;
 
   private final Arguments arguments;
@@ -21,7 +23,10 @@ final class WatchCommands {
     this.console = console;
   }
 
-  /** Prints the next change of a key, or all; changes of directories don't count. */
+  /**
+   * Prints the next change of a key, or all changes with {@code --forever}. Directories are
+   * skipped.
+   */
   void watch() throws Failure {
     var cluster = Watch.connect(arguments, console);
     Signals.on("INT", () -> Runtime.getRuntime().halt(0));
