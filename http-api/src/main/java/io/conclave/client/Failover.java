@@ -6,33 +6,33 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One request's way along endpoints: the first usable answer counts, and a change that an endpoint
- * may have made is not sent to another one.
+ * Tries one request on a list of endpoints in order, until one gives a usable response. A change
+ * that an endpoint may have executed is not sent to another one, unless it is repeatable.
  *
- * @param <E> how the caller knows an endpoint
+ * @param <E> the caller's type for an endpoint
  */
 public final class Failover<E> {
   private final List<E> endpoints;
   private final boolean repeatable;
   private final List<Failed<E>> failed = new ArrayList<>();
 
-  /** Asks one endpoint; an {@code X} ends the whole way. */
+  /** Sends the request to one endpoint. Throwing {@code X} aborts the whole failover. */
   public interface Attempt<E, T, X extends Exception> {
     T at(E endpoint) throws Unanswered, X;
   }
 
-  /** An endpoint that gave no usable answer. */
+  /** An endpoint that gave no usable response, and the reason. */
   public record Failed<E>(E endpoint, Unanswered why) {}
 
   /**
-   * @param repeatable whether doing it twice is the same as doing it once
+   * @param repeatable whether the request is idempotent
    */
   public Failover(List<E> endpoints, boolean repeatable) {
     this.endpoints = List.copyOf(endpoints);
     this.repeatable = repeatable;
   }
 
-  /** Called once. Empty if no endpoint gave a usable answer. */
+  /** Returns the first usable response, or empty if there is none. Must be called only once. */
   public <T, X extends Exception> Optional<T> first(Attempt<E, T, X> attempt) throws X {
     for (E endpoint : endpoints) {
       try {
@@ -47,7 +47,7 @@ public final class Failover<E> {
     return Optional.empty();
   }
 
-  /** In the order in which they were asked. */
+  /** Returns the endpoints that failed, in the order in which they were tried. */
   public List<Failed<E>> failed() {
     return failed;
   }

@@ -15,9 +15,9 @@ import java.util.Map;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Asks the other side of a connection for a sign of life while nothing is sent. A client that lost
- * its power, or its entry in some router, never closes its watch; the kernel closes it after 30
- * seconds of silence and 5 probes, about a minute. etcd also begins after 30 seconds.
+ * Enables TCP keep-alive on sockets. A client that lost its power, or its entry in a router, never
+ * closes its watch. With these settings the kernel closes the connection after 30 seconds of
+ * silence and 5 probes, about a minute in total. etcd also starts probing after 30 seconds.
  */
 public final class KeepAlive {
   private static final int IDLE_SECONDS = 30;
@@ -25,7 +25,7 @@ public final class KeepAlive {
   private static final int PROBES = 5;
   private static final int ALL_SECONDS = IDLE_SECONDS + PROBES * INTERVAL_SECONDS;
 
-  /** Where the system lacks one of these, its own value counts: two hours on most. */
+  /** The timing options. Where one is unsupported the system's default applies, often two hours. */
   private static final Map<SocketOption<Integer>, Integer> TIMES = new LinkedHashMap<>();
 
   static {
@@ -37,10 +37,10 @@ public final class KeepAlive {
   private KeepAlive() {}
 
   /**
-   * Sets it on every connection that {@code listener} accepts.
+   * Enables keep-alive on every connection that {@code listener} accepts.
    *
-   * @param epoll whether that is of Netty's native transport for Linux, where connections inherit
-   *     it: four system calls less for each
+   * @param epoll whether the listener uses Netty's native Linux transport. Connections then inherit
+   *     the options, which saves four system calls for each
    */
   public static void on(ServerBootstrap listener, boolean epoll) {
     if (epoll) {
@@ -55,8 +55,9 @@ public final class KeepAlive {
   }
 
   /**
-   * Sets it on every connection that is made. What is sent there must be taken within the time of
-   * all probes: with less of it, the kernel would end a connection for one probe that is lost.
+   * Enables keep-alive on outgoing connections. With epoll, sent data must also be acknowledged
+   * within the idle time plus the time of all probes; with a shorter limit the kernel would close a
+   * connection after one lost probe.
    */
   public static void on(Bootstrap connecting, boolean epoll) {
     connecting.option(ChannelOption.SO_KEEPALIVE, true);
@@ -71,12 +72,12 @@ public final class KeepAlive {
     }
   }
 
-  /** An option by its numbers in Linux' headers: Netty has these only for connections. */
+  /** Defines a socket option by its Linux numbers. Netty has these options only for connections. */
   static ChannelOption<Integer> linux(String name, int level, int number) {
     return new IntegerUnixChannelOption("conclave " + name, level, number);
   }
 
-  /** Sets it on one connection; one that is gone already is left to whoever reads from it. */
+  /** Enables keep-alive on one connection. Does nothing if the connection is already broken. */
   public static void on(Socket connection) {
     try {
       connection.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
@@ -86,7 +87,7 @@ public final class KeepAlive {
         }
       }
     } catch (IOException gone) {
-      // The next read says so.
+      // The next read reports the error.
     }
   }
 }

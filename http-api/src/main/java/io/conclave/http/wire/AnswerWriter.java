@@ -8,17 +8,19 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Sends the answers of one connection, one at a time and piece by piece: the next when the kernel
- * has taken the last. Used by the thread of the connection.
+ * Writes the responses of one connection, one at a time and in pieces. The next piece is written
+ * only when the kernel has accepted the previous one. Must be used on the connection's event loop.
  */
 final class AnswerWriter {
   private static final int SWITCHING_PROTOCOLS = 101;
   private static final int SMALL_PIECE_BYTES = 2 << 10;
 
-  /** So that a client which takes a long answer slowly is seen to take it. */
+  /**
+   * Maximum size of one write, so that a client that reads a long response slowly shows progress.
+   */
   private static final int PIECE_BYTES_MAX = 64 << 10;
 
-  /** What stands around the data of a chunk at most: eight digits and two line ends. */
+  /** Maximum framing around the data of a chunk: eight digits and two CRLFs. */
   private static final int FRAMING_BYTES = 12;
 
   private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0).asReadOnlyBuffer();
@@ -30,33 +32,37 @@ final class AnswerWriter {
 
   private Optional<Answer> answer = Optional.empty();
 
-  /** Its body, if that is made while it is sent. */
+  /** The body of the current response, if it is streamed. */
   private Optional<StreamedBody> stream = Optional.empty();
 
   private boolean inChunks;
 
-  /** Of the body, or of what there is of a stream. */
+  /** The unsent part of the body, or of the stream's current piece. */
   private ByteBuffer rest = NO_BODY;
 
-  /** The kernel has no room for what it was offered. */
+  /** Whether a write is pending because the kernel's send buffer is full. */
   private boolean full;
 
   /**
-   * @param connection is told when the kernel is full and when an answer is sent
+   * @param connection is notified when the send buffer is full and when a response has been sent
    */
   AnswerWriter(Channel channel, HttpConnection connection) {
     this.channel = channel;
     this.connection = connection;
   }
 
-  /** Sends a few bytes that are no answer, or the very last one. */
+  /**
+   * Writes a short text directly: an interim response, or the connection's final error response.
+   */
   void sendNow(byte[] text) {
     channel.writeAndFlush(SMALL_PIECE.take().writeBytes(text));
   }
 
   /**
-   * @param to what it answers
-   * @param isLast the connection ends with it
+   * Starts to send a response.
+   *
+   * @param to the head of the request that it responds to
+   * @param isLast whether the connection is closed after this response
    */
   void send(Answer made, Head to, boolean isLast) {
     answer = Optional.of(made);
@@ -72,7 +78,7 @@ final class AnswerWriter {
     }
     stream.ifPresent(body -> body.begin(connection::sendSoon));
     if (stream.isPresent() && !inChunks) {
-      pull(); // its beginning may be here, and goes with the head
+      pull(); // send any data that is ready together with the head
     }
     int count = Math.min(rest.remaining(), Math.max(0, PIECE_BYTES_MAX - text.length()));
     ByteBuf piece = piece(text.length() + count).writeBytes(text.bytes(), 0, text.length());
@@ -103,10 +109,10 @@ final class AnswerWriter {
     return text.text("\r\n");
   }
 
-  /** Offers the kernel what there is, until it has no room. */
+  /** Writes the available data, until the kernel's send buffer is full. */
   void sendRest() {
     if (full && stream.isPresent() && stream.get().state() == StreamedBody.State.BROKEN) {
-      connection.cut(); // what waits for the kernel is memory that somebody needs
+      connection.cut(); // frees the pending write, whose memory is needed
       return;
     }
     while (answer.isPresent() && !full) {
@@ -128,7 +134,7 @@ final class AnswerWriter {
     }
   }
 
-  /** False if the stream has nothing now, or there is none. */
+  /** Fetches the stream's next piece. Returns false if it has none now, or there is no stream. */
   private boolean pull() {
     rest = NO_BODY;
     while (stream.isPresent() && !rest.hasRemaining()) {
@@ -153,7 +159,7 @@ final class AnswerWriter {
     return take(piece(count), count);
   }
 
-  /** A chunk, or several that are small and here already. */
+  /** Encodes one chunk, or several if they are small and already available. */
   private ByteBuf chunks() {
     ByteBuf piece =
         piece(Math.min(rest.remaining(), PIECE_BYTES_MAX - FRAMING_BYTES) + FRAMING_BYTES);
@@ -207,7 +213,7 @@ final class AnswerWriter {
     connection.onSent();
   }
 
-  /** The client has closed its side. */
+  /** Notifies the streamed body that the client has closed its side. */
   void readerGone() {
     stream.ifPresent(StreamedBody::readerGone);
   }
@@ -217,7 +223,7 @@ final class AnswerWriter {
     stream = Optional.empty();
   }
 
-  /** Nothing is sent any more. */
+  /** Abandons the current response and releases its resources. */
   void close() {
     closeStream();
     answer.ifPresent(Answer::over);

@@ -7,7 +7,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The open connections of one server, and what they share; any thread. */
+/**
+ * Tracks the open connections of one server, for idle timeouts and shutdown, and holds the limits
+ * that they share. Thread-safe.
+ */
 public final class Connections {
   private final Set<HttpConnection> open = ConcurrentHashMap.newKeySet();
   private final AtomicInteger count = new AtomicInteger();
@@ -18,9 +21,9 @@ public final class Connections {
   private volatile boolean draining;
 
   /**
-   * @param heads for large heads of requests
-   * @param headerBytesMax of a header that means something
-   * @param passesOn whether whoever answers wants all headers
+   * @param heads the memory budget for large request heads
+   * @param headerBytesMax the maximum length of the value of a {@link Header} that is kept
+   * @param passesOn whether to keep all header lines, for a server that forwards requests
    */
   public Connections(TransferRoom heads, int headerBytesMax, boolean passesOn) {
     this.heads = heads;
@@ -41,7 +44,7 @@ public final class Connections {
     return heads;
   }
 
-  /** What large heads hold now. */
+  /** Returns the bytes that large request heads have currently reserved. */
   public long headBytes() {
     return heads.taken();
   }
@@ -68,15 +71,15 @@ public final class Connections {
   }
 
   /**
-   * Closes connections that have had no request for {@code idleTimeout}, and cuts those whose
-   * client has sent or taken nothing of what it should for as long.
+   * Closes connections that have had no request for {@code idleTimeout}, and ends those whose
+   * client has made no progress in sending a request or reading a response for that long.
    */
   public void sweep(Duration idleTimeout) {
     long before = nanoTime() - idleTimeout.toNanos();
     open.forEach(connection -> connection.giveUpIfIdleSince(before));
   }
 
-  /** Lets requests in progress end and closes every connection; done when none is left. */
+  /** Closes each connection after its current request. The result completes when none is left. */
   public CompletionStage<Void> drain() {
     draining = true;
     open.forEach(HttpConnection::finish);
@@ -84,7 +87,7 @@ public final class Connections {
     return drained;
   }
 
-  /** Cuts what is still open. */
+  /** Resets all connections that are still open. */
   public void abort() {
     open.forEach(HttpConnection::cut);
   }

@@ -10,12 +10,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * Lets HTTP/2 share a port with HTTP/1.1: the first bytes of a connection decide who speaks to it.
- * It stands between TLS and {@link HttpConnection}, so that HTTP/2 comes to the same place by prior
- * knowledge and by ALPN, and a client that says nothing is idle like any other.
+ * Lets HTTP/2 share a port with HTTP/1.1, by choosing the protocol from a connection's first bytes.
+ * It sits between TLS and {@link HttpConnection}, so that HTTP/2 with prior knowledge and with ALPN
+ * take the same path, and a client that sends nothing is subject to the usual idle timeout.
  */
 public final class FirstBytes extends ChannelInboundHandlerAdapter {
-  /** What a client says first when it knows that the server speaks HTTP/2. */
+  /** The start of the connection preface that an HTTP/2 client sends first. */
   private static final ByteBuf HTTP_2 =
       Unpooled.unreleasableBuffer(
           Unpooled.copiedBuffer("PRI * HTTP/2.0", StandardCharsets.US_ASCII));
@@ -24,7 +24,7 @@ public final class FirstBytes extends ChannelInboundHandlerAdapter {
   private ByteBuf seen = Unpooled.EMPTY_BUFFER;
 
   /**
-   * @param http2 puts itself into the pipeline and reads on, from the first byte
+   * @param http2 installs the HTTP/2 handlers, which then receive all input from the first byte
    */
   public FirstBytes(Consumer<Channel> http2) {
     this.http2 = http2;
@@ -33,7 +33,7 @@ public final class FirstBytes extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf more = (ByteBuf) message;
-    seen = Unpooled.copiedBuffer(seen, more); // a few bytes, or one read
+    seen = Unpooled.copiedBuffer(seen, more); // a few bytes, or one read at most
     more.release();
     int count = Math.min(seen.readableBytes(), HTTP_2.readableBytes());
     if (!seen.slice(0, count).equals(HTTP_2.slice(0, count))) {

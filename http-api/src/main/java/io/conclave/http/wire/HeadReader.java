@@ -9,20 +9,21 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads request lines and headers, line by line and each byte once, however they come. Keeps only
- * what means something here.
+ * An incremental parser for the request line and headers of HTTP/1.1. It works line by line and
+ * never rescans input, however that is split into reads. It keeps only the headers listed in {@link
+ * Header}, unless the server forwards requests.
  *
- * <p>Where a request ends must be as clear to us as to any proxy in front of us. What two readers
- * could take in two ways is refused.
+ * <p>This parser and any proxy in front of it must agree on where a request ends, so anything that
+ * two parsers could interpret differently is rejected.
  */
 final class HeadReader {
-  /** How often a long target is copied until it is answered: as text, as bytes, decoded. */
+  /** Estimated number of copies of a long target during a request: as text, as bytes, decoded. */
   private static final int COPIES = 4;
 
   private static final int LENGTH_DIGITS_MAX = 18;
   private static final int HOST_BYTES_MAX = 64;
 
-  /** The only ASCII control character above the blank. */
+  /** The only ASCII control character above the space. */
   private static final byte DELETE = 0x7f;
 
   private static final byte[] NOTHING = {};
@@ -31,36 +32,36 @@ final class HeadReader {
 
   private final int headerBytesMax;
 
-  /** All headers as they came, if somebody passes them on. */
+  /** All header lines as received; present only if the server forwards requests. */
   private final Optional<StringBuilder> lines;
 
   private Optional<HeadRefusal> refusal = Optional.empty();
 
-  /** Where the last {@link #read} has stopped in its input. */
+  /** The input offset at which the last {@link #read} stopped. */
   private int at;
 
-  /** The line that has no end yet. */
+  /** Buffer for a line whose terminator has not arrived yet. */
   private byte[] begun = NOTHING;
 
   private int length;
 
-  /** All that has come of the request. */
+  /** Number of bytes of the current head received so far. */
   private int headBytes;
 
-  /** "" until the first line has come. */
+  /** The request method; "" until the request line has been read. */
   private String method = "";
 
   private String target = "";
 
-  /** What is kept of the head: the target and headers. */
+  /** Size of the parts of the head that are kept: the target and the headers. */
   private long keptBytes;
 
-  /** Speaks HTTP/1.0, which knows neither chunks nor expectations. */
+  /** Whether the request uses HTTP/1.0, which has neither chunked encoding nor Expect. */
   private boolean isOld;
 
   private boolean namesHost;
 
-  /** Empty if it is longer than an address with a port. */
+  /** The value of the Host header; empty if it is longer than an address with a port. */
   private String host = "";
 
   private boolean upgrades;
@@ -70,29 +71,29 @@ final class HeadReader {
   private boolean expects;
   private boolean chunked;
 
-  /** Negative if it isn't told. */
+  /** The value of Content-Length; negative if there is no such header. */
   private long contentLength = -1;
 
   private Map<Header, String> headers = Map.of();
 
-  /** The line before is one that counts, so that it must not go on. */
+  /** Whether the latest line is the request line or a known header, which must not be folded. */
   private boolean counted;
 
   /**
-   * @param headerBytesMax of a header that means something
-   * @param passesOn keeps all others, too
+   * @param headerBytesMax the maximum length of the value of a {@link Header} that is kept
+   * @param passesOn whether to keep all header lines too, for forwarding
    */
   HeadReader(int headerBytesMax, boolean passesOn) {
     this.headerBytesMax = headerBytesMax;
     this.lines = passesOn ? Optional.of(new StringBuilder()) : Optional.empty();
   }
 
-  /** Reads on until a head is whole, what came is refused, or the input ends. */
+  /** Parses until a head is complete, the request is rejected, or the input ends. */
   Optional<Head> read(byte[] input, int from, int to) {
     at = from;
     if (headBytes == 0) {
       while (at < to && (input[at] == '\r' || input[at] == '\n')) {
-        at++; // some clients end a body with an empty line that they don't count
+        at++; // some clients send an extra empty line after a body
       }
       if (at < to && !Header.isToken(input[at])) {
         refuse(HeadRefusal.MALFORMED);
@@ -131,17 +132,17 @@ final class HeadReader {
     return refusal;
   }
 
-  /** A part of a request has come. */
+  /** Returns whether part of a request head has arrived. */
   boolean isBegun() {
     return headBytes > 0;
   }
 
-  /** Bytes that it holds, and those of the last request for as long as that is in progress. */
+  /** Returns the estimated bytes held, including the last head while its request is in progress. */
   long held() {
     return begun.length + COPIES * keptBytes;
   }
 
-  /** The last request is answered. */
+  /** Stops counting the last head, because its response has been sent. */
   void forget() {
     target = "";
     keptBytes = 0;
@@ -156,7 +157,7 @@ final class HeadReader {
     length += count;
   }
 
-  /** Judges a line. True if it is the empty one behind the head. */
+  /** Parses one line. Returns true if it is the empty line that ends the head. */
   private boolean isLast(byte[] line, int from, int to) {
     int end = to > from && line[to - 1] == '\r' ? to - 1 : to;
     if (method.isEmpty()) {
@@ -186,7 +187,7 @@ final class HeadReader {
     method = method(line, from, targetStart - 1);
     target = text(line, targetStart, targetEnd);
     keptBytes = target.length();
-    isOld = line[version] == '0'; // a later HTTP/1 is answered as the latest that we know
+    isOld = line[version] == '0'; // a later HTTP/1.x is treated as HTTP/1.1
     counted = true;
   }
 
@@ -213,7 +214,7 @@ final class HeadReader {
     return true;
   }
 
-  /** Where the next blank is, or a control character. */
+  /** Returns the offset of the next space or control character, or {@code end}. */
   private static int blank(byte[] line, int start, int end) {
     int i = start;
     while (i < end && (line[i] > ' ' && line[i] != DELETE || line[i] < 0)) {
@@ -252,13 +253,13 @@ final class HeadReader {
 
   private void keep(String line, StringBuilder all) {
     if (line.charAt(0) == ' ' || line.charAt(0) == '\t') {
-      all.setLength(Math.max(0, all.length() - 1)); // it goes on
+      all.setLength(Math.max(0, all.length() - 1)); // a folded line continues the last
     }
     all.append(line).append('\n');
     keptBytes += line.length();
   }
 
-  /** What counts has to be ASCII. */
+  /** Returns whether a header value is valid: no control characters, and ASCII in known headers. */
   private boolean isText(byte[] line, int start, int end) {
     for (int i = start; i < end; i++) {
       byte b = line[i];
@@ -334,7 +335,7 @@ final class HeadReader {
     return new String(line, from, end - from, StandardCharsets.ISO_8859_1);
   }
 
-  /** Negative if it is none; 0 for no text, as in Go. */
+  /** Parses a decimal number. Returns -1 if it is invalid, and 0 for empty text, as in Go. */
   private static long number(String text) {
     if (text.length() > LENGTH_DIGITS_MAX) {
       return -1;
@@ -350,7 +351,7 @@ final class HeadReader {
     return number;
   }
 
-  /** The request that has come, unless its headers don't fit together; makes ready for the next. */
+  /** Builds the head and resets the parser. Returns empty if the request is rejected. */
   private Optional<Head> whole() {
     if (!namesHost && !isOld || chunked && contentLength >= 0) {
       refuse(HeadRefusal.MALFORMED);

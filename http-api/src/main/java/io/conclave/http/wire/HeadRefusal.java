@@ -3,7 +3,10 @@ package io.conclave.http.wire;
 import io.conclave.raft.core.Sizes;
 import java.nio.charset.StandardCharsets;
 
-/** Why what came is no request, and what the client is told; its connection ends with it. */
+/**
+ * The reasons for rejecting a request at the HTTP level, each with its pre-encoded error response.
+ * The connection is closed after that response.
+ */
 enum HeadRefusal {
   HEAD_TOO_LARGE(
       "431 Request Header Fields Too Large",

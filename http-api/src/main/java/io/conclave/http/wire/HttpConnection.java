@@ -16,21 +16,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection that speaks HTTP/1.1: has its requests answered one at a time, and knows whose
- * turn it is. {@link RequestReader} reads them, {@link AnswerWriter} sends the answers. All of it
- * happens on the event loop of the channel; only what is marked as such may be called by other
- * threads.
+ * The state machine of one HTTP/1.1 server connection. It passes requests to an {@link Exchanges}
+ * handler one at a time, and tracks whether it is waiting for the client, for the idle timeout.
+ * {@link RequestReader} reads the requests and {@link AnswerWriter} sends the responses. Everything
+ * runs on the channel's event loop; other threads may call only the methods that say so.
  *
- * <p>Nothing more is read than somebody wants. The next request is looked at when the kernel has
- * taken the answer to the last one, so a connection never holds more than one.
+ * <p>Input is read only on demand. The next request is parsed once the kernel has accepted the
+ * previous response, so a connection never holds more than one.
  *
- * <p>Nothing is answered while the loop goes through its sockets, which can be thousands: requests
- * are tasks of the loop, and so have their turn among those of the member.
+ * <p>Requests are not handled while the loop iterates over its ready sockets, of which there can be
+ * thousands. They run as tasks of the loop, and so share it fairly with the member's own tasks.
  */
 public final class HttpConnection extends ChannelInboundHandlerAdapter implements Exchange {
   private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
 
-  /** Requests that one client may have answered before others have their turn. */
+  /** Maximum number of steps, such as pipelined requests, before the connection yields the loop. */
   private static final int REQUESTS_IN_A_ROW = 16;
 
   /**
@@ -40,7 +40,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
    */
   private static final long UNREAD_BYTES_MAX = Sizes.VALUE_MAX + (1L << 20);
 
-  /** How much is discarded of a body that means nothing, or after the last response. */
+  /** Maximum number of bytes discarded from an ignored body, or after the last response. */
   private static final long DISCARDED_BYTES_MAX = 128L << 20;
 
   /**
@@ -55,12 +55,12 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   private static final byte[] CONTINUE = HeadWriter.ascii("HTTP/1.1 100 Continue\r\n\r\n");
 
   private enum State {
-    /** For the next request, or the rest of its head. */
+    /** Waiting for the next request, or for the rest of its head. */
     READING,
-    /** Somebody makes an answer. */
+    /** A request is in progress: its body is being read, or the handler is making the response. */
     WAITING,
     SENDING,
-    /** All is sent. What still comes is thrown away. */
+    /** The last response has been sent. Further input is discarded. */
     LINGERING,
     CLOSED
   }
@@ -75,37 +75,39 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
 
   private State state = State.READING;
 
-  /** Somebody waits for input. */
+  /** Whether the connection currently needs more input. */
   private boolean wanted = true;
 
-  /** Whoever reads the body has no room for more. */
+  /** Whether the handler has paused reading the body. */
   private boolean paused;
 
   private boolean peerClosed;
 
-  /** No request follows the one in progress. */
+  /** Whether the connection is closed after the request in progress. */
   private boolean closing;
 
   /** The response in progress, or the last one, is a {@link WebSocket}. */
   private boolean upgraded;
 
-  /** {@link #run} is at work further down the stack. */
+  /** Whether {@link #run} is on the call stack, which must not be re-entered. */
   private boolean running;
 
-  /** So is whoever answers: what he answers at once is sent at once. */
+  /**
+   * Whether the handler is on the call stack. A response that it gives then is sent immediately.
+   */
   private boolean calling;
 
   private Head head = Head.NONE;
 
-  /** Whoever answers it knows of the request. */
+  /** Whether the current request has been passed to the handler. */
   private boolean passedOn;
 
-  /** Made, but the body has to pass first. */
+  /** A response that is held back until the rest of the request body has been discarded. */
   private Optional<Answer> answer = Optional.empty();
 
   private long lingeredBytes;
 
-  /** Since when it is the client's turn to do something; 0 if it is ours. */
+  /** The time since which the connection has been waiting for the client; 0 if it is not. */
   private volatile long clientsTurnNanos;
 
   public HttpConnection(Channel channel, Exchanges exchanges, Connections connections) {
@@ -118,7 +120,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     this.sending = outgoing::sendRest;
   }
 
-  /** Takes over: called once whatever decrypts is in the pipeline. */
+  /** Joins the pipeline and starts reading. Called once, after any TLS handler has been added. */
   public void start() {
     connections.opened(this);
     channel.closeFuture().addListener(closed -> onClosed());
@@ -126,7 +128,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     channel.config().setAutoRead(true);
   }
 
-  /** Another protocol takes over, before the first byte. */
+  /** Leaves the pipeline so that another protocol can take over, before any byte was read here. */
   void leave() {
     state = State.CLOSED;
     serversTurn();
@@ -134,7 +136,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     connections.ended(this);
   }
 
-  /** Any thread: ends the connection when the request in progress is answered. */
+  /** Closes the connection after the response in progress. May be called from any thread. */
   void finish() {
     later(
         () -> {
@@ -146,16 +148,18 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
         });
   }
 
-  /** So that nobody takes what was sent for the whole. */
+  /** Resets the connection, so that the client does not mistake a partial response for a whole. */
   @Override
   public void cut() {
     if (channel.eventLoop().inEventLoop()) {
-      state = State.CLOSED; // under TLS events go on coming
+      state = State.CLOSED; // with TLS, events keep arriving after this
     }
     EventLoops.reset(channel);
   }
 
-  /** Any thread: gives a client up that should have done something since then. */
+  /**
+   * Times the client out if it has been idle since {@code nanoTime}. May be called from any thread.
+   */
   void giveUpIfIdleSince(long nanoTime) {
     if (isIdleSince(nanoTime)) {
       later(
@@ -192,7 +196,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     clientsTurnNanos = 0;
   }
 
-  /** When the loop has ended there is nobody to do it for. */
+  /** Runs {@code task} on the event loop, or closes the channel if the loop has shut down. */
   private void later(Runnable task) {
     try {
       channel.eventLoop().execute(task);
@@ -201,7 +205,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
   }
 
-  /** When a client closes its side, Netty reads all that the kernel has of it, unasked. */
+  /** Buffers input. When a client closes its side, Netty delivers all of it even without demand. */
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf buffer = (ByteBuf) message;
@@ -244,7 +248,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
   }
 
-  /** A reset by the client, or TLS that breaks off; anything else is a bug. */
+  /** Resets the connection. I/O and TLS errors are normal; anything else is logged as a bug. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (!(cause instanceof IOException || cause instanceof DecoderException)) {
@@ -260,7 +264,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
   }
 
-  /** Does what can be done now. Called whenever something has changed. */
+  /** Advances the state machine as far as possible. Called whenever something has changed. */
   private void run() {
     if (running) {
       return;
@@ -276,7 +280,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
   }
 
-  /** False if something has to happen first. */
+  /** Performs one step. Returns false if the connection must wait for an event. */
   private boolean step() {
     return switch (state) {
       case READING -> readHead();
@@ -323,7 +327,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     if (!next.mayMeanItsBody() && incoming.isUnreadBeyond(DISCARDED_BYTES_MAX)) {
       refuse(HeadRefusal.BODY_TOO_LARGE);
     } else if (incoming.isBodyAhead() && !next.mayMeanItsBody()) {
-      takeBody(Optional.empty()); // what is asked is judged when the request is whole
+      takeBody(Optional.empty()); // discard the ignored body, then handle the request
     } else {
       passOn();
     }
@@ -436,7 +440,8 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       drop(made);
       return;
     }
-    // A client that was not told to send its body may do so or not: nobody could tell what follows.
+    // A client that got no 100 Continue may or may not send its body, so the start of the next
+    // request would be ambiguous.
     boolean isLast =
         made.closes()
             || incoming.isBodyAhead() && head.isAnnounced()
@@ -459,7 +464,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     answer = Optional.empty();
     state = State.SENDING;
     serversTurn();
-    // HTTP/1.0 knows no other end of a body whose length is not told.
+    // In HTTP/1.0, only closing the connection can end a body of unknown length.
     closing |= head.isOld() && made.stream().filter(body -> body.length() < 0).isPresent();
     boolean isEnding = peerClosed;
     if (made.stream().orElse(null) instanceof WebSocket socket) {
@@ -481,12 +486,12 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     channel.config().setAutoRead(true);
   }
 
-  /** Any thread: there is more to send, or more room for it. */
+  /** Schedules writing, when there is more data or buffer space. May be called from any thread. */
   void sendSoon() {
     later(sending);
   }
 
-  /** The kernel has all of an answer. */
+  /** Called when the kernel has accepted the whole response. */
   void onSent() {
     incoming.endRequest();
     if (!closing) {
@@ -500,7 +505,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
   }
 
-  /** Answers what never became a request, or won't become one that is whole. */
+  /** Sends the error response for an invalid or incomplete request, and ends the connection. */
   private void refuse(HeadRefusal why) {
     outgoing.sendNow(why.answer());
     if (peerClosed) {

@@ -5,33 +5,33 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * What one client has sent and nobody has used yet, and how far it is read: one head after the
- * other, and the body of the request in progress. Holds no more than it has to, and takes room for
- * what is long.
+ * Buffers the unconsumed input of one connection and parses it: one request head after another, and
+ * the body of the request in progress. It holds as little memory as possible, and reserves large
+ * amounts in the server's shared budget.
  */
 final class RequestReader {
-  /** A body that is not longer, and has come with its head, is no matter of its own. */
+  /** A body up to this size that arrives with its head is passed to the handler with the head. */
   private static final int SMALL_BODY_BYTES = TransferRoom.OWN_BYTES;
 
-  /** Who sends less of a body during the idle timeout stands still. */
+  /** A client that sends fewer body bytes than this within the idle timeout counts as stalled. */
   private static final int STEP_BYTES = 64 << 10;
 
   private static final byte[] NOTHING = {};
 
-  /** The body of the request in progress. */
+  /** The state of the body of the request in progress. */
   private enum Body {
     WHOLE,
-    /** It is still to come, and nobody has asked for it. */
+    /** The body is still to come, and the handler has not requested it. */
     AHEAD,
     READ,
     DROPPED
   }
 
-  /** How far {@link #readBody} has come. */
+  /** The result of {@link #readBody}. */
   enum Progress {
     WHOLE,
     GOING_ON,
-    /** Its chunks are malformed. */
+    /** The chunked encoding is malformed. */
     BROKEN
   }
 
@@ -52,8 +52,8 @@ final class RequestReader {
   private long droppedBytes;
 
   /**
-   * @param shared with all connections of a server
-   * @param crowdedOut ends the connection; any thread
+   * @param shared the state that all connections of the server share
+   * @param crowdedOut ends the connection when its reservation is evicted; may run on any thread
    */
   RequestReader(Connections shared, Runnable crowdedOut) {
     this.heads = shared.reader();
@@ -80,12 +80,12 @@ final class RequestReader {
     guest.ifPresent(present -> present.moved(count));
   }
 
-  /** Something has come that was not looked at. */
+  /** Returns whether there is buffered input that has not been parsed. */
   boolean isPending() {
     return from < to;
   }
 
-  /** A part of a head has come. */
+  /** Returns whether part of a request head has arrived. */
   boolean isInHead() {
     return heads.isBegun();
   }
@@ -94,7 +94,9 @@ final class RequestReader {
     return heads.refusal();
   }
 
-  /** Empty if more has to come first, or there is a {@link #refusal}. */
+  /**
+   * Parses the next head. Returns empty if more input is needed, or there is a {@link #refusal}.
+   */
   Optional<Head> readHead() {
     Optional<Head> next = heads.read(input, from, to);
     from = heads.end();
@@ -106,13 +108,14 @@ final class RequestReader {
     return next;
   }
 
-  /** Takes room for all that is here. False if there is none. */
+  /** Reserves memory for everything that is buffered. Returns false if the budget is exhausted. */
   boolean isHeld() {
     return isHeld(false);
   }
 
   /**
-   * @param awaits the rest of a head has to come
+   * @param awaits whether the rest of a head is outstanding, so that a stalled client may be
+   *     evicted
    */
   private boolean isHeld(boolean awaits) {
     int ahead = to - from;
@@ -125,7 +128,7 @@ final class RequestReader {
       from = 0;
       to = ahead;
     }
-    // A body has room of its own once somebody reads it.
+    // A body gets its own reservation when the handler reads it.
     long held = (body == Body.WHOLE ? input.length : 0) + heads.held();
     if (guest.isEmpty() && held <= TransferRoom.OWN_BYTES) {
       return true;
@@ -148,26 +151,26 @@ final class RequestReader {
     }
   }
 
-  /** All of the body if it is small and has come with its head, else nothing. */
+  /**
+   * Hands over the whole body if it is small and arrived with its head, otherwise an empty array.
+   */
   byte[] takeSmallBody() {
     byte[] taken = small;
     small = NOTHING;
     return taken;
   }
 
-  /** Nothing is missing of the request in progress. */
+  /** Returns whether the request in progress has been received completely. */
   boolean isWhole() {
     return body == Body.WHOLE;
   }
 
-  /** Its body was not asked for yet. */
+  /** Returns whether the request has a body that has not been requested yet. */
   boolean isBodyAhead() {
     return body == Body.AHEAD;
   }
 
-  /**
-   * @param by empty to throw the body away
-   */
+  /** Starts to pass the body to {@code by}, or to discard it if that is empty. */
   void beginBody(Optional<Exchange.BodyReader> by) {
     body = by.isPresent() ? Body.READ : Body.DROPPED;
     reader = by;
@@ -175,7 +178,7 @@ final class RequestReader {
     droppedBytes = 0;
   }
 
-  /** Passes on what has come of a body that was asked for. */
+  /** Delivers or discards the buffered part of the body, after {@link #beginBody}. */
   Progress readBody() {
     while (from < to && body != Body.WHOLE) {
       int count = nextPiece();
@@ -196,7 +199,7 @@ final class RequestReader {
     return body == Body.WHOLE ? Progress.WHOLE : Progress.GOING_ON;
   }
 
-  /** Whether more than so many bytes of a body that nobody reads have arrived or are announced. */
+  /** Returns whether more than {@code bytes} of an unwanted body have arrived or are announced. */
   boolean isUnreadBeyond(long bytes) {
     return switch (body) {
       case WHOLE, READ -> false;
@@ -205,7 +208,7 @@ final class RequestReader {
     };
   }
 
-  /** Finds data of the body at {@link #from}, and says how much. */
+  /** Advances {@link #from} to the next body data, and returns the length of that data. */
   private int nextPiece() {
     if (chunks.isPresent()) {
       int count = chunks.get().read(input, from, to);
@@ -217,7 +220,7 @@ final class RequestReader {
     return count;
   }
 
-  /** Enough has come of the body since the last time that this was true. */
+  /** Returns whether {@link #STEP_BYTES} of the body have arrived since it last returned true. */
   boolean hasMoved() {
     if (sinceStepBytes < STEP_BYTES) {
       return false;
@@ -226,19 +229,19 @@ final class RequestReader {
     return true;
   }
 
-  /** Who was to be told how the body ends, once. */
+  /** Removes and returns the body's reader, so that it is notified of the end only once. */
   Optional<Exchange.BodyReader> takeReader() {
     Optional<Exchange.BodyReader> taken = reader;
     reader = Optional.empty();
     return taken;
   }
 
-  /** The request in progress is answered. */
+  /** Called when the response to the request in progress has been sent. */
   void endRequest() {
     heads.forget();
   }
 
-  /** Gives everything back: nothing is read any more. */
+  /** Releases the buffer and the reservation, and notifies any reader that the body is broken. */
   void close() {
     input = NOTHING;
     from = 0;

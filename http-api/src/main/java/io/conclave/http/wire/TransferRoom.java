@@ -7,22 +7,25 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * The memory that requests share while they come in, or answers while they go out. Each has {@link
- * #OWN_BYTES} for itself, so that no number of large ones keeps a small one out. A large one that
- * finds no room gets that of those whose client has stood still, if any does: who stops in the
- * middle keeps what he holds only as long as nobody else wants it. Safe for any thread.
+ * A memory budget that is shared by requests while they are received, or by responses while they
+ * are sent. Each transfer gets {@link #OWN_BYTES} outside the budget, so that large transfers can
+ * never lock out a small one. If the budget is exhausted, a large transfer evicts those whose
+ * clients have stalled. So a stalled client keeps its memory only while no other transfer needs it.
+ * Thread-safe.
  */
 public final class TransferRoom {
-  /** What each may hold without asking. */
+  /** Number of bytes that each transfer may hold without using the shared budget. */
   public static final int OWN_BYTES = 4 << 10;
 
-  /** A client that sends or takes less than this in some time stands still. */
+  /** Number of bytes that a client must send or receive to count as making progress. */
   private static final int STEP_BYTES = 64 << 10;
 
   private static final int PATIENCES_IN_IDLE_TIMEOUT = 100;
   private static final long PATIENCE_NANOS_MIN = 1_000_000_000;
 
-  /** For so long a count of what stands still is believed: there may be very many to look at. */
+  /**
+   * How long the sum of stalled bytes is cached, because there may be many reservations to scan.
+   */
   private static final long COUNT_NANOS = 50_000_000;
 
   private final ByteBudget budget;
@@ -31,12 +34,12 @@ public final class TransferRoom {
   private final Set<Guest> awaited = ConcurrentHashMap.newKeySet();
   private volatile Count counted;
 
-  /** Of the bytes that those hold whose client stands still. */
+  /** The bytes that stalled transfers held, and the time at which they were counted. */
   private record Count(long bytes, long nanos) {}
 
   /**
-   * @param idleTimeout a hundredth of it, and at least a second, is how long a client may stand
-   *     still while others want the room
+   * @param idleTimeout the server's idle timeout. A transfer can be evicted after it has stalled
+   *     for a hundredth of that, but at least a second
    */
   public TransferRoom(long bytesMax, Duration idleTimeout, LongSupplier nanoTime) {
     this.budget = new ByteBudget(bytesMax);
@@ -51,24 +54,26 @@ public final class TransferRoom {
   }
 
   /**
-   * @param crowdedOut runs on another guest's thread when this one has lost its room: what it holds
-   *     has to go at once
+   * Creates an empty reservation.
+   *
+   * @param crowdedOut runs when the reservation is evicted, on the evicting thread; it must free
+   *     the transfer's memory immediately
    */
   public Guest guest(Runnable crowdedOut) {
     return new Guest(crowdedOut);
   }
 
-  /** All that may be held beyond what each may have anyway. */
+  /** Returns the size of the shared budget, which excludes each transfer's {@link #OWN_BYTES}. */
   public long bytesMax() {
     return budget.bytesMax();
   }
 
-  /** Bytes of it that are held. */
+  /** Returns the bytes of the shared budget that are reserved. */
   public long taken() {
     return budget.taken();
   }
 
-  /** One request or answer; used by one thread at a time. */
+  /** The reservation of one request or response. Must be used by one thread at a time. */
   public final class Guest {
     private final Runnable crowdedOut;
     private volatile long taken;
@@ -80,7 +85,7 @@ public final class TransferRoom {
       this.crowdedOut = crowdedOut;
     }
 
-    /** The client has sent or taken so many bytes. */
+    /** Records that the client has sent or received {@code bytes} more. */
     public void moved(int bytes) {
       sinceStepBytes += bytes;
       if (sinceStepBytes >= STEP_BYTES) {
@@ -89,16 +94,18 @@ public final class TransferRoom {
       }
     }
 
-    /** Another one has got the room. */
+    /** Returns whether this reservation has been evicted. */
     public boolean isOut() {
       return out;
     }
 
     /**
-     * Takes or gives back room until it is enough for {@code bytes}. False if there is none, or
-     * this guest has lost what it had; it keeps what it has until it leaves.
+     * Grows or shrinks the reservation to cover {@code bytes}. Returns false if they do not fit, or
+     * the reservation has been evicted. After a failure to grow it keeps its size until {@link
+     * #leave}.
      *
-     * @param awaits it's the client's turn, so that this guest may be crowded out
+     * @param awaits whether the transfer is waiting for the client, and so may be evicted if it
+     *     stalls
      */
     public boolean hold(long bytes, boolean awaits) {
       long shared = Math.max(0, bytes - OWN_BYTES);
@@ -113,13 +120,13 @@ public final class TransferRoom {
       return true;
     }
 
-    /** Holds {@code bytes} in a guest that holds nothing yet, even if that exceeds the budget. */
+    /** Reserves {@code bytes} in a reservation that is still empty, even beyond the budget. */
     public synchronized void overdraw(long bytes) {
       taken = Math.max(0, bytes - OWN_BYTES);
       budget.overdraw(taken);
     }
 
-    /** Gives everything back. */
+    /** Releases the whole reservation. */
     public void leave() {
       awaited.remove(this);
       take(0);
@@ -138,7 +145,7 @@ public final class TransferRoom {
       return true;
     }
 
-    /** Nobody loses his room in vain. */
+    /** Evicts stalled transfers, but only if that frees enough memory. */
     private boolean takeFromOthers(long shared) {
       long now = nanoTime.getAsLong();
       long lacking = budget.taken() + shared - taken - bytesMax();

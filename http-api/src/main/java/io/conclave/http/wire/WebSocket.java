@@ -21,7 +21,7 @@ public final class WebSocket implements StreamedBody {
   private static final int PONG = 0xA;
   private static final int FINAL = 0x80;
 
-  /** Lengths below this stand in the second byte. This value announces a length of two bytes. */
+  /** Smaller lengths are stored in the second byte. This value announces a two-byte length. */
   private static final int TWO_BYTE_LENGTH = 126;
 
   private static final int HEADER_BYTES_MAX = 4;
@@ -33,9 +33,11 @@ public final class WebSocket implements StreamedBody {
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
-  /** The application behind a socket. When its body is whole, the socket is closed. */
+  /** The application behind a socket. When its body is complete, the socket is closed. */
   public interface Endpoint extends StreamedBody {
-    /** Takes one text or binary message. Returns why it is invalid, which closes the socket. */
+    /**
+     * Receives one text or binary message. Returns an error if invalid, which closes the socket.
+     */
     Optional<String> receive(Bytes message);
   }
 
@@ -45,13 +47,13 @@ public final class WebSocket implements StreamedBody {
   private Optional<WebSocketReader> reader = Optional.empty();
   private Runnable wakeUp = () -> {};
 
-  /** What is left of the endpoint's last piece. */
+  /** The unsent part of the endpoint's latest piece. */
   private ByteBuffer text = NOTHING;
 
   /** The payload of the frame whose header was sent last, if it was not sent with it. */
   private Optional<ByteBuffer> payload = Optional.empty();
 
-  /** Only the latest ping is answered (RFC 6455 §5.5.3). */
+  /** The pending pong. Only the latest ping gets one (RFC 6455 §5.5.3). */
   private Optional<ByteBuffer> pong = Optional.empty();
 
   private Optional<WebSocketCloseStatus> closing = Optional.empty();
@@ -60,8 +62,8 @@ public final class WebSocket implements StreamedBody {
   private boolean closeSent;
 
   /**
-   * @param room the budget for messages of the client while they arrive
-   * @param messageBytesMax of a message of the client
+   * @param room the budget for the client's messages while they arrive
+   * @param messageBytesMax the maximum size of one message from the client
    */
   public WebSocket(Endpoint endpoint, TransferRoom room, int messageBytesMax) {
     this.endpoint = endpoint;
@@ -140,7 +142,7 @@ public final class WebSocket implements StreamedBody {
     return Optional.of(textFrame());
   }
 
-  /** Takes text up to the next line end, which ends the message and is not sent. */
+  /** Frames the text up to the next newline, which ends the message and is not sent. */
   private ByteBuffer textFrame() {
     int from = text.position();
     int limit = Math.min(text.limit(), from + FRAME_BYTES_MAX);
@@ -159,7 +161,10 @@ public final class WebSocket implements StreamedBody {
     return frame(isLast ? FINAL | opcode : opcode, data);
   }
 
-  /** The end of the endpoint's body also ends its last line. */
+  /**
+   * Returns the next frame after the endpoint's body has ended: the end of an unfinished message,
+   * then the close frame.
+   */
   private ByteBuffer lastFrame() {
     if (inMessage) {
       return fragment(NOTHING, true);
@@ -208,7 +213,7 @@ public final class WebSocket implements StreamedBody {
     endpoint.waits(bytes, cut);
   }
 
-  /** Also called when the server stops. */
+  /** Called when the client has closed its side, and also when the server stops. */
   @Override
   public void readerGone() {
     goingAway = true;

@@ -51,7 +51,10 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
     setCumulator(WebSocketReader::cumulateOnHeap);
   }
 
-  /** The budget is a share of the heap, and Netty would keep a partial frame outside it. */
+  /**
+   * Accumulates partial frames on the heap, because the budget is a share of the heap and Netty
+   * would keep them outside it.
+   */
   private static ByteBuf cumulateOnHeap(ByteBufAllocator unused, ByteBuf held, ByteBuf more) {
     ByteBuf all = held.isReadable() ? held.discardReadBytes() : Unpooled.buffer(0);
     all.writeBytes(more);
@@ -62,7 +65,7 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
   @Override
   public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
     reservation.moved(((ByteBuf) bytes).readableBytes());
-    // One read for each turn of the loop, so that a flood of requests delays nobody else.
+    // One read for each loop iteration, so that a flood of requests delays no other connection.
     channel.config().setAutoRead(false);
     channel.eventLoop().execute(this::readOn);
     super.channelRead(context, bytes);
@@ -71,7 +74,9 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
     }
   }
 
-  /** Netty's decoder would ask for more bytes even while reading is paused. */
+  /**
+   * Does nothing, because Netty's decoder would request more bytes even while reading is paused.
+   */
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {}
 
@@ -126,7 +131,7 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
         "the message is larger than %d bytes".formatted(messageBytesMax));
   }
 
-  /** No further requests are read while the client does not take its responses. */
+  /** Pauses or resumes reading. Reading is paused while the client does not read its responses. */
   void pause(boolean pauses) {
     boolean resumes = paused && !pauses;
     paused = pauses;

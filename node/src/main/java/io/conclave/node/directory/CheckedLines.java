@@ -10,22 +10,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/** A small text file for people to read, whose last line is the CRC of those before. */
+/**
+ * Encodes and verifies small human-readable files whose last line is the CRC of the other lines.
+ */
 final class CheckedLines {
-  /** Ours are shorter than this. */
+  /** Upper bound on the size of the files that Conclave writes in this format, in bytes. */
   private static final int BYTES_MAX = 1 << 20;
 
   private static final String CRC = "crc32c ";
 
   private CheckedLines() {}
 
-  /** The whole file; no line may contain a line break. */
+  /** Returns the file's text: the lines, then the CRC. No line may contain a line break. */
   static String seal(List<String> lines) {
     String body = String.join("\n", lines) + "\n";
     return body + CRC + crc(body) + "\n";
   }
 
-  /** The lines without the CRC; empty unless {@code text} is what {@link #seal} made. */
+  /** Returns the lines without the CRC, or empty if {@code text} was not made by {@link #seal}. */
   static Optional<List<String>> open(String text) {
     int end = text.lastIndexOf(CRC);
     if (end < 0) {
@@ -36,7 +38,9 @@ final class CheckedLines {
     return whole ? Optional.of(body.lines().toList()) : Optional.empty();
   }
 
-  /** The text of a file, cut if it is longer than any of ours; empty if there is none. */
+  /**
+   * Returns the text of a file: "" if it is too long to be valid, and empty if it does not exist.
+   */
   static Optional<String> read(Path file) throws IOException {
     try {
       boolean ours = Files.size(file) <= BYTES_MAX;

@@ -25,14 +25,13 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * The directory of a member's data, locked for this process. Directories have mode 0700, files
- * 0600:
+ * A member's data directory, locked for this process. Directories have mode 0700, files 0600:
  *
  * <pre>
- * DATA-DIR/member/lock         held while the process lives
- *                 identity     who the data belongs to, see {@link Identity}
- *                 pins         what must not be forgotten about the peers, see {@link PinFile}
- *                 peer-urls    where the members were reached last, see {@link PeerUrls}
+ * DATA-DIR/member/lock         locked while the process runs
+ *                 identity     the member that owns the data, see {@link Identity}
+ *                 pins         the peers' known identities, see {@link PinFile}
+ *                 peer-urls    the members' last known peer URLs, see {@link PeerUrls}
  *                 journal/     or --wal-dir
  *                 snapshots/
  *                 witness      how far the journal was synced
@@ -40,8 +39,8 @@ import java.util.regex.Pattern;
  *          discovery           where this member has registered, until its cluster has formed
  * </pre>
  *
- * <p>A journal elsewhere has a lock of its own, and an {@code owner}: the incarnation that it
- * belongs to.
+ * <p>A journal outside the data directory has its own lock, and a file {@code owner} with the
+ * incarnation that it belongs to.
  */
 public final class DataDirectory implements AutoCloseable {
   private static final Predicate<String> SEGMENT = Pattern.compile("\\d{10}").asMatchPredicate();
@@ -59,13 +58,13 @@ public final class DataDirectory implements AutoCloseable {
 
   /** What a data directory holds. */
   public enum Content {
-    /** No data that anybody was promised to find again. */
+    /** No data that must be preserved: no member has formed or joined a cluster here. */
     NOTHING,
-    /** A member of a cluster that formed or was joined. */
+    /** The data of a member that has formed or joined a cluster. */
     MEMBER,
-    /** What {@code conclavectl backup} made of a member; needs to be told what to become. */
+    /** A backup made by {@code conclavectl backup}; the start must specify how to restore it. */
     BACKUP,
-    /** A proxy of etcd. */
+    /** The data of an etcd proxy. */
     PROXY
   }
 
@@ -81,9 +80,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Looks without touching anything.
+   * Determines what the data directory holds, without changing anything.
    *
-   * @throws StartRefused if there is something else in its place, or data that is not ours, or the
+   * @throws StartRefused if the path is not a readable directory, it holds etcd's data, or the
    *     identity is damaged
    */
   public static Content contentOf(NodeSettings settings) throws StartRefused {
@@ -94,7 +93,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     Set<String> memberNames = names(root.resolve("member"));
     boolean isOfEtcd2 =
-        !memberNames.contains(LOCK) // ours, and --wal-dir may be where etcd has it
+        !memberNames.contains(LOCK) // only Conclave has it; --wal-dir may be member/wal
             && (memberNames.contains("wal") || memberNames.contains("snap"));
     boolean isOfEtcd0 = names.contains("conf") && names.contains("log");
     if (isOfEtcd2 || isOfEtcd0) {
@@ -123,10 +122,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Creates what is missing and takes the lock.
+   * Creates the missing directories and acquires the lock.
    *
-   * @throws StartRefused if another process holds the lock, the directory can't be written, the
-   *     identity is damaged, or the journal is missing or another member's
+   * @throws StartRefused if another process holds the lock, the directory is not writable, the
+   *     identity is damaged, or the journal is missing or belongs to another member
    */
   public static DataDirectory open(NodeSettings settings) throws StartRefused {
     Path root = settings.dataDirectory();
@@ -153,10 +152,13 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Deleting it, or going on with it, could cost the other one all that it has acknowledged. */
+  /**
+   * Refuses a journal that is missing or belongs to another member. Deleting or continuing another
+   * member's journal could lose everything that member has acknowledged.
+   */
   private void refuseAnothersJournal(Identity known) throws IOException, StartRefused {
     boolean isEmpty = names(journal).stream().noneMatch(SEGMENT);
-    if (isEmpty && known.formed() && known.boot() > 0) { // a restored one begins without
+    if (isEmpty && known.formed() && known.boot() > 0) { // a restored member starts without one
       throw StartRefused.because(
           "%s holds no journal, though this member has had one: is its disk there, and --wal-dir as"
               + " before? If it is lost, restore the whole data directory, or remove this member"
@@ -170,8 +172,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * The incarnation that the journal belongs to. Empty if a member has moved it out of its data
-   * directory, which only one can have done that had begun.
+   * Returns the incarnation that the journal belongs to, from its owner file or the identity next
+   * to it. Empty if the journal was moved out of a data directory, which is possible only for a
+   * member that had already formed or joined a cluster.
    */
   private Optional<String> owner() throws IOException {
     Optional<String> noted = CheckedLines.read(journal.resolve(OWNER));
@@ -182,9 +185,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Looks whether {@link #clear} could begin.
+   * Checks that no process holds the lock, so that {@link #clear} could start.
    *
-   * @throws StartRefused if a process uses it
+   * @throws StartRefused if a process uses the directory
    */
   public static void refuseIfUsed(NodeSettings settings) throws StartRefused {
     Path member = settings.dataDirectory().resolve("member");
@@ -196,10 +199,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Deletes all that a member of ours has kept, the identity last, so that what is left after a
-   * crash is never taken for an empty directory.
+   * Deletes all data of a Conclave member. The identity is deleted last, so that the remains after
+   * a crash are never mistaken for an empty directory.
    *
-   * @throws StartRefused if a process uses it, or the journal lies elsewhere
+   * @throws StartRefused if a process uses the directory, or the journal is outside it
    */
   public static void clear(NodeSettings settings) throws StartRefused {
     Path member = settings.dataDirectory().resolve("member");
@@ -235,7 +238,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** What is below belongs to the member alone. */
+  /** Returns the {@code member} subdirectory, whose content belongs to this member alone. */
   public Path member() {
     return member;
   }
@@ -244,7 +247,9 @@ public final class DataDirectory implements AutoCloseable {
     return journal;
   }
 
-  /** Empty until {@link #write} was called once in the life of the directory. */
+  /**
+   * Returns the stored identity; empty if {@link #write} has never been called on this directory.
+   */
   public Optional<Identity> identity() {
     return identity;
   }
@@ -260,10 +265,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Makes the directory nobody's, whose data nobody was promised to find again.
+   * Deletes the leftovers of a start that never formed or joined a cluster, including its identity.
    *
-   * @throws StartRefused if there is a journal and nothing tells whose: it may be all that is left;
-   *     or if a member began here since {@link #contentOf} looked, which can be long ago
+   * @throws StartRefused if there is a journal but no identity, because it may be the only
+   *     remaining data of a member; or if a member has formed or joined a cluster here since the
+   *     call of {@link #contentOf}, which can be long ago
    */
   public void forget() throws IOException, StartRefused {
     if (began(identity)) {
@@ -290,12 +296,12 @@ public final class DataDirectory implements AutoCloseable {
     DurableFiles.createDirectories(member.resolve(SNAPSHOTS));
   }
 
-  /** Makes {@code content} the whole content of a file of the member; like {@link #write}. */
+  /** Atomically and durably replaces a file in the {@code member} directory. */
   void replace(String name, Bytes content) throws IOException {
     DurableFiles.write(member.resolve(name), content);
   }
 
-  /** Lets the locks go; the process's end does it too. */
+  /** Releases the locks, as the end of the process also does. */
   @Override
   public void close() throws IOException {
     close(locks);
@@ -317,7 +323,7 @@ public final class DataDirectory implements AutoCloseable {
     } catch (AccessDeniedException e) {
       throw StartRefused.because(
           "error listing data dir: %s: %s", directory, StartRefused.problemOf(e));
-    } catch (IOException e) { // a file stands there: etcd's words
+    } catch (IOException e) { // the path is a file; this is etcd's message
       throw StartRefused.because("error listing data dir: %s", directory);
     }
   }
@@ -331,7 +337,7 @@ public final class DataDirectory implements AutoCloseable {
       }
       channel.close();
     } catch (OverlappingFileLockException e) {
-      // This very process has it, and would lose its lock if any channel to the file were closed.
+      // This process already holds the lock, and closing any channel to the file would release it.
       LEFT_OPEN.add(channel);
     }
     throw StartRefused.because("open wal error: file already locked");

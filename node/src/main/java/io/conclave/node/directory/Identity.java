@@ -8,17 +8,17 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Who the data in a directory belongs to. Written when the directory is first used and with every
- * boot; a restarted member takes its ids from here and not from its flags.
+ * Identifies the member that owns a data directory. It is written when the directory is first used
+ * and at every boot. A restarted member takes its ids from here, not from its flags.
  *
- * @param member its id
- * @param clusterId unsigned
- * @param incarnation 32 hex digits, drawn at random when the directory was first used: tells a
- *     wiped directory from the one that was there
- * @param boot starts of the Raft subtree on this directory
- * @param joined whether the member was added to a cluster that existed
- * @param formed whether the journal's first entry was synced once. Before that nothing was ever
- *     promised, and the start may begin anew; after that an empty journal means lost data
+ * @param member the member's id
+ * @param clusterId the cluster's id, unsigned
+ * @param incarnation 32 random hex digits, chosen when the directory was first used. They
+ *     distinguish a wiped directory from the original
+ * @param boot the number of times that the Raft subtree has started on this directory
+ * @param joined whether the member was added to an existing cluster
+ * @param formed whether the journal's first entry has ever been synced. Before that nothing was
+ *     acknowledged, and startup may begin again; after that an empty journal means lost data
  */
 public record Identity(
     MemberId member,
@@ -33,17 +33,17 @@ public record Identity(
     return "%016x%016x".formatted(random.nextLong(), random.nextLong());
   }
 
-  /** The same member, started once more. */
+  /** Returns this identity with the boot counter incremented. */
   public Identity booted() {
     return new Identity(member, clusterId, incarnation, boot + 1, joined, formed);
   }
 
-  /** The same member, from the moment on that its journal's first entry is synced. */
+  /** Returns this identity marked as formed, for when the journal's first entry has been synced. */
   public Identity asFormed() {
     return new Identity(member, clusterId, incarnation, boot, joined, true);
   }
 
-  /** The text of the identity file. */
+  /** Returns the text of the identity file. */
   String encode() {
     return CheckedLines.seal(
         List.of(
@@ -56,7 +56,7 @@ public record Identity(
             "formed " + formed));
   }
 
-  /** Empty if {@code text} is not what {@link #encode} wrote, whole and unchanged. */
+  /** Parses the output of {@link #encode}. Returns empty if the text is truncated or changed. */
   static Optional<Identity> decode(String text) {
     return CheckedLines.open(text)
         .filter(lines -> lines.getFirst().equals(VERSION))

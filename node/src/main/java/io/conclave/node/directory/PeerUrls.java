@@ -13,14 +13,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The members' peer URLs as this one saw them last, in a file of the data directory. Only the log
- * knows the members; but the address of Artery has to be known before the log is read, and a data
- * directory that was swapped with another member's should be noticed before it says anything.
+ * The last known peer URLs of all members, cached in a file of the data directory. The log is the
+ * authority on membership. But Artery's address is needed before the log is read, and a data
+ * directory that was swapped with another member's should be detected before it sends any message.
  *
- * @param byMember read-only
+ * @param byMember the peer URLs by member id; unmodifiable
  */
 public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
-  /** Of a member that has noted nothing. */
+  /** The value for a member that has not saved any URLs. */
   public static final PeerUrls NONE = new PeerUrls(new TreeMap<>());
 
   private static final String FILE = "peer-urls";
@@ -37,7 +37,7 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
     return new PeerUrls(byMember);
   }
 
-  /** What was noted last; empty if nothing was, or if it can't be read. */
+  /** Reads the saved URLs. Returns empty if the file is missing or damaged. */
   public static Optional<PeerUrls> read(DataDirectory directory) throws IOException {
     return CheckedLines.read(directory.member().resolve(FILE))
         .flatMap(CheckedLines::open)
@@ -45,19 +45,19 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
         .map(PeerUrls::ofLines);
   }
 
-  /** Durable when it returns. */
+  /** Saves the URLs. They are durable when the method returns. */
   public void write(DataDirectory directory) throws IOException {
     var lines = new ArrayList<String>(List.of(VERSION));
     byMember.forEach((member, urls) -> lines.add(member + " " + String.join(",", urls)));
     directory.replace(FILE, Bytes.utf8(CheckedLines.seal(lines)));
   }
 
-  /** Sorted; empty if the member is not known. */
+  /** Returns the sorted peer URLs of {@code member}; empty if the member is unknown. */
   public List<MemberUrl> of(MemberId member) {
     return Optional.ofNullable(byMember.get(member)).map(MemberUrl::parse).orElse(List.of());
   }
 
-  /** The member, other than {@code self}, that one of {@code urls} belongs to. */
+  /** Returns a member other than {@code self} that has one of {@code urls}. */
   public Optional<MemberId> otherOwner(MemberId self, List<MemberUrl> urls) {
     return byMember.keySet().stream()
         .filter(member -> !member.equals(self))

@@ -11,17 +11,20 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
-/** Keeps the pins in a file of the data directory: four bytes of CRC32C, then the pins. */
+/**
+ * Stores the {@link Pins}, the identities of the peers that this member has seen, in a file of the
+ * data directory: four bytes of CRC32C, then the encoded pins.
+ */
 public record PinFile(DataDirectory directory) {
   static final String FILE = "pins";
 
-  /** 256 pins are shorter than this. */
+  /** Upper bound on the file's size, in bytes. It is enough for 256 pins. */
   private static final int BYTES_MAX = 1 << 16;
 
   /**
-   * What was saved last; nothing if the member never met a peer.
+   * Loads the saved pins, of which there are none if the member has never met a peer.
    *
-   * @throws StartRefused if the file is damaged: without it a wiped peer would not be noticed
+   * @throws StartRefused if the file is damaged, because a wiped peer would then go undetected
    */
   public Pins load() throws StartRefused {
     Path file = directory.member().resolve(FILE);
@@ -39,7 +42,7 @@ public record PinFile(DataDirectory directory) {
     throw StartRefused.damaged(file);
   }
 
-  /** One after the other: that of a Raft subtree that failed may still be under way. */
+  /** Saves the pins. Synchronized, because a save by a failed Raft subtree may still be running. */
   public synchronized void save(Pins pins) throws IOException {
     ByteBuffer body = pins.encode().asBuffer();
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.remaining());

@@ -8,13 +8,13 @@ import java.util.Map;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which levels are logged, from {@code --debug} and {@code --log-package-levels}.
+ * The log levels that {@code --debug} and {@code --log-package-levels} select.
  *
- * @param levels Logback's level by the name that a line shows, {@code *} for all
+ * @param levels the Logback level for each package name as log lines show it; {@code *} for all
  */
 public record LogLevels(Map<String, Level> levels) {
 
-  /** Reads the flags. Items that mean nothing are reported and left out, as in etcd 2.3.8. */
+  /** Parses the flags. Invalid items are reported and skipped, as in etcd 2.3.8. */
   public static LogLevels of(boolean debug, String packageLevels, StartupLog log) {
     var levels = new LinkedHashMap<String, Level>();
     levels.put("*", debug ? Level.DEBUG : Level.INFO);
@@ -30,7 +30,7 @@ public record LogLevels(Map<String, Level> levels) {
     return new LogLevels(levels);
   }
 
-  /** Sets the levels of the running logging library. */
+  /** Applies the levels to Logback. */
   public void apply() {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
     levels.forEach(
@@ -45,17 +45,17 @@ public record LogLevels(Map<String, Level> levels) {
         });
   }
 
-  /** Sets the level of everything, as {@code /config/local/log} asks. */
+  /** Sets the root logger's level, for {@code /config/local/log}. */
   public static void setRoot(org.slf4j.event.Level wanted) {
     new LogLevels(Map.of("*", Level.convertAnSLF4JLevel(wanted))).apply();
   }
 
-  /** Writes the lines that wait, for a second at most, and takes no more. */
+  /** Flushes the queued log lines, for at most a second, and accepts no more. */
   public static void end() {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
-    // Not the one behind it, which may wait for its reader for ever.
+    // Stop only the queueing appender: the one behind it may block on its reader for ever.
     var waiting = context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("log");
-    if (waiting != null) { // else somebody has brought a configuration of his own
+    if (waiting != null) { // null with a custom Logback configuration
       waiting.stop();
     }
   }

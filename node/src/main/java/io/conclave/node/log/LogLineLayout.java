@@ -10,11 +10,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Logback's events as lines of {@link StartupLog}: key-value pairs follow the message as {@code
- * key=value}, a stack trace stands on lines of its own. Made by {@code logback.xml}.
+ * Formats Logback events in the line format of {@link StartupLog}: key-value pairs follow the
+ * message as {@code key=value}, and a stack trace follows on separate lines. Instantiated by {@code
+ * logback.xml}.
  */
 public final class LogLineLayout extends LayoutBase<ILoggingEvent> {
-  /** Loggers are few and named after classes; their short names are worked out once. */
+  /**
+   * Cache of short names by logger name. It stays small, because loggers are named after classes.
+   */
   private final ConcurrentHashMap<String, String> origins = new ConcurrentHashMap<>();
 
   @Override
@@ -43,9 +46,8 @@ public final class LogLineLayout extends LayoutBase<ILoggingEvent> {
   }
 
   /**
-   * The package of a class, without what all of ours have in common: {@code
-   * io.conclave.raft.peer.X} is {@code raft/peer}, {@code org.apache.pekko.actor.X} is {@code
-   * pekko/actor}.
+   * Returns a logger's package without the common prefix: {@code io.conclave.raft.peer.X} becomes
+   * {@code raft/peer}, and {@code org.apache.pekko.actor.X} becomes {@code pekko/actor}.
    */
   static String origin(String loggerName) {
     String name = loggerName;

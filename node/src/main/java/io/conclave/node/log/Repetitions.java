@@ -11,10 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Marker;
 
 /**
- * Tells only now and then what Pekko would repeat as often as it tries again: once in ten seconds
- * that connections can't be accepted, hundreds of stack traces in a second, and once a minute
- * whatever Artery warns of. That it connects again to a member that is down is not told at all: the
- * member's silence is. Made by {@code logback.xml}.
+ * A Logback filter that rate-limits the messages that Pekko repeats on every retry. Accept errors,
+ * which would produce hundreds of stack traces a second, are logged once in ten seconds. Artery's
+ * warnings are logged once a minute for each class. Its reconnects to a member that is down are
+ * dropped, because the member's silence is logged separately. Instantiated by {@code logback.xml}.
  */
 public final class Repetitions extends TurboFilter {
   private static final String LISTENER = "org.apache.pekko.io.TcpListener";
@@ -25,7 +25,7 @@ public final class Repetitions extends TurboFilter {
 
   private final LogInterval accepting = new LogInterval(Duration.ofSeconds(10));
 
-  /** By the class that warns. */
+  /** The rate limit for Artery's warnings, by logger name. */
   private final Map<String, LogInterval> artery = new ConcurrentHashMap<>();
 
   @Override
@@ -37,7 +37,7 @@ public final class Repetitions extends TurboFilter {
       Object[] arguments,
       Throwable failure) {
     if (format == null) {
-      return FilterReply.NEUTRAL; // only whether that level is on
+      return FilterReply.NEUTRAL; // only a check whether the level is enabled
     }
     String name = logger.getName();
     if (level == Level.WARN && name.startsWith(ARTERY)) {

@@ -12,11 +12,12 @@ import java.util.stream.Collectors;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * The log until the start is certain: the same lines as later, written without loading the logging
- * library, so that a refused start takes a tenth of a second.
+ * The log for the time until startup is certain to proceed. It writes the same line format as the
+ * later log, but without loading the logging library, so that a refused start takes only a tenth of
+ * a second. {@link LogLineLayout} reuses its formatting.
  */
 public final class StartupLog {
-  /** Of all lines of this process, those of the logging library included. */
+  /** Whether all log lines of this process are JSON, including those of the logging library. */
   private static volatile boolean json;
 
   private final PrintStream out;
@@ -44,9 +45,9 @@ public final class StartupLog {
   }
 
   /**
-   * Chooses the form of all lines to come.
+   * Selects the format of all later lines.
    *
-   * @param format of {@code --log-format}: {@code etcd} or {@code json}
+   * @param format the value of {@code --log-format}: {@code etcd} or {@code json}
    */
   public static void use(String format) {
     json = format.equals("json");
@@ -56,7 +57,7 @@ public final class StartupLog {
     return json;
   }
 
-  /** One line in the form that was chosen, with what belongs to the message. */
+  /** Formats one line in the selected format, including the message's key-value pairs. */
   static String format(
       Instant time, char level, String origin, String text, List<KeyValuePair> pairs) {
     if (json) {
@@ -69,7 +70,10 @@ public final class StartupLog {
     return format(time, level, origin, message.toString());
   }
 
-  /** {@code {"time":"…Z","level":"info","package":"raft","message":"…","index":7}}. */
+  /**
+   * Formats one line as JSON: {@code
+   * {"time":"…Z","level":"info","package":"raft","message":"…","index":7}}.
+   */
   static String json(
       Instant time, char level, String origin, String text, List<KeyValuePair> pairs) {
     String name =
@@ -113,9 +117,9 @@ public final class StartupLog {
   }
 
   /**
-   * A line in etcd 2.3.8's form: {@code 2006-01-02 15:04:05.000000 L | package: text}, in local
-   * time, L one of C E W N I D. Without its end. Control characters are escaped, so that a line
-   * stays one line.
+   * Formats one line as etcd 2.3.8 does, without a line terminator: {@code 2006-01-02
+   * 15:04:05.000000 L | package: text}. The time is local, and L is one of C E W N I D. Control
+   * characters are escaped, so that a message stays on one line.
    */
   static String format(Instant time, char level, String origin, String text) {
     LocalDateTime local = LocalDateTime.ofInstant(time, ZoneId.systemDefault());
