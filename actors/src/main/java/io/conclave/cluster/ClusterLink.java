@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets Pekko Cluster follow Raft: joins when Raft has a leader, and tells Raft who went silent. It
- * never removes anybody, and nothing waits for it (architecture, "Peers").
+ * The actor that makes Pekko Cluster follow Raft. It joins the Pekko cluster once Raft has a
+ * leader, and reports unreachable members to Raft. It never removes a member, and nothing waits for
+ * it (architecture, "Peers").
  */
 public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLink.class);
@@ -42,7 +43,7 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
   private final Setup setup;
   private List<String> seeds = List.of();
 
-  /** What it accepts; all from this process. */
+  /** The actor's messages, all of them local. */
   sealed interface Command {}
 
   private enum Clock implements Command {
@@ -52,9 +53,9 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
   private record Happened(ClusterDomainEvent event) implements Command {}
 
   /**
-   * @param raft whom it follows
-   * @param address of this process, host and port
-   * @param unreachable is told of a peer that went silent: a hint to probe it
+   * @param raft the published state of the local Raft member
+   * @param address host and port of this process
+   * @param unreachable called with a peer that became unreachable, as a hint to probe it
    */
   public record Setup(Publications raft, String address, Consumer<MemberId> unreachable) {}
 
@@ -78,7 +79,7 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
         .onFailure(SupervisorStrategy.restart());
   }
 
-  /** The role in Pekko Cluster that tells which member a process is. */
+  /** Returns the Pekko Cluster role that identifies a process as {@code member}. */
   public static String role(MemberId member) {
     return ROLE_PREFIX + member;
   }
@@ -115,7 +116,7 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
     }
   }
 
-  /** Raft tells people who is silent: this is for who looks into Pekko Cluster itself. */
+  /** Logs at debug level only, because Raft already reports unreachable peers to the operator. */
   private void tell(Member peer, String text) {
     LOG.atDebug()
         .addKeyValue("member", setup.raft().view().get().self())
@@ -125,7 +126,9 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
         .log(text);
   }
 
-  /** Roles are what another process says, which need not be one of ours. */
+  /**
+   * Extracts the member id from the roles. They come from another process, and may be malformed.
+   */
   private static Optional<MemberId> id(Member member) {
     try {
       return member.getRoles().stream()

@@ -13,14 +13,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Whom to ask to be let into the Pekko Cluster, as Raft dictates. Only the first seed may form a
- * cluster, and that is the leader: it joins whoever answers, else it begins alone. Everybody else
- * asks the leader. So only members are asked that Raft is in touch with: at the address of one that
- * is gone, somebody else's member may run by now.
+ * Derives Pekko Cluster's seed nodes from Raft's state. Only the first seed may form a cluster, and
+ * that is the leader: it joins any member that responds, and otherwise starts alone. All other
+ * members use the leader as their seed. So only members that Raft is in contact with are used: a
+ * member of another cluster may by now run at the address of one that is gone.
  *
- * @param view of this member
- * @param members by the applied configuration
- * @param active whom this member, as leader, has heard of lately
+ * @param view this member's view of Raft
+ * @param members the members of the applied configuration
+ * @param active the peers that recently responded to this member as leader
  */
 record SeedPlan(MemberView view, List<ClusterMember> members, Set<MemberId> active) {
   static SeedPlan of(Publications raft) {
@@ -33,13 +33,14 @@ record SeedPlan(MemberView view, List<ClusterMember> members, Set<MemberId> acti
             .collect(Collectors.toSet()));
   }
 
-  /** Addresses as {@code host:port}; empty as long as nobody is to be asked. */
+  /** Returns the seeds as {@code host:port}; empty while there is no suitable one. */
   List<String> seeds(String ownAddress) {
     return view.leader().equals(view.self()) ? seedsOfLeader(ownAddress) : address(view.leader());
   }
 
   /**
-   * Of several members a leader is in touch with one at least, or it is not the leader for long.
+   * Returns the leader's own address, then those of its active peers. A leader of several members
+   * gets no seeds until a peer is active; without one it will not lead for long.
    */
   private List<String> seedsOfLeader(String ownAddress) {
     List<String> others =

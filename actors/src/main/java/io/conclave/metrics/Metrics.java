@@ -21,10 +21,10 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * All that {@code /metrics} shows of one member, beside what the JVM tells of itself. Whoever
- * measures finds the metric here and counts, or says once how its value is read. Names are those of
- * etcd 2.3.8 where it has them, else of etcd 3, else our own. Safe for any thread; nothing rests on
- * a value.
+ * Declares all metrics that {@code /metrics} shows for one member, in addition to the JVM's own.
+ * Code that measures something updates its counter or histogram here, or registers a supplier once
+ * with its {@link Value}. Names are those of etcd 2.3.8 where it has them, otherwise those of etcd
+ * 3 or our own. Thread-safe. No behaviour depends on a metric.
  */
 public final class Metrics implements Extension {
   private static final Id ID = new Id();
@@ -55,7 +55,7 @@ public final class Metrics implements Extension {
           "Time from a request to its successful answer.",
           "method");
 
-  // What HTTP holds in memory.
+  // Memory used by HTTP requests and responses.
   public final Value headBytes =
       gauge("etcd_http_head_bytes", "Bytes of large heads of clients' requests.");
   public final Value bodyBytes =
@@ -67,13 +67,13 @@ public final class Metrics implements Extension {
   public final Value answersRefused =
       total("etcd_http_answers_refused_total", "Answers that found no room.");
 
-  // Passwords that are not remembered.
+  // Checks of passwords that are not cached.
   public final Value passwordsWaiting =
       gauge("etcd_auth_passwords_waiting", "Passwords that wait to be checked.");
   public final Value passwordsRefused =
       total("etcd_auth_passwords_refused_total", "Passwords that found no room to wait.");
 
-  // The key space as clients ask for it here.
+  // Requests of this member's clients to the key space.
   public final Counter storeReads =
       counter(
           "etcd_store_reads_total",
@@ -166,7 +166,7 @@ public final class Metrics implements Extension {
           "1 if this member has heard of the other one within the last seconds.",
           "peer");
 
-  // The peers.
+  // Membership and the peer port.
   public final Value clusterMembers =
       gauge(
           "etcd_cluster_members",
@@ -200,12 +200,15 @@ public final class Metrics implements Extension {
     JvmMetrics.builder().register(registry);
   }
 
-  /** The one of {@code system}, which is the member's. */
+  /** Returns the metrics of the member that runs in {@code system}. */
   public static Metrics of(ClassicActorSystemProvider system) {
     return ID.get(system);
   }
 
-  /** Prometheus's text format, version 0.0.4, without what has no value yet. */
+  /**
+   * Renders the metrics in Prometheus's text format, version 0.0.4. Those without a value yet are
+   * omitted.
+   */
   @Override
   public String toString() {
     var text = new ByteArrayOutputStream(16 << 10);
@@ -252,7 +255,7 @@ public final class Metrics implements Extension {
     return durations(0.001, 14, name, help);
   }
 
-  /** In seconds, in buckets whose bounds double, as etcd's do. */
+  /** Registers a histogram in seconds, with buckets whose bounds double, as etcd's do. */
   private Histogram durations(
       double first, int buckets, String name, String help, String... labels) {
     return Histogram.builder()
@@ -265,24 +268,24 @@ public final class Metrics implements Extension {
         .register(registry);
   }
 
-  /** Read when somebody asks. */
+  /** A gauge or counter whose value is read from a supplier at each scrape. */
   public static final class Value {
     private final Map<String, LongSupplier> values = new ConcurrentHashMap<>();
     private volatile Supplier<Map<String, Long>> changing = Map::of;
 
     private Value() {}
 
-    /** Says how; it must neither block nor take long. */
+    /** Sets the supplier of the value. It must be fast and must not block. */
     public void read(LongSupplier value) {
       values.put("", value);
     }
 
-    /** The same of what has a label. */
+    /** Sets the supplier of the value for one label. */
     public void read(String label, LongSupplier value) {
       values.put(label, value);
     }
 
-    /** For labels that come and go. */
+    /** Sets a supplier of all values by label, for a set of labels that changes. */
     public void readAll(Supplier<Map<String, Long>> byLabel) {
       changing = byLabel;
     }

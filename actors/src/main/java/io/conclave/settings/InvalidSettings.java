@@ -2,7 +2,7 @@ package io.conclave.settings;
 
 import java.util.List;
 
-/** Settings that can't be used; tells all that is wrong, not only the first. */
+/** Thrown when the settings are invalid. It lists all problems, not only the first. */
 public final class InvalidSettings extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Reads one section of the configuration into a settings record, checks ranges, and keeps going at
- * a problem, so that {@link #finish} reports all of them together. A value that could not be read
- * is replaced by the lowest legal one until then, and never seen by anybody.
+ * Reads one section of the configuration for a settings record, and checks ranges. It continues
+ * after a problem, so that {@link #finish} can report all problems together. Until then an invalid
+ * value is replaced by the lowest legal one, which is never used.
  */
 public final class SettingsReader {
   private final Config config;
@@ -26,14 +26,14 @@ public final class SettingsReader {
     this.section = section;
   }
 
-  /** A whole number within the given range, both ends included. */
+  /** Reads a whole number within the given range, both ends included. */
   public int integer(String key, int min, int max) {
     long value = read(key, config::getLong, (long) min);
     boolean legal = value >= min && value <= max;
     return inRange(key, legal, min + " to " + max, value) ? (int) value : min;
   }
 
-  /** A size such as {@code 64 MiB}. */
+  /** Reads a size such as {@code 64 MiB}. */
   public long bytes(String key, long min, long max) {
     long value = read(key, config::getBytes, min);
     return inRange(key, value >= min && value <= max, min + " to " + max + " bytes", value)
@@ -42,8 +42,8 @@ public final class SettingsReader {
   }
 
   /**
-   * A size, or a share of the largest heap that this JVM may have, such as {@code 15%}. A share is
-   * brought into the range. Not for what all members have to agree on.
+   * Reads a size, or a share of this JVM's maximum heap such as {@code 15%}. A share is clamped to
+   * the range. Don't use it for a setting that must be equal on all members.
    */
   public long bytesOrShare(String key, long min, long max) {
     String written = text(key).strip();
@@ -79,7 +79,7 @@ public final class SettingsReader {
     return read(key, config::getString, "");
   }
 
-  /** Adds a problem unless {@code holds}, for what concerns several keys. */
+  /** Adds a problem unless {@code holds}. Use it for conditions that involve several keys. */
   public void check(boolean holds, String key, String problem) {
     if (!holds) {
       problems.add(section + "." + key + " " + problem);

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Reads what {@link BinaryWriter} wrote. Every method throws {@link MalformedData} where the bytes
- * end too early or say something impossible, and never allocates more than the bytes justify.
+ * Reads what {@link BinaryWriter} wrote. Every method throws {@link MalformedData} if the input is
+ * truncated or invalid, and never allocates more than the length of the input justifies.
  */
 public final class BinaryReader {
   private static final VarHandle LONG =
@@ -25,7 +25,7 @@ public final class BinaryReader {
     this.array = bytes.unsafeArray();
   }
 
-  /** 0 to 255. */
+  /** Reads an unsigned byte, 0 to 255. */
   public int readByte() {
     demand(1);
     return array[at++] & 0xFF;
@@ -39,7 +39,7 @@ public final class BinaryReader {
     return value == 1;
   }
 
-  /** An unsigned number of up to 64 bits. */
+  /** Reads an unsigned number of up to 64 bits. */
   public long readVarint() {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
@@ -60,7 +60,7 @@ public final class BinaryReader {
     return value >>> 1 ^ -(value & 1);
   }
 
-  /** A number that must not be negative when seen as signed, such as a term or an index. */
+  /** Reads a varint that must not be negative as a {@code long}, such as a term or an index. */
   public long readNatural() {
     long value = readVarint();
     if (value < 0) {
@@ -70,9 +70,9 @@ public final class BinaryReader {
   }
 
   /**
-   * A number of things that follow.
+   * Reads the number of elements that follow.
    *
-   * @param bytesEachMin the least that one of them takes, so that a damaged count is noticed here
+   * @param bytesEachMin minimum encoded size of one element, used to detect a damaged count
    */
   public int readCount(int bytesEachMin) {
     long count = readVarint();
@@ -83,7 +83,7 @@ public final class BinaryReader {
   }
 
   /**
-   * A count, then so many things.
+   * Reads a count, then that many elements.
    *
    * @param bytesEachMin as for {@link #readCount}
    */
@@ -121,7 +121,7 @@ public final class BinaryReader {
     return array.length - at;
   }
 
-  /** Call at the end: nothing may be left. */
+  /** Checks that the whole input has been read. */
   public void requireEnd() {
     if (remaining() != 0) {
       throw new MalformedData(remaining() + " bytes too many");

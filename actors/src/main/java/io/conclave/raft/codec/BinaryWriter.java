@@ -13,20 +13,20 @@ import java.util.List;
 /**
  * Appends the primitives of our binary formats to one growing array.
  *
- * <p>Numbers that are usually small (indices, terms, lengths) are written in groups of seven bits,
- * lowest first, the top bit telling that more follow; identities are eight bytes, big-endian.
+ * <p>Numbers that are usually small (indices, terms, lengths) are written as varints: groups of
+ * seven bits, lowest first, with the top bit set if more follow. Ids are eight bytes, big-endian.
  */
 public final class BinaryWriter {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  /** From here on bytes are not copied in between. */
+  /** Byte sequences of at least this size are kept by reference, not copied into the array. */
   private static final int SHARED_BYTES_MIN = 64 << 10;
 
   private byte[] array;
   private int length;
 
-  /** What comes before {@link #array}. */
+  /** The finished parts that precede the content of {@link #array}. */
   private final List<Bytes> parts = new ArrayList<>(0);
 
   private int partsLength;
@@ -48,7 +48,7 @@ public final class BinaryWriter {
     return writeByte(value ? 1 : 0);
   }
 
-  /** An unsigned number of up to 64 bits, in 1 to 10 bytes. */
+  /** Writes an unsigned number of up to 64 bits, in 1 to 10 bytes. */
   public BinaryWriter writeVarint(long value) {
     reserve(10);
     long rest = value;
@@ -60,7 +60,7 @@ public final class BinaryWriter {
     return this;
   }
 
-  /** A signed number; short if its magnitude is small. */
+  /** Writes a signed number in zigzag encoding, which is short if its magnitude is small. */
   public BinaryWriter writeSignedVarint(long value) {
     return writeVarint(value << 1 ^ value >> 63);
   }
@@ -72,7 +72,7 @@ public final class BinaryWriter {
     return this;
   }
 
-  /** The length, then the bytes. */
+  /** Writes the length, then the bytes. */
   public BinaryWriter writeBytes(Bytes bytes) {
     writeVarint(bytes.length());
     if (bytes.length() >= SHARED_BYTES_MIN) {
@@ -86,12 +86,12 @@ public final class BinaryWriter {
     return this;
   }
 
-  /** The length in bytes, then the text in UTF-8. */
+  /** Writes the length in bytes, then the text in UTF-8. */
   public BinaryWriter writeText(String text) {
     return writeBytes(Bytes.adopt(text.getBytes(UTF_8)));
   }
 
-  /** The count, then the texts. */
+  /** Writes the count, then the texts. */
   public BinaryWriter writeTexts(List<String> texts) {
     writeVarint(texts.size());
     texts.forEach(this::writeText);
@@ -102,12 +102,15 @@ public final class BinaryWriter {
     return partsLength + length;
   }
 
-  /** All that was written; this writer must not be used afterwards. */
+  /** Returns everything that was written. This writer must not be used afterwards. */
   public Bytes finish() {
     return Bytes.join(finishParts());
   }
 
-  /** The same in parts, of which long ones are those that were written and no copies. */
+  /**
+   * Like {@link #finish}, but returns the output in parts, so that large byte sequences are not
+   * copied.
+   */
   public List<Bytes> finishParts() {
     if (length > 0 || parts.isEmpty()) {
       endPart();

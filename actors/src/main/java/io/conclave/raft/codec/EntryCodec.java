@@ -13,16 +13,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The binary form of the log: what the journal and snapshot files hold and peers exchange.
+ * The binary form of log entries, journal events and snapshot metadata, as stored on disk and
+ * exchanged between peers.
  *
- * <p>Every value begins with the format version and a byte that names its kind. Kinds and layouts
- * are never renumbered or changed, only added to; the golden test holds them fast. A value of a
- * later version, or damaged bytes, throw {@link MalformedData}: the caller knows which file or peer
- * it came from and says so. There is no checksum in here, because each place that stores or sends
- * these bytes has one of its own.
+ * <p>Every value begins with the format version and a byte for its kind. Kinds and layouts may be
+ * added, but never renumbered or changed; a golden test enforces that. Decoding a later version or
+ * damaged bytes throws {@link MalformedData}, and the caller reports which file or peer they came
+ * from. There is no checksum here, because each place that stores or sends these bytes has its own.
  */
 public final class EntryCodec {
-  /** The format that is written. */
+  /** The format version that is written. */
   public static final int VERSION = 1;
 
   private static final int KIND_APPENDED = 1;
@@ -38,10 +38,10 @@ public final class EntryCodec {
 
   private static final int HEADER_BYTES = 2;
 
-  /** At most what an entry takes besides its payload. */
+  /** Maximum encoded size of an entry without its payload. */
   private static final int ENTRY_OVERHEAD_BYTES_MAX = 72;
 
-  /** At least what an entry takes. */
+  /** Minimum encoded size of an entry. */
   static final int ENTRY_BYTES_MIN = 21;
 
   private EntryCodec() {}
@@ -144,7 +144,7 @@ public final class EntryCodec {
     return new JournalEvent.Appended(hardState, before, entries);
   }
 
-  /** Without the index, which follows from where the entry stands. */
+  /** Writes an entry without its index, which follows from its position in the batch. */
   static void write(BinaryWriter out, LogEntry entry) {
     out.writeVarint(entry.term());
     write(out, entry.requestId());
@@ -186,7 +186,9 @@ public final class EntryCodec {
     return new LogEntry(new LogPosition(term, index), requestId, stamp, payload);
   }
 
-  /** At most what {@link #write(BinaryWriter, LogEntry)} makes of it, and not much more. */
+  /**
+   * Returns a close upper bound on the bytes that {@link #write(BinaryWriter, LogEntry)} writes.
+   */
   static int encodedBytesMax(LogEntry entry) {
     int payload =
         switch (entry.payload()) {

@@ -1,16 +1,17 @@
 package io.conclave.raft.codec;
 
 /**
- * The cluster has moved on to what this program can't read: the member has to stop, before it
- * applies a part of it, and its data is good. The message tells people what to do.
+ * Thrown when the cluster uses a format version that this program can't read. The member has to
+ * stop before it applies any of that data; its own data is intact. The message tells the operator
+ * what to do.
  */
 public final class LaterVersion extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * @param what commands or snapshots
-   * @param found version that the cluster writes
-   * @param known the latest that this program reads
+   * @param what the kind of data: commands or snapshots
+   * @param found the version that the cluster writes
+   * @param known the latest version that this program reads
    */
   public LaterVersion(String what, int found, int known) {
     super(

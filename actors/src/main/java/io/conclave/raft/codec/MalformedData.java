@@ -1,6 +1,6 @@
 package io.conclave.raft.codec;
 
-/** Bytes that should be ours can't be read: damage, or a format of a later version. */
+/** Thrown when bytes can't be decoded, because they are damaged or of a later format version. */
 public final class MalformedData extends RuntimeException {
   private static final long serialVersionUID = 1;
 

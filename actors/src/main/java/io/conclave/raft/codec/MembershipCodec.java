@@ -7,14 +7,14 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Configurations and their changes, as parts of larger formats. */
+/** Encodes and decodes configurations and their changes, as parts of larger formats. */
 public final class MembershipCodec {
   private static final int CHANGE_ADD = 1;
   private static final int CHANGE_PROMOTE = 2;
   private static final int CHANGE_REMOVE = 3;
   private static final int CHANGE_UPDATE_PEER_URLS = 4;
 
-  /** Id, length of the name, learner, count of URLs. */
+  /** Minimum encoded size of a member: its id, name length, learner flag and URL count. */
   private static final int MEMBER_BYTES_MIN = 11;
 
   private MembershipCodec() {}

@@ -26,12 +26,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The binary form of what members tell each other. Like {@link EntryCodec}: a version, a byte for
- * the kind, then the fields; kinds are only added to, the golden test holds them fast, and what
- * can't be read throws {@link MalformedData}.
+ * The binary form of {@link RaftMessage}. As in {@link EntryCodec}, a message is a version, a byte
+ * for the kind, then the fields. Kinds may be added but never changed, which a golden test
+ * enforces. Unreadable input throws {@link MalformedData}.
  */
 public final class PeerMessageCodec {
-  /** The format that is written. */
+  /** The format version that is written. */
   public static final int VERSION = 2;
 
   private static final int APPEND_ENTRIES = 1;
@@ -50,7 +50,7 @@ public final class PeerMessageCodec {
   private static final int READ_INDEX_REQUEST = 14;
   private static final int READ_INDEX_RESPONSE = 15;
 
-  /** At most what a message of numbers only takes, and the head of every other. */
+  /** Maximum size of a message that holds only numbers, and of the header of any other. */
   private static final int HEAD_BYTES_MAX = 64;
 
   private static final int REQUEST_ID_BYTES_MIN = 17;
@@ -71,7 +71,9 @@ public final class PeerMessageCodec {
     return message;
   }
 
-  /** At most what {@link #encode} makes of it, and not much more; cheap. */
+  /**
+   * Returns a close upper bound on the size of {@link #encode}'s result. It is cheap to compute.
+   */
   public static int encodedBytesMax(RaftMessage message) {
     long body =
         switch (message) {
@@ -205,7 +207,7 @@ public final class PeerMessageCodec {
     };
   }
 
-  /** Changes have a kind of message of their own. */
+  /** Writes forwarded proposals. A membership change has its own message kind. */
   private static void write(BinaryWriter out, ForwardedProposals forwarded) {
     if (forwarded.proposals().getFirst().content() instanceof Proposal.Change(var change)) {
       EntryCodec.write(

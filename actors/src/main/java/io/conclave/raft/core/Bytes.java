@@ -9,12 +9,11 @@ import java.util.List;
 /**
  * An immutable sequence of bytes with value equality, ordered by unsigned byte value.
  *
- * <p>The whole project passes binary data in this type, so that nobody can change what another
- * thread reads. Only code that fills or drains an I/O buffer touches the array: {@link #adopt} and
- * {@link #unsafeArray} are for that and say what the caller promises.
+ * <p>The whole project passes binary data in this type, so that no thread can change what another
+ * one reads. Only code that fills or drains an I/O buffer touches the array, through {@link #adopt}
+ * and {@link #unsafeArray}, which state the caller's obligations.
  */
 public final class Bytes implements Comparable<Bytes> {
-  /** No bytes at all. */
   public static final Bytes EMPTY = new Bytes(new byte[0]);
 
   private final byte[] array;
@@ -102,17 +101,20 @@ public final class Bytes implements Comparable<Bytes> {
     buffer.put(array);
   }
 
-  /** The text in UTF-8; every invalid byte becomes U+FFFD, so this is for people and for JSON. */
+  /**
+   * Decodes the bytes as UTF-8. Invalid bytes become U+FFFD, so use this only for display and for
+   * JSON.
+   */
   public String utf8() {
     return new String(array, UTF_8);
   }
 
-  /** A copy. */
+  /** Returns a copy of the bytes. */
   public byte[] toArray() {
     return array.clone();
   }
 
-  /** The bytes themselves, for handing to I/O without a copy; the caller must only read them. */
+  /** Returns the backing array, for I/O without a copy. The caller must not modify it. */
   public byte[] unsafeArray() {
     return array;
   }
@@ -132,7 +134,7 @@ public final class Bytes implements Comparable<Bytes> {
     return Arrays.hashCode(array);
   }
 
-  /** The length only: values of keys don't belong into logs. */
+  /** Shows only the length, so that stored values don't end up in logs. */
   @Override
   public String toString() {
     return "Bytes[" + array.length + "]";

@@ -4,14 +4,18 @@ import io.conclave.raft.core.RaftMessage.PreVoteResponse;
 import io.conclave.raft.core.RaftMessage.RequestVoteResponse;
 
 /**
- * Asks for votes (§5.2): first whether it would get them, without a new term (thesis §9.6), then
- * really. Its own vote counts like the others', once it is durable.
+ * The candidate role (§5.2). A candidate first runs a pre-vote, which does not raise the term
+ * (thesis §9.6), and then the real election. Its own vote is counted like any other, once it is
+ * durable.
  */
 final class Candidate extends RoleRules {
   enum Stage {
     PRE_VOTE,
     VOTE,
-    /** The leader itself asked for this election; nobody protects it (thesis §3.10). */
+    /**
+     * An election that the leader requested. Voters take part even though the leader is alive
+     * (thesis §3.10).
+     */
     TRANSFER
   }
 
@@ -58,7 +62,7 @@ final class Candidate extends RoleRules {
   @Override
   void tick() {
     if (++ticks < electionTimeoutTicks || !member.disk.isIdle()) {
-      return; // while the disk works the requests have not even left
+      return; // while the disk is busy, the vote requests have not been sent yet
     }
     if (member.isPromotable()) {
       member.becomePreCandidate();
@@ -99,7 +103,7 @@ final class Candidate extends RoleRules {
     }
   }
 
-  /** This term has a leader already. */
+  /** Becomes a follower of the leader that this term already has, and handles its message. */
   private void giveWay(MemberId leader, RaftMessage message) {
     member.becomeFollower(member.term(), leader);
     member.rules().receive(leader, message);

@@ -1,31 +1,33 @@
 package io.conclave.raft.core;
 
 /**
- * Cluster time: milliseconds during which the cluster had a leader. It lives in the log alone: each
- * entry carries it, and between two entries every member counts on by its own monotonic clock,
- * beginning when the newer one came. Whoever leads next stamps with what he has counted.
+ * Tracks cluster time: the milliseconds during which the cluster had a leader. It is stored only in
+ * the log. Each entry carries it, and after receiving an entry every member counts on with its own
+ * monotonic clock. The next leader stamps its entries with the time that it has counted.
  *
- * <p>So it can only lose: what a message took, and what nobody counted while all were down. A key
- * may live longer by that, and never ends early. For the same reason a member forgets what it has
- * counted as soon as another entry comes: a leader that was cut off and did not know may have
- * counted time that the later one, and the keys it stamped, never knew.
+ * <p>Cluster time can therefore only fall behind real time: by message delays, and while all
+ * members are down. A key may live longer because of that, but never expires early. For the same
+ * reason a member discards its own count when it receives an entry: a leader that was partitioned
+ * without noticing may have counted time that its successor, and the keys stamped by it, never saw.
  */
 final class ClusterTime {
-  /** A wall offset is repeated unless the leader's own differs by more than this. */
+  /** A new entry reuses the previous wall offset unless the leader's differs by more than this. */
   static final long OFFSET_TOLERANCE_MILLIS = 500;
 
   private long millis;
   private long wallMillis;
 
   /**
-   * @param newest stamp of the log
-   * @param noted as in {@link RecoveredState}
+   * @param newest stamp of the last entry in the log
+   * @param noted cluster time stored outside the log, in milliseconds; see {@link RecoveredState}
    */
   ClusterTime(Stamp newest, long noted) {
     this.millis = Math.max(newest.clusterTime(), noted);
   }
 
   /**
+   * Records the wall clock, and advances cluster time if there is a leader.
+   *
    * @param led whether the cluster has a leader, as far as this member knows
    */
   void passed(Input.TimePassed time, boolean led) {
@@ -35,12 +37,12 @@ final class ClusterTime {
     }
   }
 
-  /** The log has just got this newest stamp from somebody else. */
+  /** Resets cluster time to the stamp of an entry or snapshot received from another member. */
   void received(Stamp newest) {
     millis = newest.clusterTime();
   }
 
-  /** For what people see between two entries. */
+  /** Returns the current cluster time with the wall offset of {@code newest}, for display. */
   Stamp now(Stamp newest) {
     return new Stamp(millis, newest.wallOffset());
   }

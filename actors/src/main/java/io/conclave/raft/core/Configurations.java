@@ -24,7 +24,7 @@ final class Configurations {
     byIndex.tailMap(index, true).clear();
   }
 
-  /** Keeps only what is needed from {@code index} on. */
+  /** Drops the configurations that were superseded at or before {@code index}. */
   void compactedTo(long index) {
     Long base = byIndex.floorKey(index);
     if (base != null) {
@@ -32,7 +32,7 @@ final class Configurations {
     }
   }
 
-  /** A snapshot replaced the log. */
+  /** Replaces all configurations with that of a snapshot, which has replaced the log. */
   void restored(long index, Membership membership) {
     byIndex.clear();
     byIndex.put(index, membership);
@@ -42,12 +42,12 @@ final class Configurations {
     return byIndex.lastEntry().getValue();
   }
 
-  /** Index of the entry that brought the configuration in force. */
+  /** Index of the entry that introduced the current configuration. */
   long inForceSince() {
     return byIndex.lastKey();
   }
 
-  /** The configuration as of {@code index}, which is not compacted away. */
+  /** Returns the configuration as of {@code index}, which must not have been compacted. */
   Membership at(long index) {
     return byIndex.floorEntry(index).getValue();
   }

@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What the journal was given and has not confirmed, and the messages that must not leave before it
- * does: vote requests, votes and append acknowledgements promise that a term, a vote or an entry
- * survives a crash.
+ * Tracks writes that the journal has not confirmed yet, and holds back the messages that depend on
+ * them. Vote requests, votes and append acknowledgements promise that a term, a vote or an entry
+ * survives a crash, so they may be sent only after the sync.
  *
- * <p>One event is out at a time; what gathers meanwhile goes together in the next one (group
- * commit). A truncation may overtake it: entry 5 of term 1 is on its way to the disk when it is
- * replaced by another entry 5. The late confirmation must not count for the new one, so truncating
- * also cuts what the event on its way will confirm.
+ * <p>One journal event is in flight at a time. Everything that accumulates meanwhile goes into the
+ * next one (group commit). The log can be truncated during a write: entry 5 of term 1 is being
+ * written when another entry 5 replaces it. The late confirmation must not count for the new entry,
+ * so a truncation also lowers the index that the event in flight will confirm.
  */
 final class DiskQueue {
   private record Promise(Effect.Send send, long index, long hardStateVersion) {
@@ -29,7 +29,7 @@ final class DiskQueue {
   private final RaftOptions.Batching limits;
   private final RaftLog log;
 
-  /** The last entry that the event on its way will make durable; empty if none is on its way. */
+  /** Last index that the event in flight will make durable; empty if no event is in flight. */
   private OptionalLong writingTo = OptionalLong.empty();
 
   private final List<Promise> promises = new ArrayList<>();
@@ -38,7 +38,7 @@ final class DiskQueue {
   private long durableVersion;
   private int ticksWaited;
 
-  /** Has taken the place of the log, and the journal does not know it yet. */
+  /** A received snapshot that has replaced the log but has not been passed to the journal yet. */
   private Optional<SnapshotMeta> restored = Optional.empty();
 
   DiskQueue(RaftOptions.Batching limits, RaftLog log) {
@@ -46,14 +46,17 @@ final class DiskQueue {
     this.log = log;
   }
 
-  /** Term or vote changed; whoever is promised anything from now on waits for that too. */
+  /**
+   * Records that the term or vote changed. Messages queued from now on also wait for that write.
+   */
   void hardStateChanged() {
     version++;
   }
 
   /**
-   * Sends {@code message} once entries up to {@code index}, term and vote are durable. While a disk
-   * stands still a leader asks for the same again and again; the newest answer will do.
+   * Queues {@code message} until the term, the vote and the entries up to {@code index} are
+   * durable. While the disk is stalled, the leader keeps repeating its request, so a new response
+   * replaces an equivalent one at the end of the queue.
    */
   void promise(MemberId to, RaftMessage message, long index) {
     Promise promise = new Promise(new Effect.Send(to, message), index, version);
@@ -63,7 +66,7 @@ final class DiskQueue {
     promises.add(promise);
   }
 
-  /** What was promised in another term is of no use to anybody. */
+  /** Drops all queued messages. Called when the term changes, which makes them obsolete. */
   void forgetPromises() {
     promises.clear();
   }
@@ -76,15 +79,15 @@ final class DiskQueue {
   }
 
   /**
-   * This snapshot takes the place of the log, of which only what is committed still counts. Called
-   * before the log changes; the next event will tell the journal.
+   * Records that {@code snapshot} replaces the log, of which only the committed part stays valid.
+   * Must be called before the log changes. The next journal event is then a {@code Restored}.
    */
   void restored(SnapshotMeta snapshot) {
     truncatedFrom(log.commit() + 1);
     restored = Optional.of(snapshot);
   }
 
-  /** The next event, if there is something to write and room for it. */
+  /** Returns the next journal event, if there is something to write and no event is in flight. */
   Optional<Effect.Persist> next(HardState now) {
     boolean dirty = handedVersion < version || restored.isPresent();
     boolean more = log.handed() < log.lastIndex();
@@ -125,7 +128,7 @@ final class DiskQueue {
     ticksWaited = 0;
   }
 
-  /** Messages whose promise is kept by now, in the order in which they were made. */
+  /** Removes and returns the queued messages whose writes are now durable, in queue order. */
   List<Effect.Send> released() {
     if (promises.isEmpty()) {
       return List.of();
@@ -149,7 +152,7 @@ final class DiskQueue {
     ticksWaited = writingTo.isEmpty() ? 0 : ticksWaited + 1;
   }
 
-  /** For how long the event that is out has been on its way. */
+  /** Number of ticks for which the current event has been in flight; 0 if there is none. */
   int ticksWaited() {
     return ticksWaited;
   }

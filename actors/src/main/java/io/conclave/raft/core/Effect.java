@@ -3,12 +3,15 @@ package io.conclave.raft.core;
 import java.util.List;
 
 /**
- * What a {@link RaftCore} wants done. Effects are carried out in the order in which they are
- * drained; the core itself holds back whatever depends on the disk (architecture, "The rules of
- * order"), so nobody outside has to wait before he sends or applies.
+ * An action that a {@link RaftCore} requires of its caller. Effects must be carried out in the
+ * order in which they are drained. The core itself holds back everything that depends on the disk
+ * (architecture, "The rules of order"), so the caller never has to wait before sending or applying.
  */
 public sealed interface Effect {
-  /** Make {@code event} durable, then step {@link Input.Persisted}, before which none follows. */
+  /**
+   * Make {@code event} durable, then step {@link Input.Persisted}. No other {@code Persist} is
+   * emitted until then.
+   */
   record Persist(JournalEvent event) implements Effect {}
 
   record Send(MemberId to, RaftMessage message) implements Effect {}
@@ -27,13 +30,16 @@ public sealed interface Effect {
    */
   record RoleChanged(Role role, long term, MemberId leader) implements Effect {}
 
-  /** Another configuration is in force. */
+  /** A different configuration is now in force. */
   record MembershipChanged(Membership membership) implements Effect {}
 
-  /** Serve what this question covers from any tree that has applied {@code index}. */
+  /**
+   * The reads covered by ReadIndex request number {@code question} may be served from any tree that
+   * has applied {@code index}.
+   */
   record ReadConfirmed(long question, long index) implements Effect {}
 
-  /** This attempt was not appended and never will be. */
+  /** The proposal attempt {@code id} was not appended and never will be. */
   record ProposalRefused(RequestId id, long term, Refusal why) implements Effect {}
 
   /**
@@ -42,15 +48,15 @@ public sealed interface Effect {
    */
   record TakeSnapshot() implements Effect {}
 
-  /** Replace the tree by that of the received snapshot, which the journal names by now. */
+  /** Replace the tree with that of the received snapshot, which the journal has now recorded. */
   record InstallSnapshot(SnapshotMeta meta) implements Effect {}
 
-  /** The received snapshot is of no use: delete its file. */
+  /** The received snapshot is not needed: delete its file. */
   record DropSnapshot(SnapshotMeta meta) implements Effect {}
 
   /**
-   * Offer this snapshot to a peer whose next entry is compacted away; told again and again until
-   * the peer has it. Step {@link Input.SnapshotGone} if it can't be offered.
+   * Offer this snapshot to a peer whose next entry has been compacted. The effect is repeated until
+   * the peer has the snapshot. Step {@link Input.SnapshotGone} if it can't be offered.
    */
   record OfferSnapshot(MemberId peer, SnapshotMeta meta) implements Effect {}
 }

@@ -5,8 +5,9 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The entry at 1/1 that every initial member writes before it starts, the same on all: who the
- * members are. Its hash tells clusters apart that have equal URLs but different names.
+ * Builds the bootstrap entry (term 1, index 1), which lists the initial members. Each of them
+ * writes the same entry before it first starts. Its hash distinguishes clusters that have equal
+ * URLs but different member names.
  */
 public final class FirstEntry {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -14,7 +15,7 @@ public final class FirstEntry {
 
   private FirstEntry() {}
 
-  /** What an initial member writes into its empty journal. */
+  /** Returns the event that an initial member writes into its empty journal. */
   public static JournalEvent.Appended event(Collection<Membership.Member> initial) {
     LogEntry entry =
         new LogEntry(

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Takes what the leader of its term sends (§5.2, §5.3), and passes proposals and reads on to it. A
- * learner is a follower that never campaigns.
+ * The follower role: accepts entries and heartbeats from the leader of its term (§5.2, §5.3), and
+ * forwards proposals and reads to it. A learner is a follower that never campaigns.
  */
 final class Follower extends RoleRules {
   private final List<Proposal> proposals = new ArrayList<>();
@@ -36,13 +36,14 @@ final class Follower extends RoleRules {
   void tick() {
     ticksWithoutLeader++;
     suspicion.tick();
-    // A leader that has just removed itself still has to learn that this arrived.
+    // A sole voter campaigns at once, unless it still has a leader: a leader that has just removed
+    // itself needs the acknowledgement of that entry first.
     boolean isAlone = member.isOnlyVoter() && member.leader().isNone();
     boolean due = suspicion.isDue() || isAlone || ticksWithoutLeader >= electionTimeoutTicks;
     if (due && member.isPromotable()) {
       member.becomePreCandidate();
     } else if (ticksWithoutLeader >= electionTimeoutTicks && !member.leader().isNone()) {
-      member.becomeFollower(member.term(), MemberId.NONE); // a learner notices, too
+      member.becomeFollower(member.term(), MemberId.NONE); // a learner forgets a silent leader, too
     }
   }
 
@@ -83,7 +84,7 @@ final class Follower extends RoleRules {
     RaftLog log = member.log;
     long beforeIndex = append.before().index();
     if (beforeIndex < log.commit()) {
-      // An old message, or a leader that does not know us yet.
+      // A stale message, or the leader does not know this follower's progress yet.
       acknowledge(from, append, log.commit());
       return;
     }
@@ -94,7 +95,7 @@ final class Follower extends RoleRules {
     }
     List<LogEntry> taken = taken(append);
     if (taken.isEmpty() && !append.entries().isEmpty()) {
-      return; // the leader asks what became of them when it has heard nothing for a while
+      return; // the leader probes after a while without a response
     }
     member.appendReceived(taken);
     long last = beforeIndex + taken.size();
@@ -103,9 +104,10 @@ final class Follower extends RoleRules {
   }
 
   /**
-   * Those that there is room for. Like a vote, the empty entry of a new leader always has room, and
-   * so has what must be committed before it: else nobody could read in the new term. That is never
-   * more than one leader may leave uncommitted.
+   * Returns the prefix of the entries that this follower can accept. With a full disk or log it
+   * accepts no new commands. Like a vote, the empty entry of a new leader is always accepted, and
+   * so are the uncommitted entries of earlier terms before it: otherwise no read could succeed in
+   * the new term. Those are bounded by the limit on one leader's uncommitted entries.
    */
   private List<LogEntry> taken(AppendEntries append) {
     if (member.diskHasSpace && !member.snapshots.mustFollowerWait()) {

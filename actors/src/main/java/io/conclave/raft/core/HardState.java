@@ -3,10 +3,11 @@ package io.conclave.raft.core;
 import static io.conclave.raft.core.Require.require;
 
 /**
- * What a member must not forget (Raft figure 2): its term, its vote in that term, and how far it
- * knows the log to be committed. Commit rides along and never causes a write alone.
+ * The state that a member must persist (Raft figure 2): its term, its vote in that term, and the
+ * commit index that it knows. The commit index is saved along with other writes and never causes a
+ * write of its own.
  *
- * @param vote {@link MemberId#NONE} if it has not voted in {@code term}
+ * @param vote {@link MemberId#NONE} if the member has not voted in {@code term}
  */
 public record HardState(long term, MemberId vote, long commit) {
   public static final HardState INITIAL = new HardState(0, MemberId.NONE, 0);

@@ -4,9 +4,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * AppendEntries on their way from this member to one peer, with the bytes of their entries.
- * Messages are numbered and keep their order, so the answer to one proves that all before it have
- * left the network: they arrived, or are lost. Nothing else does, neither silence nor a new term.
+ * Tracks the AppendEntries messages in flight from this member to one peer, and the size of their
+ * entries. Messages are numbered and keep their order, so the response to one proves that all
+ * earlier ones have left the network: they arrived or were lost. Neither a timeout nor a new term
+ * proves that.
  */
 final class Inflight {
   private record Sent(long number, long bytes) {}
@@ -16,7 +17,7 @@ final class Inflight {
   private long bytes;
 
   /**
-   * A message leaves; returns its number.
+   * Records a sent message and returns its number.
    *
    * @param size bytes of its entries, 0 if it has none
    */
@@ -29,7 +30,10 @@ final class Inflight {
     return last;
   }
 
-  /** The peer has answered the message with this number, 0 for none. */
+  /**
+   * Records the peer's response to message {@code number}, which covers all earlier messages; 0
+   * covers none.
+   */
   void answered(long number) {
     while (!onTheirWay.isEmpty() && onTheirWay.peek().number() <= number) {
       bytes -= onTheirWay.poll().bytes();
@@ -41,12 +45,12 @@ final class Inflight {
     return last;
   }
 
-  /** Of entries on their way. */
+  /** Total size of the entries in flight, in bytes. */
   long bytes() {
     return bytes;
   }
 
-  /** With entries, on their way. */
+  /** Number of messages in flight that carry entries. */
   int messages() {
     return onTheirWay.size();
   }

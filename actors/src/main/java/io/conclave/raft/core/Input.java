@@ -3,14 +3,15 @@ package io.conclave.raft.core;
 /** Everything that can happen to a {@link RaftCore}. */
 public sealed interface Input {
   /**
-   * Comes before any input, if there is a whole millisecond to tell.
+   * Advances the clocks. Stepped before any other input, if at least one millisecond has passed.
    *
-   * @param millis on the monotonic clock since it was told last, so that none are lost
-   * @param wallMillis Unix time now; only used for what people see
+   * @param millis time on the monotonic clock since the previous {@code TimePassed}, so that none
+   *     is lost
+   * @param wallMillis current Unix time; used only for the times that are displayed
    */
   record TimePassed(long millis, long wallMillis) implements Input {}
 
-  /** The unit of timeouts. A late tick is one tick. */
+  /** One unit of the core's timeouts has passed. A late tick still counts as one. */
   record Tick() implements Input {}
 
   /**
@@ -20,25 +21,26 @@ public sealed interface Input {
   record Propose(long term, Proposal proposal) implements Input {}
 
   /**
-   * Find an index for linearizable reads. Answered by {@link Effect.ReadConfirmed}, unless that
-   * gets lost on the way, or a later question is answered instead.
+   * Requests an index for linearizable reads. The result is an {@link Effect.ReadConfirmed}, unless
+   * a message is lost or a later request is confirmed instead.
    *
-   * @param question ascending; the answer is good for all reads that came before it
+   * @param question ascending request number; the result covers all reads that arrived before the
+   *     request
    */
   record ReadIndex(long question) implements Input {}
 
   record PeerMessage(MemberId from, RaftMessage message) implements Input {}
 
-  /** What the last {@link Effect.Persist} gave is durable. */
+  /** The event of the last {@link Effect.Persist} is durable. */
   record Persisted() implements Input {}
 
   /** All entries up to {@code index} are applied to the key space. */
   record Applied(long index) implements Input {}
 
-  /** A snapshot that {@link Effect.TakeSnapshot} asked for is durable and verified. */
+  /** The snapshot requested by {@link Effect.TakeSnapshot} is durable and verified. */
   record SnapshotSaved(SnapshotMeta meta, long sizeBytes) implements Input {}
 
-  /** That snapshot could not be saved; the core asks again after more entries. */
+  /** The requested snapshot could not be saved. The core requests another one later. */
   record SnapshotFailed() implements Input {}
 
   /**
@@ -47,10 +49,10 @@ public sealed interface Input {
    */
   record SnapshotReceived(SnapshotMeta meta, long sizeBytes) implements Input {}
 
-  /** There is no file any more of the snapshot that {@link Effect.OfferSnapshot} named. */
+  /** The file of the snapshot named by {@link Effect.OfferSnapshot} no longer exists. */
   record SnapshotGone(MemberId peer) implements Input {}
 
-  /** Ask this peer what has become of all that was sent to it; a hint that may be wrong. */
+  /** Messages to this peer may have been lost, so the leader probes it. This is only a hint. */
   record PeerUnreachable(MemberId peer) implements Input {}
 
   /**
@@ -60,12 +62,14 @@ public sealed interface Input {
    */
   record TransferLeadership(MemberId target) implements Input {}
 
-  /** The member has told its name and client URLs; a learner may then become a voter. */
+  /** The member has published its name and client URLs. A learner may then become a voter. */
   record MemberPublished(MemberId member) implements Input {}
 
-  /** The connection to the leader broke: ask for pre-votes unless it answers soon. */
+  /**
+   * The connection to the leader broke: start a pre-vote unless the leader sends something soon.
+   */
   record LeaderSuspected() implements Input {}
 
-  /** Whether the disk has room for what an append may need. */
+  /** Reports whether the disk has enough free space for appends. */
   record DiskSpace(boolean enough) implements Input {}
 }

@@ -1,6 +1,6 @@
 package io.conclave.raft.core;
 
-/** What the disk holds can't be the whole truth; nothing may be served from it. */
+/** Thrown when the data on disk is incomplete or inconsistent. Nothing may be served from it. */
 public final class JournalDamage extends RuntimeException {
   private static final long serialVersionUID = 1;
 

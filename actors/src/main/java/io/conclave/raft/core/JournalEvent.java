@@ -3,15 +3,18 @@ package io.conclave.raft.core;
 import java.util.List;
 
 /**
- * What is journalled as one atomic, synced unit. Replay: an {@link Appended} whose first entry has
+ * One atomic, synced write to the journal. On replay, an {@link Appended} whose first entry has
  * index <i>i</i> first discards everything from <i>i</i> on, after checking that {@code before}
- * matches the log; a {@link HardStateSaved} discards nothing; a {@link Restored} discards all.
+ * matches the log; a {@link HardStateSaved} discards nothing; a {@link Restored} discards the whole
+ * log.
  */
 public sealed interface JournalEvent {
   HardState hardState();
 
   /**
-   * @param before position of the entry in front of {@code entries}
+   * Entries were appended to the log.
+   *
+   * @param before position of the entry that precedes {@code entries}
    * @param entries contiguous, not empty
    */
   record Appended(HardState hardState, LogPosition before, List<LogEntry> entries)
@@ -29,9 +32,9 @@ public sealed interface JournalEvent {
   record HardStateSaved(HardState hardState) implements JournalEvent {}
 
   /**
-   * A snapshot from another member took the place of the log, which begins anew behind it.
+   * A snapshot from another member replaced the log, which restarts after it.
    *
-   * @param snapshot whose file was whole and synced before
+   * @param snapshot the snapshot, whose file was complete and synced before this event
    */
   record Restored(HardState hardState, SnapshotMeta snapshot) implements JournalEvent {}
 }

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The meaning of a journal: what its events leave behind when they are replayed, and how many of
- * them a snapshot makes needless. The journal keeps one for its whole life: it replays into it, and
- * goes on adding each event that became durable.
+ * Folds journal events into the Raft state that they describe, and computes the <i>cut</i>: the
+ * sequence number of the last event that a snapshot makes obsolete. The journal keeps one instance
+ * for its whole life: it replays into it, and then adds each event that becomes durable.
  *
  * <p>Sequence numbers are the journal's own, ascending without gaps. Every {@link JournalDamage}
  * means that the disk has lost or changed something.
@@ -27,13 +27,14 @@ public final class JournalFold {
   private boolean keepEntries = true;
   private long lastIndex;
 
-  /** First live index of each event that holds live entries, to its sequence number. */
+  /** Maps the first index of each event that holds live entries to the event's sequence number. */
   private final TreeMap<Long, Long> liveEvents = new TreeMap<>();
 
   /**
-   * @param snapshot the newest that verifies, or empty
-   * @param owned the hard state beside it, {@link HardState#INITIAL} if there is none
-   * @param cut sequence number of the last event that replay leaves out (S), 0 for none
+   * @param snapshot the newest snapshot that passes verification, or empty
+   * @param owned the hard state saved with that snapshot, {@link HardState#INITIAL} if there is
+   *     none
+   * @param cut sequence number of the last event that replay skips (S), 0 for none
    */
   public JournalFold(Optional<SnapshotMeta> snapshot, HardState owned, long cut) {
     this.snapshot = snapshot;
@@ -44,7 +45,7 @@ public final class JournalFold {
     this.lastIndex = before.index();
   }
 
-  /** The next event in the order of the journal. */
+  /** Adds the next event, in journal order. */
   public void add(long seq, JournalEvent event) {
     check(seq == lastSeq + 1, "event %d follows %d", seq, lastSeq);
     lastSeq = seq;
@@ -85,7 +86,7 @@ public final class JournalFold {
     lastIndex = at.index() + appended.entries().size();
   }
 
-  /** The log begins anew: from here on, the snapshot stands in for all events up to this one. */
+  /** Restarts the log after the snapshot, which replaces all events up to this one. */
   private void restore(long seq, SnapshotMeta meta) {
     check(
         meta.position().index() > committedByEvents,
@@ -102,7 +103,10 @@ public final class JournalFold {
     liveEvents.clear();
   }
 
-  /** The first append after the cut says where the kept log starts, at or below the snapshot. */
+  /**
+   * Sets the start of the retained log from the first append after the cut. It is at or below the
+   * snapshot.
+   */
   private void begin(LogPosition first) {
     check(
         first.index() <= before.index(),
@@ -167,9 +171,9 @@ public final class JournalFold {
   }
 
   /**
-   * The cut for a snapshot behind which entry {@code firstKept} must survive: the sequence number
-   * of the last event that replay may leave out. An event without entries is never a reason to cut
-   * further.
+   * Returns the cut for a snapshot after which entry {@code firstKept} must be retained: the
+   * sequence number of the last event that replay may skip. An event without entries is never a
+   * reason to cut further.
    */
   public long cutFor(long firstKept) {
     var holder = liveEvents.floorEntry(firstKept);
@@ -180,11 +184,12 @@ public final class JournalFold {
   }
 
   /**
-   * A snapshot with this cut is durable and was read back.
+   * Records that a snapshot with the cut {@code newCut} is durable and was read back.
    *
-   * @return the cut of the one before it, up to which events may go: if the newest file turns out
-   *     damaged, the older one and what follows it still tell everything. 0 if there is none, or if
-   *     a snapshot from another member has overtaken this one, so that it is of no use
+   * @return the cut of the previous snapshot, up to which events may be deleted: if the newest file
+   *     turns out to be damaged, the older one and the events after it still hold everything. The
+   *     result is 0 if there is no previous snapshot, or if a newer one from another member has
+   *     made this one obsolete
    */
   public long snapshotSaved(SnapshotMeta meta, long newCut) {
     if (meta.position().index() < snapshot.map(last -> last.position().index()).orElse(0L)) {
@@ -198,7 +203,7 @@ public final class JournalFold {
     return older;
   }
 
-  /** Sequence number of the last event that the snapshot makes needless. */
+  /** Sequence number of the last event that the newest snapshot makes obsolete. */
   public long cut() {
     return cut;
   }
@@ -209,11 +214,11 @@ public final class JournalFold {
   }
 
   /**
-   * Whether no recovery needs a closed segment any more.
+   * Returns whether a closed segment can be deleted because no recovery needs it.
    *
-   * @param lastSeq of the segment
-   * @param olderVerifiedCut as {@link #snapshotSaved} has told
-   * @param newestSeq of all segments: the one that holds it stays
+   * @param lastSeq last sequence number in the segment
+   * @param olderVerifiedCut the cut that {@link #snapshotSaved} returned
+   * @param newestSeq highest sequence number in all segments; the segment that holds it is kept
    */
   public static boolean isNeedless(long lastSeq, long olderVerifiedCut, long newestSeq) {
     return lastSeq <= olderVerifiedCut && lastSeq < newestSeq;

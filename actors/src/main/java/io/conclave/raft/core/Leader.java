@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Appends what is proposed, replicates it and decides what is committed (§5.3, §5.4.2). It steps
- * down when a majority is silent for an election timeout (thesis §6.2).
+ * The leader role: appends proposals, replicates them and advances the commit index (§5.3, §5.4.2).
+ * It steps down when no majority has responded for an election timeout (thesis §6.2).
  */
 final class Leader extends RoleRules {
   private final Replication replication;
@@ -169,7 +169,10 @@ final class Leader extends RoleRules {
             why -> member.emit(new Effect.ProposalRefused(proposal.id(), member.term(), why)));
   }
 
-  /** Why it is refused; a change may have to wait, and be refused later. */
+  /**
+   * Appends a proposal, or returns why it is refused. A membership change may be held and refused
+   * later.
+   */
   private Optional<Refusal> append(MemberId from, Proposal proposal) {
     return switch (proposal.content()) {
       case Proposal.Command(Bytes command) -> append(proposal.id(), command);
@@ -227,8 +230,8 @@ final class Leader extends RoleRules {
       return;
     }
     reconfiguration.append(request.id(), request.change());
-    heartbeatDue = true; // the round under way may have asked whoever counts no more
-    advanceCommit(); // a smaller majority may be there already
+    heartbeatDue = true; // the current round may have gone to a removed voter
+    advanceCommit(); // a smaller majority may already be reached
   }
 
   private void refuse(StrictRemoval.Request request, Refusal why) {
@@ -245,7 +248,8 @@ final class Leader extends RoleRules {
     for (Proposal proposal : forwarded.proposals()) {
       append(from, proposal)
           .map(
-              why -> why == Refusal.LOG_FULL ? Refusal.OVERLOADED : why) // no need to send it twice
+              // so that the follower does not forward it again
+              why -> why == Refusal.LOG_FULL ? Refusal.OVERLOADED : why)
           .ifPresent(
               why -> refused.computeIfAbsent(why, key -> new ArrayList<>()).add(proposal.id()));
     }
@@ -260,8 +264,9 @@ final class Leader extends RoleRules {
   }
 
   /**
-   * Whoever asks followed this leader at that moment. If the two are a majority, no other could
-   * have been elected by then, and the question is as good as the answer to a heartbeat.
+   * Handles a ReadIndex request. Its sender followed this leader when it sent the request. If the
+   * two form a majority, no other leader can have been elected by then, so the request is as good
+   * as a heartbeat response and needs no round.
    */
   private void onAsked(MemberId from, long question) {
     if (hasCommittedOwn() && replication.isMajorityWith(from)) {
@@ -271,7 +276,7 @@ final class Leader extends RoleRules {
     }
   }
 
-  /** Until then this leader does not know all that is committed (§8). */
+  /** Whether an entry of this term is committed. Until then the commit index may be stale (§8). */
   private boolean hasCommittedOwn() {
     return member.log.termAt(member.log.commit()) == member.term();
   }
@@ -293,7 +298,7 @@ final class Leader extends RoleRules {
 
   @Override
   void peerUnreachable(MemberId peer) {
-    heartbeatDue = true; // the round under way may have asked this one only
+    heartbeatDue = true; // the current round may have gone to this peer only
     replication.of(peer).ifPresent(progress -> replication.ask(peer, progress));
   }
 
@@ -309,7 +314,10 @@ final class Leader extends RoleRules {
     }
   }
 
-  /** With a full log it takes nothing more; another's disk may be better. */
+  /**
+   * Transfers leadership if the log is full: this leader can accept no more commands, and another
+   * member's disk may work.
+   */
   @Override
   void snapshotFailed() {
     if (member.snapshots.compactIfFull()) {
@@ -322,7 +330,7 @@ final class Leader extends RoleRules {
     return replication.firstNeeded();
   }
 
-  /** Begins a round if one is wanted, then sends everybody what it lacks. */
+  /** Starts a heartbeat round if one is needed, then sends each peer the entries that it lacks. */
   @Override
   void flush() {
     boolean own = hasCommittedOwn();
@@ -362,8 +370,8 @@ final class Leader extends RoleRules {
   }
 
   /**
-   * A leader that removed itself leads until that is committed, has by now told everybody so, and
-   * leaves the lead to the voter that is furthest (thesis §4.2.2).
+   * Steps down once this leader's own removal is committed. It first sends the commit index to all
+   * peers, and hands leadership to the most up-to-date voter (thesis §4.2.2).
    */
   private void resignIfRemoved() {
     boolean removed =

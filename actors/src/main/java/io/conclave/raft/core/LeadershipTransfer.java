@@ -5,14 +5,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A leader that hands over (thesis §3.10): it takes nothing new, brings the target up to date and
- * tells it to campaign. If that has not worked after an election timeout it goes on leading.
+ * Transfers leadership (thesis §3.10). The leader refuses new proposals, brings the target up to
+ * date and sends it TimeoutNow. If the target has not taken over after an election timeout, the
+ * leader resumes normal operation.
  */
 final class LeadershipTransfer {
   private final MemberState member;
   private final Replication replication;
 
-  /** Targets that did not take over in time; the others come first until all have failed. */
+  /** Targets that did not take over in time. Other voters are preferred until all have failed. */
   private final Set<MemberId> failed = new HashSet<>();
 
   private MemberId target = MemberId.NONE;
@@ -29,7 +30,10 @@ final class LeadershipTransfer {
   }
 
   /**
-   * @param wanted {@link MemberId#NONE} for the most up-to-date voter; others must be voters
+   * Starts a transfer, unless one is in progress.
+   *
+   * @param wanted the target, or {@link MemberId#NONE} for the most up-to-date voter; a target that
+   *     is not a voter is ignored
    */
   void begin(MemberId wanted) {
     if (isUnderWay() || wanted.equals(member.self)) {
@@ -59,7 +63,7 @@ final class LeadershipTransfer {
     }
   }
 
-  /** Tells the target as soon as it has everything. */
+  /** Sends TimeoutNow to the target as soon as it has the whole log. */
   void flush() {
     if (!isUnderWay() || told) {
       return;
@@ -71,7 +75,7 @@ final class LeadershipTransfer {
     }
   }
 
-  /** Tells {@code successor}, whether or not it has everything. */
+  /** Sends TimeoutNow to {@code successor}, whether or not it has the whole log. */
   void tell(MemberId successor) {
     member.send(successor, new RaftMessage.TimeoutNow(member.term()));
   }

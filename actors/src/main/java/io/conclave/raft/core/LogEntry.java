@@ -7,8 +7,8 @@ import java.util.Optional;
 /**
  * One entry of the replicated log.
  *
- * <p>Its position, request id and stamp are made when somebody asks for them. A member keeps a
- * hundred thousand entries, and the garbage collector copies each object.
+ * <p>Its position, request id and stamp are stored as flat fields, and their objects are created on
+ * demand: a member keeps a hundred thousand entries, and the garbage collector copies each object.
  */
 public record LogEntry(
     long term,
@@ -22,7 +22,7 @@ public record LogEntry(
 
   /** What an entry does when it is applied. */
   public sealed interface Payload {
-    /** Nothing: a new leader commits one first (§5.4.2, §8). */
+    /** A no-op. A new leader commits one first (§5.4.2, §8). */
     record Empty() implements Payload {}
 
     /** A command of the key space; opaque here, decoded only when applied. */
@@ -35,7 +35,7 @@ public record LogEntry(
      * A configuration change.
      *
      * @param membership the whole configuration in force after it
-     * @param change the step that led there, for what depends on it when it is applied
+     * @param change the step that led to it, for code that reacts to the change when it is applied
      */
     record Reconfigure(Membership membership, Membership.Change change) implements Payload {}
   }

@@ -3,10 +3,11 @@ package io.conclave.raft.core;
 import static io.conclave.raft.core.Require.require;
 
 /**
- * Where an entry sits in the log. The later term, then the longer log, is more up to date (§5.4.1).
+ * The term and index of a log entry. Positions are ordered by term, then by index, which is Raft's
+ * definition of "more up to date" (§5.4.1).
  */
 public record LogPosition(long term, long index) implements Comparable<LogPosition> {
-  /** Before the first entry. */
+  /** The position before the first entry. */
   public static final LogPosition ORIGIN = new LogPosition(0, 0);
 
   public LogPosition {

@@ -7,10 +7,12 @@ import java.util.regex.Pattern;
  * without leading zeros. A removed id never comes back (spec v2-cluster §4).
  */
 public record MemberId(long value) implements Comparable<MemberId> {
-  /** Nobody: no vote, no leader, the origin of the first entry. */
+  /** Stands for no member: no vote, no leader, or the origin of the bootstrap entry. */
   public static final MemberId NONE = new MemberId(0);
 
-  /** Java's own parser also takes a plus sign, and digits of other scripts. */
+  /**
+   * Checked before parsing, because Java's parser also accepts a plus sign and non-ASCII digits.
+   */
   private static final Pattern HEX = Pattern.compile("[0-9A-Fa-f]+");
 
   /** Parses hex of either case; throws {@link NumberFormatException} for anything else. */

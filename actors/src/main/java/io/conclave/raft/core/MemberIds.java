@@ -9,34 +9,34 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * How ids come about: from what everybody knows, so that nobody has to ask for one (spec v2-cluster
- * §4). Each is the first eight bytes of a SHA-1.
+ * Derives member and cluster ids from data that all members know, so that no coordination is needed
+ * (spec v2-cluster §4). Each id is the first eight bytes of a SHA-1 hash.
  */
 public final class MemberIds {
   private MemberIds() {}
 
   /**
-   * Of a member of the initial cluster.
+   * Returns the id of a member of the initial cluster.
    *
-   * @param peerUrls in any order
-   * @param token of the cluster
+   * @param peerUrls the member's peer URLs, in any order
+   * @param token the initial cluster token
    */
   public static MemberId ofFounder(Collection<String> peerUrls, String token) {
     return new MemberId(first8OfSha1((sorted(peerUrls) + token).getBytes(UTF_8)));
   }
 
   /**
-   * Of a member that joins later. The time takes the place of the token, so that a member which
-   * comes back under its old URLs gets another id.
+   * Returns the id of a member that is added later. The time replaces the token, so that a member
+   * that rejoins with its old URLs gets a different id.
    *
-   * @param peerUrls in any order
-   * @param unixSeconds when it was added
+   * @param peerUrls the member's peer URLs, in any order
+   * @param unixSeconds the time at which it was added
    */
   public static MemberId ofAdded(Collection<String> peerUrls, long unixSeconds) {
     return ofFounder(peerUrls, Long.toString(unixSeconds));
   }
 
-  /** Of the cluster that these members found. */
+  /** Returns the id of the cluster with these initial members. */
   public static long ofCluster(Collection<MemberId> founders) {
     ByteBuffer ids = ByteBuffer.allocate(founders.size() * Long.BYTES);
     founders.stream().sorted().forEach(id -> ids.putLong(id.value()));

@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * What a member is, whatever its role: term and vote, log, configurations, disk, time; and the ways
- * from one role to another. Roles decide, this remembers.
+ * The state that all roles of a member share (term, vote, log, configurations, disk queue and
+ * time), and the transitions between roles. The {@link RoleRules} make the decisions; this class
+ * stores the results and collects the effects.
  */
 final class MemberState {
   final MemberId self;
@@ -48,7 +49,7 @@ final class MemberState {
     this.time = new ClusterTime(log.lastStamp(), recovered.clusterTime());
     this.configurations = new Configurations(recovered);
     if (isOnlyVoter()) {
-      log.commitTo(log.lastIndex()); // it is the majority, and all of this is on its disk
+      log.commitTo(log.lastIndex()); // it alone is the majority, and the log is durable
     }
     this.disk = new DiskQueue(options.batching(), log);
     this.snapshots = new Snapshots(this, recovered);
@@ -85,10 +86,10 @@ final class MemberState {
   }
 
   /**
-   * Whether this member may ask for votes: learners never do, and removed members only as long as
-   * their removal may still be undone. Until then the others can need it: if the leader of two
-   * removes the other one and forgets that in a crash, nobody else has the longer log (thesis
-   * §4.2.2).
+   * Whether this member may campaign. Learners never do, and removed members only while their
+   * removal is uncommitted. Until then the others may need it: if the leader of two members removes
+   * the other one and loses that entry in a crash, only the removed member has the longer log
+   * (thesis §4.2.2).
    */
   boolean isPromotable() {
     return membership().isVoter(self) || isRemovalOpen();
@@ -99,7 +100,7 @@ final class MemberState {
         && configurations.at(log.commit()).isVoter(self);
   }
 
-  /** Whether this member may lead because the leader asks: not if its disk is as full. */
+  /** Whether this member may accept a leadership transfer. It may not if its own disk is full. */
   boolean mayTakeOver() {
     return isPromotable() && diskHasSpace;
   }
@@ -108,7 +109,7 @@ final class MemberState {
     return membership().isVoter(self) && membership().voters().size() == 1;
   }
 
-  /** What is on its way to {@code peer}, whatever term it was sent in. */
+  /** Returns the messages in flight to {@code peer}, including those of earlier terms. */
   Inflight inflight(MemberId peer) {
     return inflights.computeIfAbsent(peer, _ -> new Inflight());
   }
@@ -123,12 +124,12 @@ final class MemberState {
     return taken;
   }
 
-  /** For what promises nothing. */
+  /** Sends a message that does not depend on durable state. */
   void send(MemberId to, RaftMessage message) {
     effects.add(new Effect.Send(to, message));
   }
 
-  /** For what must hold after a crash of this member. */
+  /** Sends a message once the term, the vote and the entries up to {@code index} are durable. */
   void sendWhenDurable(MemberId to, RaftMessage message, long index) {
     disk.promise(to, message, index);
   }
@@ -143,7 +144,10 @@ final class MemberState {
     return entry;
   }
 
-  /** Takes over what a leader sent; {@code entries} join on to the log. */
+  /**
+   * Appends entries from the leader and truncates conflicting ones. The entry before {@code
+   * entries} must match the log.
+   */
   void appendReceived(List<LogEntry> entries) {
     if (entries.isEmpty()) {
       return;
@@ -200,7 +204,9 @@ final class MemberState {
   }
 
   /**
-   * @param transfer the leader itself asked for this election
+   * Starts an election in the next term.
+   *
+   * @param transfer whether the leader requested this election
    */
   void becomeCandidate(boolean transfer) {
     enterTerm(term + 1);
@@ -220,7 +226,7 @@ final class MemberState {
     next.begin();
   }
 
-  /** A follower has heard who leads its term. */
+  /** Records the leader of the current term. */
   void follow(MemberId newLeader) {
     require(leader.isNone() || leader.equals(newLeader), "two leaders in term %d", term);
     leader = newLeader;

@@ -11,26 +11,26 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The configuration of the cluster: who votes, who learns, who was removed. The newest one in the
+ * The configuration of the cluster: its voters, learners and removed members. The newest one in the
  * log is in force from the moment it is appended (Ongaro's thesis §4.1).
  *
- * @param members by id; read-only
- * @param removed ids that may never come back; read-only
+ * @param members the voters and learners, by id; read-only
+ * @param removed ids of removed members, which can never be used again; read-only
  */
 public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<MemberId> removed) {
-  /** Of a member that has not heard of its cluster yet. */
+  /** The configuration of a joining member that has not received its cluster's log yet. */
   public static final Membership EMPTY = new Membership(new TreeMap<>(), new TreeSet<>());
 
-  /** Most members of one cluster, voters and learners together. */
+  /** Maximum number of members in a cluster, voters and learners together. */
   public static final int MEMBERS_MAX = 64;
 
   /**
-   * One member as the log knows it.
+   * One member, as recorded in the log.
    *
-   * @param name from the initial cluster, or "" for a member added at run time (its later name is
-   *     an attribute that it publishes into the key space)
-   * @param peerUrls sorted, not empty
-   * @param learner does not vote yet
+   * @param name its name in the initial cluster, or "" for a member added at run time (which later
+   *     publishes its name as an attribute in the key space)
+   * @param peerUrls its peer URLs; sorted, not empty
+   * @param learner whether it does not vote yet
    */
   public record Member(MemberId id, String name, List<String> peerUrls, boolean learner) {
     public Member {
@@ -57,7 +57,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     /** Removes a voter or a learner for ever. */
     record Remove(MemberId id) implements Change {}
 
-    /** Gives a member other peer URLs. */
+    /** Replaces a member's peer URLs. */
     record UpdatePeerUrls(MemberId id, List<String> peerUrls) implements Change {
       public UpdatePeerUrls {
         peerUrls = peerUrls.stream().sorted().toList();
@@ -71,7 +71,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     removed = java.util.Collections.unmodifiableNavigableSet(new TreeSet<>(removed));
   }
 
-  /** The first configuration: all of {@code initial}, nobody removed. */
+  /** Returns the first configuration, with the {@code initial} members and no removed ones. */
   public static Membership of(Collection<Member> initial) {
     TreeMap<MemberId, Member> members = new TreeMap<>();
     for (Member member : initial) {
@@ -108,17 +108,23 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     return members.values().stream().filter(Member::learner).map(Member::id).toList();
   }
 
-  /** Voters that form a majority. */
+  /** Number of voters that form a majority. */
   public int quorum() {
     return quorumOf(voters().size());
   }
 
-  /** The majority of so many; 1 for none at all, so that an empty set never has one. */
+  /**
+   * Returns the size of a majority of {@code voters}. It is 1 for no voters, so that an empty set
+   * never has a majority.
+   */
   public static int quorumOf(int voters) {
     return voters / 2 + 1;
   }
 
-  /** Why {@code change} is not possible; whether it is wise, the leader decides besides. */
+  /**
+   * Returns why {@code change} is invalid in this configuration, or empty. The leader makes further
+   * safety checks.
+   */
   public Optional<Refusal> refusal(Change change) {
     return switch (change) {
       case Change.Add(Member added) -> refusalToAdd(added);
@@ -163,7 +169,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     return taken ? Optional.of(Refusal.PEER_URL_EXISTS) : Optional.empty();
   }
 
-  /** The configuration after {@code change}, which {@link #refusal} has nothing against. */
+  /** Returns the configuration after {@code change}, which must have passed {@link #refusal}. */
   public Membership after(Change change) {
     TreeMap<MemberId, Member> next = new TreeMap<>(members);
     TreeSet<MemberId> gone = new TreeSet<>(removed);

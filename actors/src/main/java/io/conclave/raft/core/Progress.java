@@ -3,14 +3,17 @@ package io.conclave.raft.core;
 import java.util.List;
 import java.util.Optional;
 
-/** What a leader knows of one peer, and how it sends to it. */
+/**
+ * The leader's replication state for one peer: how much of the log the peer has, and what may be
+ * sent to it next.
+ */
 final class Progress {
   enum State {
-    /** Not known where the logs agree: one message at a time. */
+    /** It is not known where the logs match, so one message is sent at a time. */
     PROBE,
-    /** Known: messages follow each other without waiting, as long as there is room. */
+    /** The logs match, so messages are pipelined up to the limits on what may be in flight. */
     REPLICATE,
-    /** What the peer needs next is compacted away: a snapshot is on its way. */
+    /** The peer's next entry has been compacted, so it was offered a snapshot. */
     SNAPSHOT
   }
 
@@ -21,7 +24,10 @@ final class Progress {
   private long sentCommit;
   private boolean probeSent;
 
-  /** What the peer lacked at messages up to this one is known already. */
+  /**
+   * Number of the last message sent before the current probe or offer. Rejections up to this number
+   * are stale.
+   */
   private long knownUpTo;
 
   private boolean movedInInterval;
@@ -51,7 +57,7 @@ final class Progress {
     return state;
   }
 
-  /** The highest index known to be durable there and equal to the leader's. */
+  /** Highest index known to be durable on the peer and equal to the leader's entry. */
   long match() {
     return match;
   }
@@ -72,7 +78,10 @@ final class Progress {
     return recentlyActive;
   }
 
-  /** Heard of in this check-quorum interval, which may just have begun, or the one before. */
+  /**
+   * Whether the peer responded in this check-quorum interval, which may just have begun, or in the
+   * previous one.
+   */
   boolean isReachable() {
     return recentlyActive || activeBefore;
   }
@@ -81,7 +90,7 @@ final class Progress {
     recentlyActive = true;
   }
 
-  /** A check-quorum interval begins. */
+  /** Starts a new check-quorum interval. */
   void forgetActivity() {
     activeBefore = recentlyActive;
     recentlyActive = false;
@@ -91,7 +100,7 @@ final class Progress {
     round = Math.max(round, answered);
   }
 
-  /** Whether another message may leave now, if there is room. */
+  /** Whether the state allows another AppendEntries now. The caller checks the size limits. */
   boolean mayAppend() {
     return switch (state) {
       case PROBE -> !probeSent;
@@ -100,7 +109,9 @@ final class Progress {
     };
   }
 
-  /** Entries, perhaps none, leave for the peer; returns the number of their message. */
+  /**
+   * Records that {@code entries}, possibly none, are sent to the peer. Returns the message number.
+   */
   long sent(List<LogEntry> entries, long commit) {
     next += entries.size();
     told(Math.min(commit, next - 1));
@@ -109,15 +120,16 @@ final class Progress {
     return inflight.sent(entries.stream().mapToLong(RaftLog::sizeOf).sum());
   }
 
-  /** The commit index leaves for the peer. */
+  /** Records that this commit index was sent to the peer. */
   void told(long commit) {
     sentCommit = Math.max(sentCommit, commit);
   }
 
   /**
-   * The peer has everything up to {@code index}; true if that is news.
+   * Records that the peer has all entries up to {@code index}. Returns whether the match index
+   * advanced.
    *
-   * @param number of the message that it answers, 0 for none
+   * @param number number of the acknowledged message, 0 for none
    */
   boolean acknowledged(long number, long index) {
     inflight.answered(number);
@@ -140,10 +152,10 @@ final class Progress {
   }
 
   /**
-   * The peer has nothing that message {@code number} fits to. Those that were on their way behind
-   * it will be rejected, too, which says nothing new.
+   * Records that the peer rejected message {@code number} because its log does not match. The
+   * messages in flight after it will be rejected too, and those rejections are ignored.
    *
-   * @param agreed the highest index at which both logs can agree
+   * @param agreed the highest index at which the two logs can match
    */
   void rejected(long number, long agreed) {
     inflight.answered(number);
@@ -153,21 +165,23 @@ final class Progress {
     }
   }
 
-  /** A heartbeat interval is over. */
+  /** Notes whether anything was sent or acknowledged in the heartbeat interval that just ended. */
   void endHeartbeatInterval() {
     quiet = !movedInInterval;
     movedInInterval = false;
   }
 
   /**
-   * Whether nothing was sent or acknowledged for an interval though something is missing, or on its
-   * way: a peer that is alive then has to be asked what became of it.
+   * Whether the peer must be probed: nothing was sent or acknowledged for a heartbeat interval,
+   * although a probe, entries or messages are unacknowledged.
    */
   boolean isInDoubt() {
     return quiet && (state == State.PROBE || next - 1 > match || inflight.messages() > 0);
   }
 
-  /** The peer is to fetch this snapshot; what it needs then is what follows. */
+  /**
+   * Records that the peer was offered this snapshot. Replication continues with the entry after it.
+   */
   void offered(SnapshotMeta snapshot) {
     enter(State.SNAPSHOT);
     offer = Optional.of(snapshot);
@@ -179,7 +193,10 @@ final class Progress {
     return offer;
   }
 
-  /** It can't be had any more; what became of it shows when the peer is probed behind it. */
+  /**
+   * Returns to probing because the offered snapshot no longer exists. A probe after the snapshot's
+   * index shows whether the peer installed it.
+   */
   void snapshotGone() {
     if (state == State.SNAPSHOT) {
       enter(State.PROBE);
@@ -207,7 +224,10 @@ final class Progress {
     return removedBy > 0;
   }
 
-  /** A removed peer knows about it, or has had the time to. */
+  /**
+   * Whether a removed peer can be dropped: it has been sent its committed removal, or {@code
+   * ticksMax} ticks have passed since the commit. Call once per tick, because it counts them.
+   */
   boolean isOver(long commit, int ticksMax) {
     if (removedBy == 0 || commit < removedBy) {
       return false;

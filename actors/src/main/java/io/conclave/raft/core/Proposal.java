@@ -1,20 +1,20 @@
 package io.conclave.raft.core;
 
 /**
- * What is to be appended to the log, by whoever leads.
+ * A command or membership change for the leader to append to the log.
  *
- * @param id of this attempt
+ * @param id identifies this attempt; a retry gets a new id
  */
 public record Proposal(RequestId id, Content content) {
-  /** What is proposed. */
+  /** The payload of a proposal. */
   public sealed interface Content {
-    /** Bytes that count against limits. */
+    /** Size in bytes that counts against limits. */
     default int length() {
       return 0;
     }
   }
 
-  /** For the key space, encoded by its codec. */
+  /** A key space command, encoded by the key space's codec. */
   public record Command(Bytes bytes) implements Content {
     @Override
     public int length() {
@@ -22,10 +22,10 @@ public record Proposal(RequestId id, Content content) {
     }
   }
 
-  /** Of the configuration, by one step. */
+  /** A single-step change of the configuration. */
   public record Change(Membership.Change change) implements Content {}
 
-  /** A command. */
+  /** Creates the proposal of a command. */
   public Proposal(RequestId id, Bytes command) {
     this(id, new Command(command));
   }

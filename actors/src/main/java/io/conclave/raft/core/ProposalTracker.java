@@ -9,27 +9,27 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The proposals of this member's clients, from their arrival to the answer.
+ * Tracks the proposals of this member's clients from their arrival to their response.
  *
- * <p>A proposal is held while there is no leader. Each attempt to have it appended has a {@link
- * RequestId} of its own, names the term of the leader it is meant for and is made once; only that
- * leader, in that term, appends it. So it is certain that an attempt can't commit any more when it
- * was refused, or when this member has applied, one by one, all entries up to one of a later term
- * without meeting it. Only then is it tried again. Installing a snapshot breaks that chain:
- * everything attempted before is unknown then, because the snapshot may contain it.
+ * <p>A proposal is held while there is no leader. Each attempt to append it has its own {@link
+ * RequestId}, names the term of the intended leader and is sent once. Only that leader, in that
+ * term, appends it. So an attempt certainly can't commit if it was refused, or if this member has
+ * applied every entry up to one of a later term without finding it. Only then is the proposal
+ * retried. Installing a snapshot skips entries, so the outcome of all earlier attempts becomes
+ * unknown: the snapshot may contain them.
  *
  * <p>A follower whose link to the leader is slower than its clients can run out of memory if they
  * write values of megabytes.
  *
- * @param <R> whom to answer
+ * @param <R> the handle through which the caller responds to a client
  */
 public final class ProposalTracker<R> {
   /** Why a proposal got no outcome. */
   public sealed interface Failure {
-    /** In etcd's words where it has some (spec v2-keys §19). */
+    /** The error text, in etcd's words where etcd has them (spec v2-keys §19). */
     String cause();
 
-    /** It may or may not have been applied, or be applied later. */
+    /** The proposal may or may not have been applied, and may still be applied later. */
     record Unknown(boolean leaderChanged, boolean leaderLost) implements Failure {
       @Override
       public String cause() {
@@ -37,7 +37,7 @@ public final class ProposalTracker<R> {
       }
     }
 
-    /** It was not applied and won't be: nobody took it until its deadline. */
+    /** The proposal was not applied and won't be: no leader accepted it before its deadline. */
     record NotTaken(boolean leaderChanged, boolean leaderLost) implements Failure {
       @Override
       public String cause() {
@@ -45,13 +45,13 @@ public final class ProposalTracker<R> {
       }
     }
 
-    /** It was not proposed, for this reason, which may pass. */
+    /** The command was not proposed, for a reason that may be temporary. */
     record NotYet(String cause) implements Failure {}
 
-    /** It was not proposed: what it would add has no room in memory. */
+    /** The command was not proposed, because the data that it would add does not fit in memory. */
     record NoRoom(String cause) implements Failure {}
 
-    /** The member stops; it may or may not have been applied, or be applied later. */
+    /** The member is stopping. The proposal may or may not have been applied, and may still be. */
     record Stopped() implements Failure {
       @Override
       public String cause() {
@@ -59,7 +59,7 @@ public final class ProposalTracker<R> {
       }
     }
 
-    /** It was not applied and won't be. */
+    /** The proposal was refused. It was not applied and won't be. */
     record Refused(Refusal why) implements Failure {
       @Override
       public String cause() {
@@ -75,10 +75,10 @@ public final class ProposalTracker<R> {
     }
   }
 
-  /** A proposal that is over without an outcome. */
+  /** A proposal that ended without an outcome. */
   public record Failed<R>(R reply, Failure failure) {}
 
-  /** An entry to apply and whom to tell its outcome, if somebody waits for it here. */
+  /** An entry to apply, with its reply handle if a client of this member waits for the outcome. */
   public record Attached<R>(LogEntry entry, Optional<R> reply) {}
 
   private static final class Pending<R> {
@@ -89,7 +89,7 @@ public final class ProposalTracker<R> {
     boolean leaderChanged;
     boolean leaderLost;
 
-    /** It was not attempted at once, or has to be attempted again. */
+    /** Whether the proposal arrived while there was no leader, or has been attempted before. */
     boolean waited;
 
     Pending(Proposal.Content content, R reply, long deadlineNanos) {
@@ -112,12 +112,15 @@ public final class ProposalTracker<R> {
   private long pendingBytes;
 
   /**
-   * Of attempts that nobody waits for any more. While the way to the leader is slow their messages
-   * are still here, in a queue that has no limit of its own.
+   * Total size of timed-out attempts. If the link to the leader is slow, their messages are still
+   * in a send queue, which has no limit of its own.
    */
   private long overdueBytes;
 
-  /** The newest attempt that may be among them: when one as new has arrived, all have. */
+  /**
+   * Counter of the newest attempt that may have timed out. Once an attempt at least this new has
+   * reached the leader, all timed-out ones have left the send queue.
+   */
   private long overdueUpTo;
 
   private long nextCounter = 1;
@@ -126,8 +129,9 @@ public final class ProposalTracker<R> {
   private MemberId leader = MemberId.NONE;
 
   /**
-   * @param bootNonce different at each start, so that no entry of an earlier one matches
-   * @param pendingBytesMax of commands waiting at the same time; a single larger one passes
+   * @param bootNonce differs at each start, so that entries of an earlier boot never match
+   * @param pendingBytesMax limit on the total size of pending commands; a larger command is
+   *     accepted if nothing else is pending
    */
   public ProposalTracker(MemberId self, long bootNonce, long pendingBytesMax) {
     this.self = self;
@@ -135,7 +139,7 @@ public final class ProposalTracker<R> {
     this.pendingBytesMax = pendingBytesMax;
   }
 
-  /** Takes a proposal; false if too much waits already. */
+  /** Accepts a proposal. Returns false if it would exceed the limit on pending bytes. */
   public boolean propose(Proposal.Content content, R reply, long deadlineNanos) {
     Pending<R> pending = new Pending<>(content, reply, deadlineNanos);
     long bytes = pendingBytes + overdueBytes + pending.bytes();
@@ -162,7 +166,10 @@ public final class ProposalTracker<R> {
     return over;
   }
 
-  /** What to step the core with now; call it after each change and on each tick. */
+  /**
+   * Starts an attempt for each held proposal, if there is a leader, and returns the inputs for the
+   * core. Call it after each change and on each tick.
+   */
   public List<Input> attempts() {
     if (leader.isNone() || held.isEmpty()) {
       return List.of();
@@ -196,8 +203,9 @@ public final class ProposalTracker<R> {
   }
 
   /**
-   * An attempt that will never be appended: tried again with the next leader, who may lead already,
-   * or after {@link #retry}, or over if that would not help.
+   * Handles an attempt that will never be appended. If the refusal is permanent, returns the
+   * failure. Otherwise the proposal is retried with the next leader, which may be known already, or
+   * after {@link #retry}.
    */
   public Optional<Failed<R>> refused(Effect.ProposalRefused refused) {
     arrived(refused.id());
@@ -219,13 +227,13 @@ public final class ProposalTracker<R> {
     }
   }
 
-  /** Lets refused proposals be tried again with the same leader; call it now and then. */
+  /** Allows refused proposals to be retried with the same leader. Call it periodically. */
   public void retry() {
     held.addAll(parked);
     parked.clear();
   }
 
-  /** Finds who waits for these entries, which are the next to apply. */
+  /** Pairs these entries, which are the next to apply, with the replies that wait for them. */
   public List<Attached<R>> attachReplies(List<LogEntry> entries) {
     List<Attached<R>> attached = new ArrayList<>(entries.size());
     long newest = 0;
@@ -245,7 +253,10 @@ public final class ProposalTracker<R> {
     return attached;
   }
 
-  /** An entry of {@code later} follows: what was meant for an earlier term can't commit. */
+  /**
+   * Requeues the attempts of terms before {@code later}, which can't commit once an entry of that
+   * term has.
+   */
   private void holdAgainBefore(long later) {
     for (Iterator<Pending<R>> each = attempted.values().iterator(); each.hasNext(); ) {
       Pending<R> pending = each.next();
@@ -256,7 +267,9 @@ public final class ProposalTracker<R> {
     }
   }
 
-  /** A snapshot replaced the tree: whatever was attempted may be in it, and is over. */
+  /**
+   * Fails all attempts with an unknown outcome, because the installed snapshot may contain them.
+   */
   public List<Failed<R>> snapshotInstalled() {
     List<Failed<R>> over = new ArrayList<>();
     for (Pending<R> pending : attempted.values()) {
@@ -266,7 +279,7 @@ public final class ProposalTracker<R> {
     return over;
   }
 
-  /** Proposals that are over because their deadline has passed. */
+  /** Removes and returns the proposals whose deadline has passed. */
   public List<Failed<R>> expire(long nowNanos) {
     List<Failed<R>> over = new ArrayList<>();
     Predicate<Pending<R>> isLate = pending -> nowNanos - pending.deadlineNanos >= 0;
@@ -299,7 +312,7 @@ public final class ProposalTracker<R> {
     return new Failed<>(pending.reply, failure);
   }
 
-  /** Gives up everything, because this member stops; whatever was attempted may be applied. */
+  /** Removes all proposals because this member is stopping. Attempted ones may still be applied. */
   public List<R> abandon() {
     List<R> all = new ArrayList<>(size());
     held.forEach(pending -> all.add(pending.reply));
@@ -312,7 +325,7 @@ public final class ProposalTracker<R> {
     return all;
   }
 
-  /** Proposals waiting now. */
+  /** Number of pending proposals. */
   public int size() {
     return held.size() + parked.size() + attempted.size();
   }

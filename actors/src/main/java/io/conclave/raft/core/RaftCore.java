@@ -15,13 +15,14 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * One member's share of Raft: a value that is stepped with what happens and drained of what to do.
+ * One member's Raft state machine. The caller passes each {@link Input} to {@link #step}, and
+ * carries out the {@link Effect}s that {@link #drain} returns.
  *
- * <p>The same state and the same input give the same effects: there is no clock, thread, file or
- * socket in here, and chance comes from the given generator. Called by one thread.
+ * <p>The same state and the same input give the same effects: the core uses no clock, thread, file
+ * or socket, and all randomness comes from the given generator. It must be called by one thread.
  *
- * <p>This class deals with what is the same in all roles, above all with terms (§5.1); the rules of
- * each role are in {@link Follower}, {@link Candidate} and {@link Leader}.
+ * <p>This class handles what is common to all roles, above all terms (§5.1). The rules of each role
+ * are in {@link Follower}, {@link Candidate} and {@link Leader}.
  *
  * @see <a href="https://raft.github.io/raft.pdf">the Raft paper</a>, whose sections are cited as
  *     §5.3, and Diego Ongaro's thesis, cited as thesis §4.1
@@ -32,9 +33,9 @@ public final class RaftCore {
   private Membership toldMembership;
 
   /**
-   * A follower with what survived on its disk.
+   * Creates a follower with the state recovered from its disk.
    *
-   * @param random for election timeouts and numbers that nobody else may guess
+   * @param random the source of randomized election timeouts
    */
   public RaftCore(
       MemberId self, RaftOptions options, RecoveredState recovered, RandomGenerator random) {
@@ -43,7 +44,7 @@ public final class RaftCore {
     this.toldMembership = member.membership();
   }
 
-  /** Takes in what happened; effects gather until they are drained. */
+  /** Processes one input. Its effects accumulate until {@link #drain} is called. */
   public void step(Input input) {
     switch (input) {
       case Input.TimePassed time -> member.time.passed(time, !member.leader().isNone());
@@ -70,7 +71,9 @@ public final class RaftCore {
     tellRole();
   }
 
-  /** What is to be done now, in this order; builds the batches of journal and messages. */
+  /**
+   * Returns the effects to carry out now, in order. Journal writes and messages are batched here.
+   */
   public List<Effect> drain() {
     release();
     member.rules().flush();
@@ -104,8 +107,9 @@ public final class RaftCore {
   }
 
   /**
-   * Why nothing can be proposed here for this term, whoever leads it. Without room on its disk a
-   * follower takes no entries, so that it would never learn what became of a proposal.
+   * Returns why this member refuses any proposal for {@code term}, whichever member leads it. A
+   * follower with a full disk accepts no entries, so it would never learn the outcome of a
+   * proposal.
    */
   private Optional<Refusal> refusal(long term) {
     if (term != member.term()) {
@@ -138,11 +142,13 @@ public final class RaftCore {
     }
   }
 
-  /** Sends what waited for the disk; a member's own vote is a message to itself. */
+  /**
+   * Sends the messages whose writes are now durable. A member's own vote is a message to itself.
+   */
   private void release() {
     for (Effect.Send send : member.disk.released()) {
       if (send.message().term() != member.term()) {
-        continue; // promised to somebody whose term is over
+        continue; // queued in a term that has ended
       }
       if (send.to().equals(member.self)) {
         member.rules().receive(member.self, send.message());
@@ -154,7 +160,7 @@ public final class RaftCore {
 
   private void receive(MemberId from, RaftMessage message) {
     if (message instanceof ForwardRefused refused) {
-      refused.ids().forEach(id -> tellRefused(id, refused)); // true in whatever term it arrives
+      refused.ids().forEach(id -> tellRefused(id, refused)); // valid in any term
     }
     if (message instanceof PreVote request) {
       Voting.onPreVote(member, from, request);
@@ -190,8 +196,8 @@ public final class RaftCore {
   }
 
   /**
-   * A leader or candidate of an older term learns the present one, or it would go on for ever; what
-   * else is old says nothing any more.
+   * Responds to a message of an older term with the current term, so that a stale leader or
+   * candidate steps down. Other stale messages are ignored.
    */
   private void answerOldTerm(MemberId from, RaftMessage message) {
     long term = member.term();
@@ -239,7 +245,7 @@ public final class RaftCore {
     return member.term();
   }
 
-  /** {@link MemberId#NONE} if none is known. */
+  /** The current leader, or {@link MemberId#NONE} if none is known. */
   public MemberId leader() {
     return member.leader();
   }
@@ -248,7 +254,7 @@ public final class RaftCore {
     return member.log.commit();
   }
 
-  /** Everything up to here is applied, as far as {@link Input.Applied} told. */
+  /** Highest index that {@link Input.Applied} has reported. */
   public long appliedIndex() {
     return member.log.applied();
   }
@@ -262,7 +268,7 @@ public final class RaftCore {
     return member.membership();
   }
 
-  /** What this member knows of its peers while it leads, by id; otherwise nothing. */
+  /** The replication progress of each peer, ordered by id; empty unless this member leads. */
   public List<PeerProgress> peers() {
     return member.rules().peers();
   }
@@ -278,19 +284,21 @@ public final class RaftCore {
   }
 
   /**
-   * What goes with a tree that has applied exactly up to {@code index}; empty if the log begins
-   * later by now, because a snapshot was installed or saved meanwhile.
+   * Returns the metadata for a snapshot of a tree that has applied exactly up to {@code index}.
+   * Empty if the log now begins later, because a snapshot was installed or saved meanwhile.
    */
   public Optional<SnapshotMeta> describeSnapshot(long index) {
     return member.snapshots.describe(index);
   }
 
-  /** The lowest index that must survive in the journal behind a snapshot at {@code index}. */
+  /** Lowest index that the journal must retain after a snapshot at {@code index}. */
   public long firstKept(long index) {
     return member.snapshots.firstKept(index);
   }
 
-  /** The commit index as far as the entries are durable here, for the note beside the journal. */
+  /**
+   * The commit index, capped at the last locally durable entry. It is saved in the witness note.
+   */
   public long durableCommit() {
     return Math.min(member.log.commit(), member.log.persisted());
   }

@@ -7,20 +7,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The log since the last compaction, in memory, with the marks that move along it:
+ * The in-memory log since the last compaction, and the indexes that advance along it:
  *
  * <pre>
  *   before &lt;= applied &lt;= applying &lt;= min(commit, persisted)    persisted &lt;= handed &lt;= last
  * </pre>
  *
- * <i>handed</i> is what the journal was given, <i>persisted</i> what it has confirmed; <i>applying
- * </i> and <i>applied</i> are the same for the key space. Committed entries never change.
+ * <i>handed</i> is the last index submitted to the journal, and <i>persisted</i> the last that it
+ * has confirmed. Likewise, <i>applying</i> is the last index submitted to the key space, and
+ * <i>applied</i> the last that it has confirmed. Committed entries never change.
  */
 final class RaftLog {
   private static final int ENTRY_OVERHEAD_BYTES = 48;
   private static final int CONFIGURATION_BYTES = 4096;
 
-  /** Objects around a command, and its place in the list. */
+  /** Heap overhead of one entry: the objects around its command, and its slot in the list. */
   private static final int ENTRY_HEAP_BYTES = 192;
 
   private LogPosition before;
@@ -33,7 +34,7 @@ final class RaftLog {
   private long applied;
   private long heapBytes;
 
-  /** A log of which everything is durable and everything up to {@code applied} is applied. */
+  /** Creates a log that is entirely durable, and applied up to {@code applied}. */
   RaftLog(
       LogPosition before, Stamp stampBefore, List<LogEntry> entries, long commit, long applied) {
     this.before = before;
@@ -54,7 +55,7 @@ final class RaftLog {
         commit);
   }
 
-  /** What an entry counts against byte limits. */
+  /** Returns the size in bytes with which an entry counts against limits. */
   static int sizeOf(LogEntry entry) {
     return ENTRY_OVERHEAD_BYTES
         + switch (entry.payload()) {
@@ -65,7 +66,7 @@ final class RaftLog {
         };
   }
 
-  /** What an entry takes of the heap. */
+  /** Returns the estimated heap size of an entry, in bytes. */
   static long heapBytesOf(LogEntry entry) {
     return HeapArray.bytesOf(sizeOf(entry) - ENTRY_OVERHEAD_BYTES) + ENTRY_HEAP_BYTES;
   }
@@ -78,12 +79,12 @@ final class RaftLog {
     return bytes;
   }
 
-  /** What all entries take of the heap. */
+  /** Estimated heap size of all entries, in bytes. */
   long heapBytes() {
     return heapBytes;
   }
 
-  /** What the entries from {@code from} to {@code to}, both inclusive, take of the heap. */
+  /** Estimated heap size of the entries from {@code from} to {@code to}, both inclusive. */
   long heapBytes(long from, long to) {
     return from > to
         ? 0
@@ -106,7 +107,7 @@ final class RaftLog {
     return entries.isEmpty() ? before : entries.get(entries.size() - 1).position();
   }
 
-  /** Of the last entry, be it here or right in front. */
+  /** Stamp of the last entry, even if that entry has been compacted. */
   Stamp lastStamp() {
     return entries.isEmpty() ? stampBefore : entries.get(entries.size() - 1).stamp();
   }
@@ -149,7 +150,7 @@ final class RaftLog {
     return entries.get((int) (index - firstIndex()));
   }
 
-  /** The stamp as of {@code index}, which this log holds or begins behind. */
+  /** Returns the stamp at {@code index}, which is in the log or directly before its first entry. */
   Stamp stampAt(long index) {
     return index == before.index() ? stampBefore : entry(index).stamp();
   }
@@ -182,14 +183,15 @@ final class RaftLog {
     return List.copyOf(entries.subList(first, first + (int) (index - from) + 1));
   }
 
-  /** Adds an entry right behind the last one, be it a leader's own or a received one. */
+  /** Adds an entry directly after the last one, on a leader or on a follower. */
   void append(LogEntry entry) {
     require(
         entry.index() == lastIndex() + 1 && entry.term() >= last().term(),
         "entry %s can't follow %s",
         entry.position(),
         last());
-    // A snapshot of the first release tells of time that passed behind its last entry.
+    // A snapshot of the first release can carry a later cluster time than its last entry, so the
+    // first entry after a snapshot is not checked.
     require(
         entries.isEmpty() || entry.stamp().clusterTime() >= lastStamp().clusterTime(),
         "entry %s turns cluster time back to %d",
@@ -200,8 +202,8 @@ final class RaftLog {
   }
 
   /**
-   * Index of the first of {@code received} that this log does not have, or one past its last if it
-   * has them all; {@code received} joins on to this log.
+   * Returns the index of the first entry of {@code received} that this log lacks, or one past the
+   * last of them if it has them all. The entry before {@code received} must match this log.
    */
   long firstNew(List<LogEntry> received) {
     for (LogEntry entry : received) {
@@ -212,9 +214,7 @@ final class RaftLog {
     return received.isEmpty() ? lastIndex() + 1 : received.getLast().index() + 1;
   }
 
-  /**
-   * Discards everything from {@code index} on, because a leader has something else there (§5.3).
-   */
+  /** Discards the entries from {@code index} on, because they conflict with the leader's (§5.3). */
   void truncateFrom(long index) {
     require(index > commit, "can't discard entry %d, %d are committed", index, commit);
     require(index >= firstIndex() && index <= lastIndex() + 1, "nothing to discard at %d", index);
@@ -224,8 +224,9 @@ final class RaftLog {
   }
 
   /**
-   * The latest position at or below {@code index} whose term is not above {@code term}: both logs
-   * may agree there, and can't above it. Going back by terms finds the place in few steps (§5.3).
+   * Returns the latest position at or below {@code index} whose term is at most {@code term}. Two
+   * logs may match there, but not above it. Skipping whole terms finds the match in few round trips
+   * (§5.3).
    */
   LogPosition latestWithTermAtMost(long index, long term) {
     long at = Math.min(index, lastIndex());
@@ -240,19 +241,22 @@ final class RaftLog {
     commit = Math.max(commit, index);
   }
 
-  /** The journal was given everything up to {@code index}. */
+  /** Records that all entries up to {@code index} were submitted to the journal. */
   void handedTo(long index) {
     require(index >= handed && index <= lastIndex(), "handed %d of %d", index, lastIndex());
     handed = index;
   }
 
-  /** The journal confirmed everything up to {@code index}. */
+  /** Records that the journal confirmed all entries up to {@code index}. */
   void persistedTo(long index) {
     require(index <= handed, "confirmed %d, only %d were handed out", index, handed);
     persisted = Math.max(persisted, index);
   }
 
-  /** The next entries to apply: committed and durable here, within the window. */
+  /**
+   * Returns the next committed and locally durable entries within the limits, and marks them as
+   * being applied.
+   */
   List<LogEntry> nextToApply(int windowEntries, int bytesMax) {
     long to = Math.min(Math.min(commit, persisted), applied + windowEntries);
     List<LogEntry> next = slice(applying + 1, to, windowEntries, bytesMax);
@@ -283,8 +287,9 @@ final class RaftLog {
   }
 
   /**
-   * Starts anew behind a snapshot from another member. It counts as applied; but until the journal
-   * has confirmed it, a crash brings back the log before, of which the committed part is right.
+   * Restarts the log after a snapshot from another member. The snapshot counts as applied. Until
+   * the journal has confirmed it, a crash brings back the previous log, whose committed part is
+   * still valid.
    */
   void restore(LogPosition position, Stamp stamp) {
     require(position.index() > commit, "snapshot %s, but %d committed", position, commit);

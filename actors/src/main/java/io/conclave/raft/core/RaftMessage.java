@@ -3,20 +3,20 @@ package io.conclave.raft.core;
 import java.util.List;
 
 /**
- * What members tell each other. Sender and receiver stand on the envelope, not here. Delivery may
- * lose, delay and reorder.
+ * A Raft message between members. The sender and receiver are in the envelope, not here. Messages
+ * may be lost, delayed and reordered.
  */
 public sealed interface RaftMessage {
   /** The sender's term, except for {@link PreVote}, where it is the term it would campaign in. */
   long term();
 
   /**
-   * Entries behind {@code before} (§5.3); without any it asks whether the receiver has that, or
-   * tells {@code commit}. These messages reach a peer in the order in which they were sent, or not
-   * at all.
+   * Replicates the entries after {@code before} (§5.3). Without entries, it probes whether the
+   * receiver has {@code before}, or only conveys {@code commit}. These messages reach a peer in the
+   * order in which they were sent, or not at all.
    *
-   * @param number ascending, for each receiver; its answer names it
-   * @param commit of the leader
+   * @param number sequence number, ascending for each receiver; the response repeats it
+   * @param commit the leader's commit index
    */
   record AppendEntries(
       long term, long number, LogPosition before, List<LogEntry> entries, long commit)
@@ -32,42 +32,46 @@ public sealed interface RaftMessage {
   }
 
   /**
-   * The sender's log equals the leader's up to {@code matchIndex}, durably.
+   * The sender's log is durable and equal to the leader's up to {@code matchIndex}.
    *
-   * @param number of the message that this answers, 0 after a snapshot
+   * @param number number of the acknowledged AppendEntries, 0 after a snapshot
    */
   record AppendEntriesResponse(long term, long number, long matchIndex) implements RaftMessage {}
 
   /**
-   * The sender's log has nothing, or something else, where the entries were to join on; or they
-   * came from an older term, and then only {@code term} counts.
+   * Rejects an AppendEntries, because the sender's log has no entry or a different one at {@code
+   * before}. It also rejects one of an older term, and then only {@code term} is meaningful.
    *
-   * @param number of the message that this answers
-   * @param hint the last position where both logs can agree, as far as the follower can tell
+   * @param number number of the rejected AppendEntries
+   * @param hint the last position at which the two logs can match, as far as the follower knows
    */
   record AppendEntriesRejected(long term, long number, LogPosition hint) implements RaftMessage {}
 
   /**
-   * The leader is alive.
+   * Shows that the leader is alive.
    *
-   * @param round the newest ReadIndex round of this term; an answer confirms it and all earlier. 0
-   *     wants no answer: the message only tells {@code commit}
-   * @param commit never beyond what the receiver is known to match
+   * @param round the newest ReadIndex round of this term; a response confirms it and all earlier
+   *     ones. With 0 no response is sent, and the message only conveys {@code commit}
+   * @param commit the leader's commit index, capped at the receiver's match index
    */
   record Heartbeat(long term, long round, long commit) implements RaftMessage {}
 
   record HeartbeatResponse(long term, long round) implements RaftMessage {}
 
-  /** Would you vote for me in {@code term}? Changes nothing at the receiver (thesis §9.6). */
+  /**
+   * Asks whether the receiver would grant its vote in {@code term}. It changes nothing at the
+   * receiver (thesis §9.6).
+   */
   record PreVote(long term, LogPosition last) implements RaftMessage {}
 
   /**
-   * @param term the one asked for if granted, else the sender's own
+   * @param term the requested term if granted, otherwise the sender's own
    */
   record PreVoteResponse(long term, boolean granted) implements RaftMessage {}
 
   /**
-   * @param transfer the leader itself asked for this election, so nobody protects it
+   * @param transfer whether the leader requested this election; if so, voters take part even though
+   *     the leader is alive
    */
   record RequestVote(long term, LogPosition last, boolean transfer) implements RaftMessage {}
 
@@ -88,7 +92,7 @@ public sealed interface RaftMessage {
   }
 
   /**
-   * Those attempts were not appended and never will be.
+   * Reports that the forwarded attempts {@code ids} were not appended and never will be.
    *
    * @param meantFor the term that the attempts named
    */

@@ -6,16 +6,15 @@ import static io.conclave.raft.core.Require.require;
 public record RaftOptions(
     Timing timing, Batching batching, Compaction compaction, boolean strictReconfiguration) {
 
-  /** A tick of 10 ms, etcd's intervals. */
+  /** The defaults, which give etcd's intervals with a tick of 10 ms. */
   public static final RaftOptions DEFAULT =
       new RaftOptions(Timing.DEFAULT, Batching.DEFAULT, Compaction.DEFAULT, true);
 
   /**
    * Intervals, in ticks.
    *
-   * @param electionTicks a follower that hears no leader for this long, and up to twice as long by
-   *     chance, asks for votes
-   * @param heartbeatTicks between two heartbeats of an idle leader
+   * @param electionTicks minimum election timeout; the actual one is random and up to twice as long
+   * @param heartbeatTicks interval between two heartbeats of an idle leader
    */
   public record Timing(int electionTicks, int heartbeatTicks) {
     public static final Timing DEFAULT = new Timing(100, 10);
@@ -31,20 +30,20 @@ public record RaftOptions(
   }
 
   /**
-   * Sizes of batches and windows. A byte limit never blocks a single entry that is larger.
-   * Everything that arrives during a sync becomes the next journal event; larger ones only help
-   * when the disk is slower than the load.
+   * Limits on batches and windows. A byte limit never blocks a single entry that is larger.
+   * Everything that arrives during a sync becomes the next journal event, so larger events only
+   * help when the disk is slower than the load.
    *
-   * @param persistEntriesMax entries of one journal event
-   * @param persistBytesMax payload bytes of one journal event
-   * @param messageEntriesMax entries of one AppendEntries
-   * @param messageBytesMax payload bytes of one AppendEntries
-   * @param peerMessagesMax messages with entries on their way to one peer
-   * @param peerBytesMax payload bytes on their way to one peer; to all together four times as much,
-   *     and one message more for each
-   * @param uncommittedEntriesMax entries that a leader holds before it refuses proposals
-   * @param uncommittedBytesMax the same in payload bytes
-   * @param applyEntriesMax entries handed out to be applied and not yet applied
+   * @param persistEntriesMax entries in one journal event
+   * @param persistBytesMax payload bytes in one journal event
+   * @param messageEntriesMax entries in one AppendEntries
+   * @param messageBytesMax payload bytes in one AppendEntries
+   * @param peerMessagesMax messages with entries in flight to one peer
+   * @param peerBytesMax payload bytes in flight to one peer; the limit for all peers together is
+   *     four times this, plus one message for each
+   * @param uncommittedEntriesMax uncommitted entries at which a leader refuses proposals
+   * @param uncommittedBytesMax uncommitted payload bytes at which a leader refuses proposals
+   * @param applyEntriesMax entries submitted to the key space and not yet applied
    */
   public record Batching(
       int persistEntriesMax,
@@ -59,7 +58,7 @@ public record RaftOptions(
     public static final Batching DEFAULT =
         new Batching(4096, Sizes.EVENT_MAX, 1024, 128 << 10, 1024, 2 << 20, 65536, 64 << 20, 4096);
 
-    /** The same with other limits on what waits at this member. */
+    /** Returns a copy with different limits on uncommitted entries and bytes. */
     public Batching waiting(int uncommittedEntries, int uncommittedBytes) {
       return new Batching(
           persistEntriesMax,
@@ -83,15 +82,15 @@ public record RaftOptions(
   }
 
   /**
-   * When to save a snapshot and what stays in memory behind it.
+   * When to save a snapshot, and how much of the log stays in memory afterwards.
    *
-   * @param snapshotEntries applied entries between two snapshots
-   * @param growthBytesMax the log must also have grown by the last snapshot's size, or by this much
-   *     if that is less
-   * @param catchUpEntries entries in front of a snapshot that stay in the log for slow followers
-   * @param catchUpBytesMax bytes of heap that stay so at most, and never more than a quarter of the
-   *     log
-   * @param logBytesMax bytes of heap that the log may take; a snapshot is due at half of it
+   * @param snapshotEntries number of applied entries between two snapshots
+   * @param growthBytesMax a snapshot also waits until the log has grown by the last snapshot's
+   *     size, or by this many bytes if that is less
+   * @param catchUpEntries number of entries before a snapshot that are retained for slow followers
+   * @param catchUpBytesMax limit on the heap size of those entries; at most a quarter of {@code
+   *     logBytesMax} is used
+   * @param logBytesMax limit on the heap size of the log; a snapshot is due at half of it
    */
   public record Compaction(
       int snapshotEntries,

@@ -9,21 +9,24 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Linearizable reads of this member from their arrival to the moment at which its tree may serve
- * them: first they wait for the leader's word on an index, then until that index is applied here.
+ * Holds this member's linearizable reads until its tree may serve them. A read first waits for the
+ * leader to confirm a read index, and then until that index is applied locally.
  *
- * <p>The leader is asked with a number, once for all reads that came since the last question. Its
- * answer is good for all that were registered before; so what got lost is made up for by any later
- * question, and asking again does no harm.
+ * <p>One numbered ReadIndex request covers all reads that arrived since the previous one. Its
+ * response is valid for every read registered before the request. So any later request makes up for
+ * a lost one, and retrying is harmless.
  *
- * @param <R> whom to answer
+ * @param <R> the handle through which the caller responds to a client
  */
 public final class ReadBarrier<R> {
-  /** Of its number, for those of one boot: 10,000 questions a second for three years. */
+  /**
+   * Low bits of a request number, which count within one boot: enough for 10,000 requests a second
+   * for three years.
+   */
   private static final int QUESTION_BITS = 40;
 
   /**
-   * @param question the first that covers it
+   * @param question number of the first ReadIndex request that covers this read
    */
   private record Waiting<R>(R reply, long deadlineNanos, long question) {}
 
@@ -37,8 +40,8 @@ public final class ReadBarrier<R> {
   private long applied;
 
   /**
-   * @param boot higher at each start, and so are the numbers of all questions: the leader may still
-   *     answer one of an earlier life, which covers nothing here
+   * @param boot the start counter, which forms the high bits of request numbers. A late response to
+   *     a request of an earlier boot therefore covers no read of this one
    */
   public ReadBarrier(long boot, long applied) {
     this.nextQuestion = boot << QUESTION_BITS;
@@ -50,7 +53,7 @@ public final class ReadBarrier<R> {
     due = true;
   }
 
-  /** What to step the core with now. */
+  /** Returns the next ReadIndex request for the core, if one is due and a leader is known. */
   public Optional<Input> question() {
     if (!due || !leaderKnown) {
       return Optional.empty();
@@ -59,7 +62,7 @@ public final class ReadBarrier<R> {
     return Optional.of(new Input.ReadIndex(nextQuestion++));
   }
 
-  /** Asks again if something waits for an answer; call it now and then. */
+  /** Schedules another request if a read still waits for its index. Call it periodically. */
   public void retry() {
     due = !unanswered.isEmpty();
   }
@@ -75,12 +78,12 @@ public final class ReadBarrier<R> {
     }
   }
 
-  /** Everything up to {@code index} is applied. */
+  /** Records that all entries up to {@code index} are applied. */
   public void applied(long index) {
     applied = Math.max(applied, index);
   }
 
-  /** Reads that the applied tree may serve now. */
+  /** Removes and returns the reads that the applied tree may serve now. */
   public List<R> ready() {
     List<R> ready = new ArrayList<>();
     while (!confirmed.isEmpty() && confirmed.peek().index() <= applied) {
@@ -89,12 +92,15 @@ public final class ReadBarrier<R> {
     return ready;
   }
 
-  /** Gives up reads that wait for entries behind {@code index}, for none are taken any more. */
+  /**
+   * Removes and returns the reads that wait for entries after {@code index}. Used when this member
+   * accepts no more entries.
+   */
   public List<R> giveUpBehind(long index) {
     return takeConfirmed(read -> read.index() > index);
   }
 
-  /** Gives up reads whose deadline has passed. */
+  /** Removes and returns the reads whose deadline has passed. */
   public List<R> expire(long nowNanos) {
     Predicate<Waiting<R>> late = read -> nowNanos - read.deadlineNanos() >= 0;
     List<R> over = takeConfirmed(read -> late.test(read.read()));
@@ -108,7 +114,7 @@ public final class ReadBarrier<R> {
     return over;
   }
 
-  /** Gives up all reads, because this member stops. */
+  /** Removes and returns all reads, because this member is stopping. */
   public List<R> abandon() {
     List<R> all = takeConfirmed(_ -> true);
     unanswered.forEach(read -> all.add(read.reply()));

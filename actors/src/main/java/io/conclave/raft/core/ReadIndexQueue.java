@@ -7,16 +7,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Questions for an index that wait until a majority has confirmed that this leader still leads. Of
- * each member only the newest counts, since its answer is good for all before. One round of
- * heartbeats is under way at a time; all questions that arrive meanwhile share the next one,
- * because only a round begun after a question arrived proves anything for it (§8, thesis §6.4).
+ * The leader's queue of ReadIndex requests, which wait until a majority has confirmed that it still
+ * leads. Only the newest request of each member is kept, since its response covers all earlier
+ * ones. One heartbeat round is in progress at a time. Requests that arrive meanwhile share the next
+ * one, because only a round that began after a request arrived can confirm it (§8, thesis §6.4).
  */
 final class ReadIndexQueue {
   /**
    * A confirmed round.
    *
-   * @param questions by the member that asked
+   * @param questions the newest request number of each requesting member
    */
   record Confirmed(Map<MemberId, Long> questions, long index) {}
 
@@ -46,8 +46,9 @@ final class ReadIndexQueue {
   /**
    * Begins a round.
    *
-   * @param withReads false while the leader has committed nothing of its own term
-   * @param commit what its reads will have to see
+   * @param withReads whether the round covers the waiting requests; false while the leader has
+   *     committed no entry of its own term
+   * @param commit the current commit index, which becomes the read index of the round
    */
   void begin(boolean withReads, long commit) {
     require(!isUnderWay(), "round %d is under way", newest);
@@ -60,7 +61,10 @@ final class ReadIndexQueue {
     }
   }
 
-  /** A majority has answered {@code round} or a later one. */
+  /**
+   * Completes the round in progress if {@code round}, which a majority has acknowledged, has
+   * reached it.
+   */
   Optional<Confirmed> confirm(long round) {
     if (!isUnderWay() || round < newest) {
       return Optional.empty();

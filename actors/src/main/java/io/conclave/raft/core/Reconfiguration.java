@@ -7,13 +7,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Changes of the configuration by its leader, one server at a time (thesis §4.1). The next one has
- * to wait until the one before is committed and the leader has committed an entry of its own term:
- * without the latter, two leaders could each change a different old configuration by one and have
- * majorities that don't meet (Ongaro's correction of 2015).
+ * Makes the leader's configuration changes, one server at a time (thesis §4.1), and promotes
+ * learners. A change has to wait until the previous one is committed and the leader has committed
+ * an entry of its own term. Without the second condition, two leaders could each change a different
+ * old configuration by one server and have disjoint majorities (Ongaro's correction of 2015).
  */
 final class Reconfiguration {
-  /** How far a learner had to come when its present round began, and how long that takes. */
+  /**
+   * A learner's current catch-up round: the index to reach, the ticks spent, and whether it kept up
+   * in time.
+   */
   private static final class CatchUp {
     long target;
     int ticks;
@@ -37,14 +40,14 @@ final class Reconfiguration {
     return member.membership().refusal(change);
   }
 
-  /** The change before is committed, and so is something of this term. */
+  /** Whether the previous change and an entry of this term are committed. */
   private boolean mayChange() {
     long commit = member.log.commit();
     return member.configurations.inForceSince() <= commit
         && member.log.termAt(commit) == member.term();
   }
 
-  /** Appends the change, which nothing refuses; it is in force from now on. */
+  /** Appends a change that has passed {@link #refusal}. It is in force from now on. */
   void append(RequestId id, Change change) {
     Membership next = member.membership().after(change);
     LogEntry entry = member.appendOwn(id, new Payload.Reconfigure(next, change));
@@ -52,8 +55,9 @@ final class Reconfiguration {
   }
 
   /**
-   * Measures how learners keep up, and promotes one that runs, has published itself, and reached
-   * within an election timeout what was committed when its round began (thesis §4.2.1).
+   * Measures how learners keep up. Promotes one that is active, has published its attributes, and
+   * reached within an election timeout the commit index from the start of its round (thesis
+   * §4.2.1).
    */
   void tick(int ticksPassed) {
     learners.keySet().retainAll(member.membership().learners());

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a member finds on its disk when it starts.
+ * The Raft state that a member reads from its disk when it starts.
  *
- * @param snapshot the tree that the key space starts from, or empty for none
- * @param before position in front of {@code entries}; at or below the snapshot
- * @param entries contiguous; reach at least to the snapshot, or are empty
- * @param clusterTime in milliseconds, if something beside the log tells of a later one: the first
- *     release noted it there, and wrote nothing to the log while no client did
+ * @param snapshot the snapshot that the key space starts from, or empty for none
+ * @param before position of the entry that precedes {@code entries}; at or below the snapshot
+ * @param entries the log; contiguous, and either empty or reaching at least to the snapshot
+ * @param clusterTime cluster time stored outside the log, in milliseconds, or 0. The first release
+ *     stored it there, and wrote nothing to the log while clients were idle
  */
 public record RecoveredState(
     HardState hardState,
@@ -20,7 +20,7 @@ public record RecoveredState(
     LogPosition before,
     List<LogEntry> entries,
     long clusterTime) {
-  /** Of a member that joins an existing cluster. */
+  /** The empty state of a member that joins an existing cluster. */
   public static final RecoveredState NOTHING =
       new RecoveredState(HardState.INITIAL, Optional.empty(), LogPosition.ORIGIN, List.of());
 
@@ -48,12 +48,15 @@ public record RecoveredState(
     this(hardState, snapshot, before, entries, 0);
   }
 
-  /** The same, with what is noted beside the log. */
+  /** Returns a copy with the cluster time that is stored outside the log. */
   public RecoveredState with(long notedClusterTime) {
     return new RecoveredState(hardState, snapshot, before, entries, notedClusterTime);
   }
 
-  /** Of two logs, the one with the higher position is newer, as in elections. */
+  /**
+   * Position of the last entry. Of two logs, the one with the higher position is newer, as in
+   * elections.
+   */
   public LogPosition newest() {
     return entries.isEmpty() ? before : entries.getLast().position();
   }
@@ -63,12 +66,12 @@ public record RecoveredState(
     return snapshot.map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
   }
 
-  /** The configuration that the log leads to. */
+  /** The configuration in force at the end of the log. */
   public Membership membership() {
     return new Configurations(this).inForce();
   }
 
-  /** Of the cluster's first entry; 0 for a joiner that has no log yet. */
+  /** Hash of the cluster's bootstrap entry; 0 for a joiner that has no log yet. */
   long bootstrapHash() {
     return snapshot
         .map(SnapshotMeta::bootstrapHash)

@@ -1,13 +1,13 @@
 package io.conclave.raft.core;
 
 /**
- * Why a proposal, a membership change or a read was not taken. Travels between members by its
- * ordinal: append only, never renumber.
+ * Why a proposal, a membership change or a read was refused. It is sent between members as its
+ * ordinal, so only append constants and never reorder them.
  */
 public enum Refusal {
   /** This member is not the leader of the term that the proposal names. */
   NOT_LEADER(Refusal.TIMED_OUT, true),
-  /** The leader is handing over and takes nothing new (thesis §3.10). */
+  /** The leader is transferring leadership and accepts no proposals (thesis §3.10). */
   TRANSFERRING(Refusal.TIMED_OUT, true),
   /** Too much is waiting to be committed. */
   OVERLOADED("too many requests", false),
@@ -23,13 +23,13 @@ public enum Refusal {
   MEMBER_REMOVED("membership: ID removed", false),
   /** Another member has one of these peer URLs. */
   PEER_URL_EXISTS("membership: peerURL exists", false),
-  /** The only voter stays (divergence 26). */
+  /** The only voter can't be removed (divergence 26). */
   LAST_VOTER(Refusal.TOO_FEW_MEMBERS, false),
   /** Fewer reachable voters than a quorum would be left. */
   QUORUM_LOST(Refusal.TOO_FEW_MEMBERS, false),
-  /** There are as many members as a cluster may have. */
+  /** The cluster already has the maximum number of members. */
   TOO_MANY_MEMBERS("too many members", false),
-  /** The log has no room in memory until a snapshot is saved; only told by a member to itself. */
+  /** The in-memory log is full until a snapshot is saved. Never sent to another member. */
   LOG_FULL(Refusal.TIMED_OUT, true);
 
   static final String TIMED_OUT = "etcdserver: request timed out";
@@ -44,12 +44,12 @@ public enum Refusal {
     this.passes = passes;
   }
 
-  /** For whom the proposal was, in etcd's words where it has some (spec v2-keys §19). */
+  /** The error text for the client, in etcd's words where etcd has them (spec v2-keys §19). */
   public String cause() {
     return cause;
   }
 
-  /** Whether it is worth trying again. */
+  /** Whether the refusal is temporary, so that the proposal should be retried. */
   boolean passes() {
     return passes;
   }

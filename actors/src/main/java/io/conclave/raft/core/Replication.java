@@ -10,15 +10,23 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** A leader's peers: what each has, and what it is sent next (§5.3). */
+/**
+ * The leader's side of log replication (§5.3): keeps the {@link Progress} of each peer, and sends
+ * it entries, heartbeats and snapshot offers.
+ */
 final class Replication {
-  /** Bytes on their way to all peers together, at most, in multiples of what one peer may have. */
+  /**
+   * Limit on the bytes in flight to all peers together, as a multiple of the limit for one peer.
+   */
   private static final int FULL_PEERS_MAX = 4;
 
   private final MemberState member;
   private final TreeMap<MemberId, Progress> peers = new TreeMap<>();
 
-  /** The first voters that confirmed the last round, enough for a majority; empty to ask all. */
+  /**
+   * The voters that confirmed the last round first, enough for a majority. If empty, the next round
+   * goes to all peers.
+   */
   private List<MemberId> quickest = List.of();
 
   Replication(MemberState member) {
@@ -34,12 +42,15 @@ final class Replication {
     return Optional.ofNullable(peers.get(peer));
   }
 
-  /** Another configuration is in force, by the entry at {@code index}. */
+  /**
+   * Adds new peers and marks removed ones, after the entry at {@code index} changed the
+   * configuration.
+   */
   void configure(Membership membership, long index) {
     quickest = List.of();
     for (MemberId id : membership.members().keySet()) {
       if (!id.equals(member.self)) {
-        // A new leader, and a new peer, gets one interval before silence counts against it.
+        // A peer starts as active, so it has one check-quorum interval to respond.
         peers.computeIfAbsent(
             id, peer -> new Progress(member.inflight(peer), member.log.lastIndex() + 1, true));
       }
@@ -52,18 +63,20 @@ final class Replication {
         });
   }
 
-  /** Lets go of removed peers that know it or had the time to. */
+  /** Drops removed peers that were sent their removal, or whose time for that has run out. */
   void tick() {
     int ticksMax = member.options.timing().electionTicks();
     peers.values().removeIf(progress -> progress.isOver(member.log.commit(), ticksMax));
   }
 
-  /** Voters, this member included if it is one, that were heard of since the last quorum check. */
+  /**
+   * Number of voters that were active since the last quorum check, including this member if it
+   * votes.
+   */
   long activeVoters() {
     return member.membership().voters().stream().filter(this::isActive).count();
   }
 
-  /** A heartbeat interval is over. */
   void endHeartbeatInterval() {
     peers.values().forEach(Progress::endHeartbeatInterval);
   }
@@ -86,7 +99,10 @@ final class Replication {
                 : of(id).map(Progress::match).orElse(0L));
   }
 
-  /** The newest round that a majority has answered; this member always has. */
+  /**
+   * The newest round that a majority has acknowledged. This member counts as having acknowledged
+   * {@code newest}.
+   */
   long majorityRound(long newest) {
     return Quorum.reachedByMajority(
         member.membership().voters(),
@@ -99,7 +115,7 @@ final class Replication {
         == 1;
   }
 
-  /** A majority has just confirmed {@code round}. */
+  /** Remembers the voters that have just formed the majority for {@code round}. */
   void confirmed(long round) {
     quickest =
         peers.keySet().stream()
@@ -108,8 +124,8 @@ final class Replication {
   }
 
   /**
-   * Asks as few as can confirm the round. If one of them is gone, the next heartbeat asks
-   * everybody.
+   * Sends the heartbeat of a round to as few voters as can confirm it. If one of them is down, the
+   * next regular heartbeat goes to all peers.
    */
   void askQuickest(long round) {
     if (quickest.isEmpty()) {
@@ -129,7 +145,7 @@ final class Replication {
     member.send(id, new Heartbeat(member.term(), round, commit));
   }
 
-  /** What a heartbeat may tell: nothing beyond what the peer is known to have. */
+  /** The commit index for a heartbeat, capped at the peer's match index. */
   private long knownCommit(Progress progress) {
     return Math.min(progress.match(), member.log.commit());
   }
@@ -157,7 +173,10 @@ final class Replication {
     }
   }
 
-  /** Bytes that may follow those on their way: one message's at least, whatever others hold up. */
+  /**
+   * Returns how many more bytes may be sent to a peer. Each peer may have one full message in
+   * flight, however much is in flight to the others.
+   */
   private long room(Inflight inflight) {
     RaftOptions.Batching limits = member.options.batching();
     if (inflight.messages() >= limits.peerMessagesMax()) {
@@ -170,9 +189,9 @@ final class Replication {
   }
 
   /**
-   * The entries that may leave now. One that is larger than the room waits until it has the way for
-   * itself; then it may go, whatever the others have on their way, or a peer that stands still
-   * could hold up all.
+   * Returns the entries that may be sent now. An entry larger than {@code room} waits until nothing
+   * else is in flight to this peer. It is then sent regardless of the other peers, because
+   * otherwise one stalled peer could block all.
    */
   private List<LogEntry> next(Progress progress, long room) {
     boolean alone = progress.inflight().bytes() == 0;
@@ -189,7 +208,7 @@ final class Replication {
     return alone || RaftLog.sizeOf(entries.getFirst()) <= room ? entries : List.of();
   }
 
-  /** What the peer needs next is compacted away, so that it can't even be asked about it. */
+  /** Whether the peer's next entry has been compacted, so that the peer can't even be probed. */
   private boolean isBehindLog(Progress progress) {
     return progress.next() <= member.log.before().index();
   }
@@ -209,8 +228,8 @@ final class Replication {
   }
 
   /**
-   * Repeats each offer until the peer has what it needs: the same, so that a slow peer comes to an
-   * end, unless that is of no use any more.
+   * Repeats each pending snapshot offer. It offers the same snapshot, so that a slow peer can
+   * finish, unless the entries after that snapshot have been compacted.
    */
   void offerAgain() {
     peers.forEach(
@@ -222,7 +241,10 @@ final class Replication {
         });
   }
 
-  /** The lowest index that a peer in transfer will need, within what may be kept for it. */
+  /**
+   * Lowest index that a peer will need after its snapshot transfer; {@code Long.MAX_VALUE} if there
+   * is no transfer.
+   */
   long firstNeeded() {
     long needed = Long.MAX_VALUE;
     for (Progress progress : peers.values()) {
@@ -234,8 +256,9 @@ final class Replication {
   }
 
   /**
-   * Asks a peer what became of all that was sent to it, be it a snapshot. The question travels
-   * behind that, so the answer is evidence; until it comes nothing is repeated.
+   * Probes a peer with an empty AppendEntries, to learn whether the entries or the snapshot sent to
+   * it arrived. The probe follows the earlier messages, so its response is conclusive. Nothing is
+   * resent until then.
    */
   void ask(MemberId id, Progress progress) {
     if (!isBehindLog(progress)) {
@@ -246,12 +269,14 @@ final class Replication {
   void rejected(Progress progress, AppendEntriesRejected rejection) {
     LogPosition hint = rejection.hint();
     LogPosition agreed = member.log.latestWithTermAtMost(hint.index(), hint.term());
-    boolean compacted = agreed.term() > hint.term(); // they agree before it, who knows where
+    boolean compacted = agreed.term() > hint.term(); // they match in the compacted part
     long index = compacted ? agreed.index() - 1 : agreed.index();
     progress.rejected(rejection.number(), Math.min(index, hint.index()));
   }
 
-  /** The voter with the longest log among those heard of lately, to take over. */
+  /**
+   * Returns the recently active voter with the highest match index, as the target of a transfer.
+   */
   Optional<MemberId> bestSuccessor(Set<MemberId> excluded) {
     return peers.entrySet().stream()
         .filter(peer -> member.membership().isVoter(peer.getKey()))

@@ -1,9 +1,9 @@
 package io.conclave.raft.core;
 
-/** What a member currently does for its cluster (§5.1; pre-candidate: thesis §9.6). */
+/** The Raft role of a member (§5.1; pre-candidate: thesis §9.6). */
 public enum Role {
   FOLLOWER,
-  /** Asks whether it could win an election, without disturbing anybody's term. */
+  /** Checks whether it could win an election, without raising any member's term. */
   PRE_CANDIDATE,
   CANDIDATE,
   LEADER

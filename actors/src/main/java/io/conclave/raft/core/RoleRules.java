@@ -2,7 +2,10 @@ package io.conclave.raft.core;
 
 import java.util.List;
 
-/** What a role does with each input; messages are of the member's own term by then. */
+/**
+ * The behaviour of one Raft role. {@link RaftCore} handles terms first, so the messages that reach
+ * a role are of the member's current term, except for granted pre-votes.
+ */
 abstract sealed class RoleRules permits Follower, Candidate, Leader {
   final MemberState member;
 
@@ -12,35 +15,35 @@ abstract sealed class RoleRules permits Follower, Candidate, Leader {
 
   abstract Role role();
 
-  /** Called once the role is entered, so that it may leave it again at once. */
+  /** Called after the role has been entered, so it may switch to another role at once. */
   void begin() {}
 
   abstract void tick();
 
   abstract void receive(MemberId from, RaftMessage message);
 
-  /** Whether a leader, or this member as one, is alive, so that elections are refused (§6). */
+  /** Whether this member leads or has a live leader, and therefore refuses elections (§6). */
   abstract boolean protectsLeader();
 
-  /** An attempt meant for the leader of this term. */
+  /** Handles a proposal for the leader of the current term. */
   abstract void propose(Proposal proposal);
 
-  /** Asks for an index; who knows no leader lets it be, for it is asked again. */
+  /** Requests a read index. Does nothing if no leader is known, because the caller retries. */
   void read(long question) {}
 
   void transferLeadership(MemberId target) {}
 
   void suspectLeader() {}
 
-  /** This member gave its vote to another. */
+  /** Called when this member has granted its vote to another. */
   void voted() {}
 
-  /** The lowest index that somebody still needs from the log. */
+  /** Lowest index that a peer still needs from the log. */
   long firstNeeded() {
     return Long.MAX_VALUE;
   }
 
-  /** What a leader knows of its peers, by id. */
+  /** The replication progress of each peer, ordered by id; empty except for a leader. */
   List<PeerProgress> peers() {
     return List.of();
   }
@@ -51,15 +54,15 @@ abstract sealed class RoleRules permits Follower, Candidate, Leader {
 
   void diskSpaceChanged() {}
 
-  /** The one that would make the log shorter. */
+  /** Called when saving a snapshot failed, so that the log was not compacted. */
   void snapshotFailed() {}
 
-  /** More of the log is durable here. */
+  /** Called when more of the log has become durable. */
   void persisted() {}
 
-  /** The last moment to send before effects are handed out. */
+  /** Emits batched messages. Called just before the effects are drained. */
   void flush() {}
 
-  /** The role ends. */
+  /** Called when the member leaves this role. */
   void leave() {}
 }

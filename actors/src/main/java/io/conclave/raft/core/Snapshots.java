@@ -5,13 +5,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * When to take a snapshot, what the log keeps behind it, and how a received one is installed.
+ * Decides when to take a snapshot and how far to compact the log, and installs snapshots received
+ * from other members.
  *
- * <p>What a follower needs next stays in the log while a snapshot travels to it, but not while it
- * installs it. With a large tree and many writes it may need another one.
+ * <p>The entries that a follower needs next are retained while a snapshot is transferred to it, but
+ * not while it installs the snapshot. With a large tree and many writes it may therefore need
+ * another one.
  */
 final class Snapshots {
-  /** Between two attempts, in election timeouts. */
+  /** Delay before a failed snapshot is retried, in election timeouts. */
   private static final int RETRY_ELECTION_TIMEOUTS = 5;
 
   private final MemberState member;
@@ -23,7 +25,10 @@ final class Snapshots {
   private boolean taking;
   private int ticksUntilRetry;
 
-  /** Took the place of the log. The tree follows when the journal has it. */
+  /**
+   * A received snapshot that has replaced the log. The tree is replaced once the journal has
+   * recorded it.
+   */
   private Optional<SnapshotMeta> installing = Optional.empty();
 
   Snapshots(MemberState member, RecoveredState recovered) {
@@ -40,7 +45,7 @@ final class Snapshots {
     return bootstrapHash;
   }
 
-  /** These entries were handed out to be applied. */
+  /** Counts entries that were submitted to the key space toward the next snapshot. */
   void applying(List<LogEntry> entries) {
     for (LogEntry entry : entries) {
       bytesSince += RaftLog.sizeOf(entry);
@@ -51,7 +56,7 @@ final class Snapshots {
     }
   }
 
-  /** Asks for a snapshot once enough was applied since the last one. */
+  /** Requests a snapshot if enough was applied since the last one. */
   void takeIfDue() {
     if (isDue() && !taking) {
       taking = true;
@@ -60,8 +65,9 @@ final class Snapshots {
   }
 
   /**
-   * By entries, as etcd, but a large tree is not written over and over for a few small ones; or by
-   * memory, and then for the log's sake, whatever it costs.
+   * Whether a snapshot is due. As in etcd, it is due after a number of entries, but the log must
+   * also have grown enough that a large tree is not rewritten for a few small entries. It is also
+   * due, whatever it costs, when the log uses too much memory.
    */
   private boolean isDue() {
     RaftOptions.Compaction options = member.options.compaction();
@@ -81,7 +87,10 @@ final class Snapshots {
     return member.log.heapBytes() >= member.options.compaction().logBytesMax();
   }
 
-  /** After a failure time must pass, since nothing may be applied before the next attempt. */
+  /**
+   * Counts down to the retry of a failed snapshot. The retry goes by time, since no further entry
+   * may be applied until then.
+   */
   void tick() {
     if (ticksUntilRetry > 0 && member.diskHasSpace && --ticksUntilRetry == 0) {
       takeIfDue();
@@ -89,11 +98,11 @@ final class Snapshots {
   }
 
   /**
-   * If the log takes as much memory as it may, what is only kept for slow followers goes, since a
-   * snapshot serves them, too; and a snapshot is asked for here as well: of a full log perhaps
-   * nothing more is applied.
+   * Frees memory if the log has reached its limit. Drops the entries retained for slow followers,
+   * which can use a snapshot instead. Also requests a snapshot if one is due, because a full log
+   * may apply no further entry that would trigger it.
    *
-   * @return whether it is full still
+   * @return whether the log is still full
    */
   boolean compactIfFull() {
     if (!isOverLimit()) {
@@ -105,9 +114,9 @@ final class Snapshots {
   }
 
   /**
-   * Whether a follower has to let a full log become shorter before it takes more. Without anything
-   * in it that is applied it never would: then what the leader sends is what commits the rest, and
-   * the leader's own limit bounds it.
+   * Whether a follower must wait for compaction before it accepts more entries. It does not wait if
+   * the log has no applied entries, because then nothing can be compacted: the leader's messages
+   * are needed to commit the rest, and the leader's own limit bounds them.
    */
   boolean mustFollowerWait() {
     return compactIfFull() && member.log.applied() > member.log.before().index();
@@ -125,12 +134,12 @@ final class Snapshots {
             member.log.stampAt(index)));
   }
 
-  /** The lowest index that stays behind a snapshot at {@code index}, for slow followers. */
+  /** Lowest index that is retained for slow followers after a snapshot at {@code index}. */
   long firstKept(long index) {
     return firstKept(index, index - member.options.compaction().catchUpEntries() + 1);
   }
 
-  /** The lowest index from {@code wanted} on that the limit in bytes allows to keep. */
+  /** Lowest index, not below {@code wanted}, that can be retained within the byte limit. */
   private long firstKept(long index, long wanted) {
     long lowest = Math.max(member.log.firstIndex(), wanted);
     long bytesMax = catchUpBytesMax();
@@ -166,7 +175,7 @@ final class Snapshots {
       long first = firstKept(index, Math.min(wanted, member.rules().firstNeeded()));
       compactTo(Math.min(first - 1, member.log.applied()));
     }
-    takeIfDue(); // perhaps enough came while it was written
+    takeIfDue(); // more entries may have been applied meanwhile
   }
 
   private void compactTo(long index) {
@@ -181,9 +190,8 @@ final class Snapshots {
   }
 
   /**
-   * A snapshot from another member is here, and no other until its tree is installed or dropped.
-   * Who asks for votes meanwhile follows again, since he may lack it; only a leader has no use for
-   * it.
+   * Installs or drops a snapshot from another member. The next one may arrive only after that has
+   * finished. A candidate that installs it becomes a follower again. A leader always drops it.
    */
   void received(SnapshotMeta meta, long sizeBytes) {
     Require.require(installing.isEmpty(), "%s came while %s waits", meta, installing);
@@ -221,7 +229,9 @@ final class Snapshots {
     }
   }
 
-  /** Lets the tree change as soon as no crash can bring back the log before. */
+  /**
+   * Emits the installation of the received tree once a crash can no longer bring back the old log.
+   */
   void flush() {
     if (installing.isPresent() && installing.get().position().index() <= member.log.persisted()) {
       member.emit(new Effect.InstallSnapshot(installing.get()));

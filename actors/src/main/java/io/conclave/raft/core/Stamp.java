@@ -3,12 +3,12 @@ package io.conclave.raft.core;
 import static io.conclave.raft.core.Require.require;
 
 /**
- * The time an entry carries, set by the leader that appended it.
+ * The time that an entry carries, set by the leader that appended it.
  *
  * @param clusterTime milliseconds since the cluster's first entry during which it had a leader;
  *     never decreases along the log. Deadlines of TTLs are cluster times.
- * @param wallOffset milliseconds to add to a cluster time for the Unix time of the leader's wall
- *     clock; only shown to people, never decides anything
+ * @param wallOffset milliseconds to add to a cluster time to get the Unix time on the leader's wall
+ *     clock; used only for display
  */
 public record Stamp(long clusterTime, long wallOffset) {
   public static final Stamp ZERO = new Stamp(0, 0);

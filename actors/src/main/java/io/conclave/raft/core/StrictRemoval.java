@@ -5,15 +5,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A removal under the strict check: held until a quorum of the voters that would stay was heard of
- * after it had come, so that nobody counts who died shortly before. Who is silent for an election
- * timeout counts as gone.
+ * Implements the strict reconfiguration check for removals. The removal of a voter is held until a
+ * quorum of the remaining voters has responded after the request arrived, so that a member that
+ * died shortly before is not counted. A member that does not respond within an election timeout
+ * counts as down.
  */
 final class StrictRemoval {
   /**
-   * A change of the configuration that somebody asked the leader for.
+   * A configuration change that was proposed to the leader.
    *
-   * @param from the leader itself, or the member that forwarded it and is told if it is refused
+   * @param from the leader itself, or the member that forwarded the change and is notified of a
+   *     refusal
    */
   record Request(RequestId id, MemberId from, Membership.Change change) {}
 
@@ -30,7 +32,7 @@ final class StrictRemoval {
     return held.isPresent();
   }
 
-  /** Any change; those that take no vote away are ready at once. */
+  /** Holds a change of any kind. Changes that remove no voter are ready at once. */
   void hold(Request request) {
     held = Optional.of(request);
     ticks = 0;
@@ -44,12 +46,12 @@ final class StrictRemoval {
     }
   }
 
-  /** What is held, once enough were heard of; then it is held no more. */
+  /** Removes and returns the held change if enough voters have responded. */
   Optional<Request> takeReady() {
     return take(held.filter(this::leavesQuorum));
   }
 
-  /** What is held, once it has waited in vain; then it is held no more. */
+  /** Removes and returns the held change if it has waited for more than an election timeout. */
   Optional<Request> takeExpired(int ticksPassed) {
     ticks += ticksPassed;
     return take(held.filter(removal -> ticks > member.options.timing().electionTicks()));

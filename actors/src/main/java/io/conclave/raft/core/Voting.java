@@ -6,14 +6,14 @@ import io.conclave.raft.core.RaftMessage.RequestVote;
 import io.conclave.raft.core.RaftMessage.RequestVoteResponse;
 
 /**
- * How any member answers those who want to lead. Also a learner answers, and also candidates that
- * are outside its configuration: its configuration may be the one that is out of date (thesis
+ * Handles pre-vote and vote requests, in every role. Learners vote too, and candidates outside the
+ * member's configuration get a response, because that configuration may be out of date (thesis
  * §4.2.2).
  */
 final class Voting {
   private Voting() {}
 
-  /** Changes nothing here, so it is answered at once (thesis §9.6). */
+  /** Responds to a pre-vote at once, since it changes no durable state (thesis §9.6). */
   static void onPreVote(MemberState member, MemberId from, PreVote request) {
     boolean granted =
         request.term() > member.term()
@@ -24,8 +24,9 @@ final class Voting {
   }
 
   /**
-   * Whether a vote request may be looked at at all. While a leader is alive nobody is elected
-   * against it, and terms stay as they are, unless it asked for that itself (§6, thesis §4.2.3).
+   * Whether a vote request is processed at all. While a leader is alive, requests of a later term
+   * are ignored and don't raise the term, unless the leader requested the election (§6, thesis
+   * §4.2.3).
    */
   static boolean isHeard(MemberState member, RequestVote request) {
     return request.transfer()
@@ -33,7 +34,10 @@ final class Voting {
         || !member.rules().protectsLeader();
   }
 
-  /** One vote a term, for a log at least as up to date as one's own (§5.2, §5.4.1). */
+  /**
+   * Grants at most one vote per term, to a candidate whose log is at least as up to date (§5.2,
+   * §5.4.1).
+   */
   static void onRequestVote(MemberState member, MemberId from, RequestVote request) {
     boolean free = member.vote().isNone() && member.leader().isNone();
     boolean granted = (free || member.vote().equals(from)) && member.log.isUpToDate(request.last());

@@ -16,10 +16,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Whom this member greets, whom it believes and what it answers (architecture, "Peers"). A greeting
- * counts once everything known of its sender is on disk, and is answered only then.
+ * Runs the handshakes with other members: which peers to greet, which boot of each to trust, and
+ * how to respond (architecture, "Peers"). A greeting takes effect, and gets its response, only
+ * after everything known about its sender is on disk.
  *
- * <p>Decides without sending, saving or waiting: all of that is {@link Effects}. Not thread-safe.
+ * <p>This class only makes decisions. Sending and saving are left to its {@link Effects}, and it
+ * never blocks. Not thread-safe.
  */
 public final class Acquaintances {
   private final PeerDirectory directory;
@@ -30,46 +32,55 @@ public final class Acquaintances {
   private Set<MemberId> removed = Set.of();
   private Introduction introduction;
 
-  /** Greetings accepted and not answered yet; the latest of each member. */
+  /**
+   * The latest accepted {@code Greeting} or {@code Welcome} of each member, waiting for the pins to
+   * be saved.
+   */
   private final Map<MemberId, PeerEnvelope> unanswered = new LinkedHashMap<>();
 
-  /** The pins differ from what was handed out to be saved last. */
+  /** Whether the pins have changed since the last save began. */
   private boolean unsaved;
 
   private boolean saving;
 
-  /** Saving failed; the next tick tries again. */
+  /** Whether the last save failed. The next tick retries it. */
   private boolean retrying;
 
-  /** What has to be done for it. */
+  /** The I/O that the handshakes need. */
   public interface Effects {
-    /** Sends a greeting, or its answer, to whoever is at {@code address}. */
+    /** Sends a greeting, or the response to one, to the process at {@code address}. */
     void send(String address, Boot receiver, PeerMessage message);
 
-    /** Ends the connections to whoever is at {@code address}; the next message makes new ones. */
+    /** Closes the connections to {@code address}. The next message opens new ones. */
     void reconnect(String address);
 
-    /** Makes {@code pins} durable; {@link Acquaintances#saved} must follow. One at a time. */
+    /**
+     * Makes {@code pins} durable, and then calls {@link Acquaintances#saved}. Only one save runs at
+     * a time.
+     */
     void save(Pins pins);
 
-    /** The way to a boot that is believed from now on; takes each envelope on its lane. */
+    /**
+     * Connects to a boot that is trusted from now on. Returns the function that sends an envelope
+     * to it on a lane.
+     */
     BiConsumer<PeerLane, PeerEnvelope> connect(MemberId member, Boot boot, String address);
 
-    /** A greeting was refused. */
+    /** Reports that this member refused a greeting from {@code peer}. */
     void refused(MemberId peer, IdentityRefusal why, String text);
 
     /**
-     * A peer refuses this very boot.
+     * Reports that {@code peer} refused the current boot of this member.
      *
-     * @param ends the process has to end
+     * @param ends whether the process has to exit
      */
     void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean ends);
   }
 
   /**
-   * @param recovered pins that were saved
-   * @param introduction of this boot
-   * @param met is told whenever another boot of a peer is believed
+   * @param recovered the pins that were saved last
+   * @param introduction the introduction of this boot
+   * @param met called whenever a new boot of a peer becomes trusted
    */
   public Acquaintances(
       PeerDirectory directory,
@@ -86,9 +97,9 @@ public final class Acquaintances {
   }
 
   /**
-   * Greetings and their answers; anything else is ignored.
+   * Handles greetings and their responses, and ignores other messages.
    *
-   * @param leader as far as it is known
+   * @param leader the current leader, as far as it is known
    */
   public void received(PeerEnvelope envelope, MemberId leader) {
     Optional<PeerContact> contact = Optional.ofNullable(contacts.get(envelope.origin().member()));
@@ -96,7 +107,7 @@ public final class Acquaintances {
       case Greeting(Introduction theirs) -> {
         contact.ifPresent(PeerContact::greeted);
         if (envelope.number() > 0 && envelope.receiver().equals(directory.origin().boot())) {
-          contact.ifPresent(this::reconnect); // it came on a lane
+          contact.ifPresent(this::reconnect); // a greeting on a lane requests a reconnect
         }
         introduced(envelope, theirs);
       }
@@ -135,7 +146,11 @@ public final class Acquaintances {
     }
   }
 
-  /** One that was forced to go on alone calls everybody removed; a leader knows better. */
+  /**
+   * Handles a refusal of this member. A member that was forced to form a new cluster considers all
+   * others removed, so a {@code REMOVED} does not end the process while a leader other than the
+   * sender is known.
+   */
   private void refusedBy(Origin origin, Refused refused, MemberId leader) {
     boolean current =
         refused.incarnation().equals(directory.origin().incarnation())
@@ -152,9 +167,9 @@ public final class Acquaintances {
   }
 
   /**
-   * The members changed.
+   * Updates the set of peers after a membership change.
    *
-   * @param inForce whom to greet
+   * @param inForce the current configuration, whose members are greeted
    * @param gone ids whose removal is committed
    */
   public void configured(Membership inForce, Set<MemberId> gone) {
@@ -180,14 +195,14 @@ public final class Acquaintances {
     unsaved = true;
   }
 
-  /** Finds out whether this peer is there. */
+  /** Sends a greeting to the next of the member's addresses. */
   public void greet(MemberId member) {
     Optional.ofNullable(contacts.get(member))
         .flatMap(PeerContact::nextAddress)
         .ifPresent(address -> effects.send(address, Boot.NONE, new Greeting(introduction)));
   }
 
-  /** A leader told what it knows. */
+  /** Merges what the leader's heartbeat reports about the members into the pins. */
   public void heard(List<KnownPeer> knownPeers) {
     for (KnownPeer told : knownPeers) {
       if (!removed.contains(told.member())) {
@@ -198,7 +213,10 @@ public final class Acquaintances {
     saveThenAnswer();
   }
 
-  /** A later boot was seen elsewhere, so the one known here is over, or a copy. */
+  /**
+   * Drops the link to a peer if another member has seen a later boot of it. The boot known here has
+   * then ended, or runs on a copy.
+   */
   private void disbelieve(KnownPeer told) {
     directory
         .peer(told.member())
@@ -210,12 +228,15 @@ public final class Acquaintances {
     return identity.pins().of(member).filter(pin -> pin.boot().equals(boot)).isPresent();
   }
 
-  /** As leader: {@code member} acknowledged, and the cluster committed, up to {@code index}. */
+  /**
+   * Records, on the leader, that {@code member} has acknowledged the log up to {@code index} and
+   * that this much is committed.
+   */
   public void committed(MemberId member, Boot boot, long index) {
     identity.committed(member, boot, index);
   }
 
-  /** The hash of the first entry is known, which a joiner gets to know some time. */
+  /** Sets the hash of the bootstrap entry, which a joining member learns only after its start. */
   public void joined(long bootstrapHash) {
     if (bootstrapHash == introduction.bootstrapHash()) {
       return;
@@ -226,8 +247,9 @@ public final class Acquaintances {
   }
 
   /**
-   * Greets whoever was silent since the last call, on new connections if that was in vain for some
-   * time; publishes what is known for heartbeats; tries again to save what could not be saved.
+   * Does the periodic work: retries a failed save, publishes the known peers for heartbeats, and
+   * greets each peer that was silent since the last call. If a peer has not responded for some
+   * time, it reconnects first.
    */
   public void tick() {
     if (retrying) {
@@ -250,7 +272,10 @@ public final class Acquaintances {
         });
   }
 
-  /** Each side gives signs of life on its connection for large messages and misses the other's. */
+  /**
+   * Sends a keepalive on the connection for large messages, and asks the peer to reconnect if its
+   * keepalives are missing.
+   */
   private void watchLarge(PeerLink peer, PeerContact contact, boolean silent) {
     peer.send(PeerLane.BULK, new Greeting(introduction));
     if (contact.lacksLarge(silent, peer.acceptedLarge())) {
@@ -272,7 +297,10 @@ public final class Acquaintances {
                     .ifPresent(p -> identity.durable(member, p.boot(), p.durableSeq())));
   }
 
-  /** Nobody is answered, or believed, before everything known of him is on disk. */
+  /**
+   * Saves the pins if they have changed, and otherwise completes the pending handshakes. No peer is
+   * trusted or gets a response before everything known about it is on disk.
+   */
   private void saveThenAnswer() {
     if (saving || retrying) {
       return;
@@ -287,7 +315,10 @@ public final class Acquaintances {
     effects.save(identity.pins());
   }
 
-  /** The pins that were handed out are durable, or may not be: nobody is answered before. */
+  /**
+   * Reports the result of {@link Effects#save}. Pending handshakes complete only after a successful
+   * save.
+   */
   public void saved(boolean durable) {
     saving = false;
     unsaved |= !durable;

@@ -12,18 +12,24 @@ import org.apache.pekko.remote.artery.Association;
 import org.apache.pekko.remote.artery.AssociationState;
 
 /**
- * Artery's connections to other members, which have no timeout: what is sent to a machine without
- * power waits until the kernel gives up, for 15 minutes. Nor does Artery ever take back a
- * quarantine as long as both processes run. Pekko has no public way to change either; {@code
- * PeerPostTest} tries this one.
+ * Resets Artery's connections to another member. They have no timeout: data sent to a machine
+ * without power waits until the kernel gives up, after 15 minutes. Artery also never lifts a
+ * quarantine while both processes run. Pekko has no public API to change either, so this class uses
+ * its internals; {@code PeerPostTest} checks that it works.
  */
 final class ArteryConnections {
-  /** Ends the connections that lead to a peer; the next message makes new ones. */
+  /**
+   * Artery's internal method that closes the connections to a peer. The next message opens new
+   * ones.
+   */
   private static final Method END = method("abortQuarantined");
 
   private ArteryConnections() {}
 
-  /** Begins anew with the peer at {@code address}, if there were connections to it. */
+  /**
+   * Lifts any quarantine of the peer at {@code address} and closes the connections to it, if there
+   * are any.
+   */
   static void renew(ActorSystem system, String address) {
     Address peer = AddressFromURIString.parse(PeerAddress.path(address, ""));
     var remote = (RemoteActorRefProvider) ((ExtendedActorSystem) system).provider();

@@ -3,13 +3,14 @@ package io.conclave.raft.peer;
 import static io.conclave.raft.core.Require.require;
 
 /**
- * One start of the Raft subtree: of the process, or again under supervision.
+ * Identifies one start of the Raft subtree: a start of the process, or a supervised restart.
  *
- * @param counter raised by one and synced before the first message of the boot; from 1
- * @param nonce random; the one in the request ids of this boot
+ * @param counter number of the start, from 1; incremented and synced before the boot's first
+ *     message
+ * @param nonce a random number, which is also used in the request ids of this boot
  */
 public record Boot(long counter, long nonce) {
-  /** Not known; the receiver of a greeting. */
+  /** An unknown boot, used as the receiver of a greeting. */
   public static final Boot NONE = new Boot(0, 0);
 
   public Boot {

@@ -14,8 +14,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Makes messages of what comes from all peers, whole or in pieces. The pieces of one come in their
- * order, or it is lost: of each peer one is unfinished at most. Not thread-safe.
+ * Reassembles Raft messages that peers have split into pieces; whole messages pass through. The
+ * pieces of a message must arrive in order, or the message is dropped. At most one message of each
+ * peer is incomplete at a time. Not thread-safe.
  */
 public final class BulkIntake {
   private final Map<MemberId, Unfinished> unfinished = new HashMap<>();
@@ -33,9 +34,9 @@ public final class BulkIntake {
   }
 
   /**
-   * The whole message, if this is one or has the last piece that it lacked.
+   * Returns the Raft message if the envelope holds a whole one, or the last missing piece of one.
    *
-   * @throws MalformedData if the pieces do not make a message
+   * @throws MalformedData if the pieces do not form a valid message
    */
   public Optional<RaftMessage> add(PeerEnvelope envelope) {
     return switch (envelope.message()) {

@@ -8,20 +8,22 @@ import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Chooses ports that somebody else binds later, or binds again after a while. They lie outside the
- * range that the system takes a port from for every outgoing connection and for every socket bound
- * to port 0: one of that range may be taken by anybody before it is bound. For members that are
- * started to try something, by the build and by tests.
+ * Chooses ports that will be bound later, or bound again after a while, by members that the build
+ * and the tests start. The ports lie outside the ephemeral range, from which the system assigns
+ * ports to outgoing connections and to sockets bound to port 0: a port in that range could be taken
+ * before it is bound.
  */
 public final class FreePort {
   private static final int LOWEST = 10_000;
   private static final int COUNT = (1 << 16) - LOWEST;
   private static final Path EPHEMERAL = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
 
-  /** What Linux has unless told otherwise. */
+  /** Linux's default ephemeral range. */
   private static final String EPHEMERAL_DEFAULT = "32768 60999";
 
-  /** Begins anywhere, so that two JVMs seldom choose the same ones. */
+  /**
+   * The shared instance. It starts at a random port, so that two JVMs seldom choose the same ones.
+   */
   private static final FreePort OF_THIS_JVM = anywhere(ephemeral());
 
   private final Range avoided;
@@ -36,8 +38,8 @@ public final class FreePort {
   }
 
   /**
-   * @param avoided is heeded if any port from 10,000 on lies outside
-   * @param start how many ports above 10,000 to begin, below 55,536
+   * @param avoided the range to skip; ignored if it covers all ports from 10,000 up
+   * @param start offset from port 10,000 at which to begin, below 55,536
    */
   FreePort(Range avoided, int start) {
     boolean all = avoided.contains(LOWEST) && avoided.contains(LOWEST + COUNT - 1);
@@ -45,16 +47,20 @@ public final class FreePort {
     this.start = start;
   }
 
-  /** Begins outside of what it avoids: just behind that, half of all JVMs would meet. */
+  /**
+   * Picks a random start outside the avoided range. With a start inside it, half of all JVMs would
+   * begin at the first port after the range.
+   */
   private static FreePort anywhere(Range avoided) {
     var ports = new FreePort(avoided, ThreadLocalRandom.current().nextInt(COUNT));
     return ports.avoided.contains(LOWEST + ports.start) ? anywhere(avoided) : ports;
   }
 
   /**
-   * A port that nobody listens on now at the loopback address; never the same twice in this JVM.
+   * Returns a port on which nothing listens at the loopback address now. It never returns the same
+   * port twice in this JVM.
    *
-   * @throws IllegalStateException if all have been given or are in use
+   * @throws IllegalStateException if all ports have been returned or are in use
    */
   public static int take() {
     return OF_THIS_JVM.next();
@@ -70,13 +76,16 @@ public final class FreePort {
     throw new IllegalStateException("no port is free outside " + avoided);
   }
 
-  /** The range to avoid; the usual one where the system doesn't tell. */
+  /** Returns the system's ephemeral port range, or Linux's default if it can't be read. */
   static Range ephemeral() {
     String[] bounds = ephemeralText().split("\\s+");
     return new Range(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[1]));
   }
 
-  /** By lines, which is one large read: a second one gets nothing from such a file. */
+  /**
+   * Reads the file by lines, which makes one large read: a second read of such a file returns
+   * nothing.
+   */
   private static String ephemeralText() {
     try {
       return Files.readAllLines(EPHEMERAL).getFirst();
@@ -86,8 +95,8 @@ public final class FreePort {
   }
 
   /**
-   * Asks by connecting. The port of a socket that was bound to find out would stay taken for as
-   * long as a process that another thread is starting just then holds a copy of it.
+   * Tests the port by connecting to it. A socket bound as a test would keep the port taken for as
+   * long as a child process, started by another thread at that moment, holds a copy of it.
    */
   private static boolean isFree(int port) {
     try (Socket listener = new Socket(InetAddress.getLoopbackAddress(), port)) {

@@ -2,14 +2,14 @@ package io.conclave.raft.peer;
 
 import java.util.random.RandomGenerator;
 
-/** Names a data dir: 128 random bits that were written when it was made (architecture, "Peers"). */
+/** Identifies a data dir: 128 random bits, written when it was created (architecture, "Peers"). */
 public record Incarnation(long high, long low) {
   public static Incarnation random(RandomGenerator random) {
     return new Incarnation(random.nextLong(), random.nextLong());
   }
 
   /**
-   * What {@link #toString} made.
+   * Parses the result of {@link #toString}.
    *
    * @throws IllegalArgumentException if it is not 32 hex digits
    */

@@ -1,10 +1,10 @@
 package io.conclave.raft.peer;
 
 /**
- * What a member tells of itself when it greets.
+ * The information that a member sends about itself in a handshake.
  *
- * @param recovered how far its journal and its log went at the start of its boot
- * @param bootstrapHash of the first entry, 0 if the member does not have one yet
- * @param address host and port that Artery reaches it at, as its own configuration spells it
+ * @param recovered how far its journal and its log reached at the start of its boot
+ * @param bootstrapHash hash of its bootstrap entry, 0 if it has none yet
+ * @param address host and port of its Artery endpoint, as spelled in its own configuration
  */
 public record Introduction(Pins.Known recovered, long bootstrapHash, String address) {}

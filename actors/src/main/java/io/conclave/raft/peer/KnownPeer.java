@@ -3,10 +3,10 @@ package io.conclave.raft.peer;
 import io.conclave.raft.core.MemberId;
 
 /**
- * What a leader knows of one member and passes on in heartbeats, so that all can tell a data dir
- * that lost acknowledged writes.
+ * The leader's knowledge of one member, sent in heartbeats so that every member can detect a data
+ * dir that lost acknowledged writes.
  *
- * @param known the highest journal number heard, and min(acknowledged index, commit index), which
- *     no truncation can undercut
+ * @param known the highest journal sequence number that the member reported, and min(acknowledged
+ *     index, commit index), which no truncation can undercut
  */
 public record KnownPeer(MemberId member, Incarnation incarnation, Boot boot, Pins.Known known) {}

@@ -6,11 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Host and port at which Artery of a member is reached. Compared as text everywhere: Artery drops a
- * handshake that spells its own address differently.
+ * Converts peer URLs to Artery addresses ({@code host:port}). Addresses are compared as text
+ * everywhere, because Artery drops a handshake that spells its own address differently.
  *
- * <p>Pekko takes only what {@link URI} calls a host, and {@code etcd_1}, as Docker names one, is
- * none. Such a name stands here as {@code etcdz5f1.escaped}; {@link PeerHosts} finds it.
+ * <p>Pekko accepts only host names that {@link URI} accepts, which excludes Docker's names such as
+ * {@code etcd_1}. Such a name is escaped as {@code etcdz5f1.escaped}, and {@link PeerHosts}
+ * resolves it.
  */
 public final class PeerAddress {
   /** Name of every member's actor system. */
@@ -50,7 +51,7 @@ public final class PeerAddress {
         + address.substring(colon);
   }
 
-  /** The name that a host has, by the one that Pekko knows. */
+  /** Returns the real name of a host whose name may have been escaped for Pekko. */
   public static String hostName(String host) {
     return host.endsWith(ESCAPED)
         ? ESCAPE
@@ -59,13 +60,15 @@ public final class PeerAddress {
         : host;
   }
 
-  /** An address as people know it. */
+  /** Returns the address with its host name unescaped, for display. */
   public static String shown(String address) {
     int colon = address.lastIndexOf(':');
     return hostName(address.substring(0, colon)) + address.substring(colon);
   }
 
-  /** Whether it is a host and a port and nothing else; what a peer says need not be. */
+  /**
+   * Whether {@code text} is exactly a host and a port. An address sent by a peer may be malformed.
+   */
   static boolean isAddress(String text) {
     Matcher matcher = HOST_AND_PORT.matcher(text);
     if (!matcher.matches()) {
@@ -75,7 +78,7 @@ public final class PeerAddress {
     return port >= 1 && port <= PORT_MAX;
   }
 
-  /** The path of an actor there, for resolving or selecting. */
+  /** Returns the remote path of {@code actor} at {@code address}, for resolving or selecting. */
   static String path(String address, String actor) {
     return "pekko://" + SYSTEM + "@" + address + actor;
   }

@@ -5,20 +5,31 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Where one member may be, and whether it was heard of lately. Not thread-safe. */
+/**
+ * Tracks the candidate addresses of one peer, and detects when the connections to it seem to be
+ * lost. Timeouts are counted in ticks of {@link Acquaintances}. Not thread-safe.
+ */
 final class PeerContact {
-  /** Calls of {@link #isCutOff} without a sign before it is true; then twice as many, and so on. */
+  /**
+   * Ticks without a response before {@link #isCutOff} returns true. The timeout doubles each time.
+   */
   private static final int PATIENCE = 5;
 
   private static final int PATIENCE_MAX = 60;
 
-  /** With one that was never heard: a busy machine may need so long for the first handshake. */
+  /**
+   * Timeout for a peer that has never responded: a busy machine may need this long for the first
+   * handshake.
+   */
   private static final int PATIENCE_AT_FIRST = 20;
 
-  /** With the connection for large messages, where one may take its time. */
+  /** Initial timeout for the connection for large messages, on which one message may take long. */
   private static final int PATIENCE_WITH_LARGE = 10;
 
-  /** A link that needs longer for 1 MiB is too slow for heartbeats, too. */
+  /**
+   * Upper limit of that timeout. A link that needs longer for 1 MiB is also too slow for
+   * heartbeats.
+   */
   private static final int PATIENCE_WITH_LARGE_MAX = 300;
 
   private List<String> configured = List.of();
@@ -26,10 +37,15 @@ final class PeerContact {
   private int attempts;
   private long heardBefore = -1;
 
-  /** Since the last look: it greeted, so it misses this member; it answered a greeting. */
+  /**
+   * Whether the peer sent a greeting since the last tick, which means that it receives nothing from
+   * this member.
+   */
   private boolean greets;
 
+  /** Whether the peer responded to a greeting since the last tick. */
   private boolean hears;
+
   private int unheard;
   private int patience = PATIENCE_AT_FIRST;
   private long largeBefore;
@@ -40,23 +56,27 @@ final class PeerContact {
     configured = peerUrls.stream().flatMap(url -> PeerAddress.ofUrl(url).stream()).toList();
   }
 
-  /** The member introduced itself with this address, which it keeps as long as it runs. */
+  /**
+   * Records the address with which the peer introduced itself. It keeps that address while it runs.
+   */
   void answered(String address) {
     answered = Optional.of(address);
     attempts = 0;
   }
 
-  /** A greeting of the member came. */
+  /** Records a greeting from the peer. */
   void greeted() {
     greets = true;
   }
 
-  /** The member heard a greeting, whatever it thinks of it. */
+  /** Records that the peer responded to a greeting, whether it accepted or refused it. */
   void heard() {
     hears = true;
   }
 
-  /** The one that answered last, then the configured ones. */
+  /**
+   * The peer's candidate addresses: the one from its last introduction, then the configured ones.
+   */
   Set<String> addresses() {
     Set<String> candidates = new LinkedHashSet<>();
     answered.ifPresent(candidates::add);
@@ -64,7 +84,7 @@ final class PeerContact {
     return candidates;
   }
 
-  /** Each of them in turns. */
+  /** Returns the next candidate address, in round-robin order. */
   Optional<String> nextAddress() {
     Set<String> candidates = addresses();
     return candidates.stream()
@@ -73,9 +93,9 @@ final class PeerContact {
   }
 
   /**
-   * Whether nothing came since the last call.
+   * Whether no message arrived since the last call.
    *
-   * @param heard messages accepted from the member so far, -1 if it is not known
+   * @param heard number of messages accepted from the peer so far, -1 if no boot of it is trusted
    */
   boolean isSilent(long heard) {
     boolean silent = heard < 0 || heard == heardBefore;
@@ -84,11 +104,11 @@ final class PeerContact {
   }
 
   /**
-   * Whether the member speaks, but its connection for large messages seems to be lost; to be asked
-   * between {@link #isSilent} and {@link #isCutOff}. The patience never shrinks again, so that a
-   * slow connection is given up a few times at most.
+   * Whether the peer is active but its connection for large messages seems to be lost. Call it
+   * between {@link #isSilent} and {@link #isCutOff}. The timeout doubles each time and never
+   * shrinks, so that a slow connection is reset only a few times.
    *
-   * @param large messages accepted on it so far
+   * @param large number of messages accepted on that connection so far
    */
   boolean lacksLarge(boolean silent, long large) {
     boolean speaks = hears || greets || !silent;
@@ -103,8 +123,8 @@ final class PeerContact {
   }
 
   /**
-   * Whether what is sent to the member seems to be lost on the way; to be asked once for each
-   * answer of {@link #isSilent}. It hears this one if it answers greetings, or speaks without
+   * Whether messages to the peer seem to get lost. Call it once after each {@link #isSilent}. The
+   * peer counts as receiving them if it responds to greetings, or sends other messages without
    * greeting.
    */
   boolean isCutOff(boolean silent) {

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * Which boot of each peer is believed, for those who send and receive. The member's thread alone
- * writes; reading is safe for any thread.
+ * Holds the {@link PeerLink} to the trusted boot of each peer. Senders look up links here, and
+ * receivers check incoming envelopes. Only the member's thread writes; any thread may read.
  */
 public final class PeerDirectory {
   private volatile Origin origin;
@@ -24,12 +24,12 @@ public final class PeerDirectory {
     this.origin = origin;
   }
 
-  /** Who this member is; signs its envelopes. */
+  /** This member's identity, which goes into each of its envelopes. */
   public Origin origin() {
     return origin;
   }
 
-  /** The sync of this sequence number, and of all before it, is confirmed. */
+  /** Records that the journal is synced up to sequence number {@code seq}. */
   public void persisted(long seq) {
     if (seq > origin.durableSeq()) {
       origin =
@@ -37,7 +37,10 @@ public final class PeerDirectory {
     }
   }
 
-  /** Lost if no boot of the receiver is believed. Heartbeats tell what is known of all. */
+  /**
+   * Sends a Raft message, or drops it if no boot of the receiver is trusted. Heartbeats also carry
+   * the known peers.
+   */
   public void send(MemberId to, RaftMessage message) {
     peer(to)
         .ifPresent(
@@ -46,16 +49,16 @@ public final class PeerDirectory {
                     message, message instanceof RaftMessage.Heartbeat ? knownPeers : List.of()));
   }
 
-  /** Empty as long as no boot of the member was accepted. */
+  /** Returns the link to {@code member}; empty while no boot of it is trusted. */
   public Optional<PeerLink> peer(MemberId member) {
     return Optional.ofNullable(peers.get(member));
   }
 
   /**
-   * Whether to act on what came from outside: it is of this cluster, from a boot that is believed,
-   * and meant for this one. What is not is dropped without an answer.
+   * Whether an incoming envelope may be processed: it is from this cluster and a trusted boot, and
+   * addressed to this boot. The caller drops other envelopes without a response.
    *
-   * @param lane on which it came
+   * @param lane the lane on which it arrived
    */
   public boolean accept(PeerLane lane, PeerEnvelope envelope) {
     Origin from = envelope.origin();
@@ -76,9 +79,9 @@ public final class PeerDirectory {
   }
 
   /**
-   * This boot of a peer is believed from now on.
+   * Trusts this boot of a peer from now on, and creates the link to it.
    *
-   * @param carrier takes what is sent to it; may lose it
+   * @param carrier sends envelopes to the peer; may lose them
    */
   void met(Origin peer, BiConsumer<PeerLane, PeerEnvelope> carrier) {
     Map<MemberId, PeerLink> next = new HashMap<>(peers);

@@ -3,13 +3,13 @@ package io.conclave.raft.peer;
 import static io.conclave.raft.core.Require.require;
 
 /**
- * The only thing that crosses the network between members, and the only message from outside that
- * any actor of ours accepts.
+ * A {@link PeerMessage} with its sender and receiver. It is the only type that members send to each
+ * other, and the only remote message that our actors accept.
  *
- * @param receiver the boot it is meant for; another boot drops it. {@link Boot#NONE} in greetings
- *     and refusals
- * @param number ascending for each lane to this boot, from 1; 0 in greetings by path. The first
- *     releases drop what they have seen
+ * @param receiver the boot that it is addressed to; any other boot drops it. {@link Boot#NONE} in
+ *     greetings and refusals
+ * @param number ascending on each lane to that boot, from 1; 0 in greetings sent by actor
+ *     selection. The first releases use it to drop duplicates
  */
 public record PeerEnvelope(Origin origin, Boot receiver, long number, PeerMessage message) {
   public PeerEnvelope {

@@ -21,14 +21,14 @@ import io.conclave.raft.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.peer.PeerMessage.Welcome;
 
 /**
- * The binary form of {@link PeerEnvelope}: a version, a byte for the kind, who it is from and for,
- * then the fields of the message. Rules as in {@link PeerMessageCodec}.
+ * The binary form of {@link PeerEnvelope}: a version, a byte for the kind, the sender and receiver,
+ * then the fields of the message. The compatibility rules are those of {@link PeerMessageCodec}.
  */
 public final class PeerEnvelopeCodec {
-  /** The format that is written. */
+  /** The format version that is written. */
   public static final int VERSION = 1;
 
-  /** At most what an envelope takes besides its message. */
+  /** Maximum size of an envelope without its message. */
   static final int HEAD_BYTES_MAX = 112;
 
   private static final int RAFT = 1;

@@ -9,16 +9,20 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Lets the JVM find hosts by the names that {@link PeerAddress} gives them for Pekko, and soon
- * notice that one has moved.
+ * A JVM name resolver that understands the host names that {@link PeerAddress} escapes for Pekko.
+ * It also shortens the JVM's DNS caching, so that a changed address is noticed soon.
  */
 public final class PeerHosts extends InetAddressResolverProvider {
   private static final String SECONDS_TO_REMEMBER = "2";
 
-  /** What the JVM's own {@code java.security} says: seconds for which a name stays unknown. */
+  /**
+   * The default in the JVM's {@code java.security}: seconds for which a failed lookup is cached.
+   */
   private static final String USUAL_UNKNOWN_SECONDS = "10";
 
-  /** Called by the JVM before the first look-up, and so before it reads how long they count. */
+  /**
+   * Called by the JVM before the first lookup, and therefore before it reads the cache lifetimes.
+   */
   @Override
   public InetAddressResolver get(Configuration configuration) {
     remember("networkaddress.cache.ttl", "sun.net.inetaddr.ttl", null);
@@ -41,7 +45,9 @@ public final class PeerHosts extends InetAddressResolverProvider {
     };
   }
 
-  /** Unless somebody chose another time, by one of the two properties that the JVM knows. */
+  /**
+   * Shortens a cache lifetime, unless the user has set it through its security or system property.
+   */
   private static void remember(String security, String system, String usual) {
     if (Objects.equals(Security.getProperty(security), usual)
         && System.getProperty(system) == null) {

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides whom to believe (architecture, "Peers"). A vote or an acknowledgement is only worth
- * something if the data dir behind it is the one that made the earlier ones: a wiped, restored or
- * copied one is refused, and comes back only as a new member.
+ * Decides which peers to trust (architecture, "Peers"). A vote or an acknowledgement is valid only
+ * if it comes from the same data dir as the member's earlier ones. A wiped, restored or copied data
+ * dir is refused, and can rejoin only as a new member.
  *
- * <p>Pure: after a change that {@link Verdict.Accepted#news} or {@link #heard} tells of, the caller
- * makes {@link #pins} durable before he acts on it. Not thread-safe.
+ * <p>This class does no I/O. When {@link Verdict.Accepted#news} or {@link #heard} reports a change,
+ * the caller must make {@link #pins} durable before acting on it. Not thread-safe.
  */
 public final class PeerIdentity {
   private static final String REJOIN = ": remove the member and add it again";
@@ -25,19 +25,22 @@ public final class PeerIdentity {
   /** What to do about a greeting. */
   public sealed interface Verdict {
     /**
-     * @param news the pins have changed
+     * @param news whether the pins have changed and must be saved
      */
     record Accepted(boolean news) implements Verdict {}
 
     record Refused(IdentityRefusal why, String text) implements Verdict {}
 
-    /** It comes from this very process, or says nothing that concerns it: no answer. */
+    /**
+     * The greeting comes from this process, or from a later boot of its data dir. No response is
+     * sent.
+     */
     record Ignored() implements Verdict {}
   }
 
   /**
-   * @param self whose identity this is
-   * @param bootstrapHash of the own first entry, 0 while there is none
+   * @param self this member's identity
+   * @param bootstrapHash hash of this member's bootstrap entry, 0 while it has none
    */
   public PeerIdentity(Origin self, long bootstrapHash, Pins recovered) {
     this.self = self;
@@ -55,7 +58,7 @@ public final class PeerIdentity {
   }
 
   /**
-   * Judges a greeting, or the introduction in the answer to one.
+   * Checks the introduction in a greeting, or in the response to one.
    *
    * @param removed ids whose removal is committed
    */
@@ -86,17 +89,22 @@ public final class PeerIdentity {
     return pin.isPresent() ? judge(origin, introduction, pin.get()) : meet(origin);
   }
 
-  /** A message of the pinned boot told how far the sender's journal is durable. */
+  /** Records how far a peer's journal is durable, as reported by a message of its pinned boot. */
   public void durable(MemberId member, Boot boot, long durableSeq) {
     learn(member, boot, new Known(durableSeq, 0));
   }
 
-  /** As leader: the member acknowledged, and the cluster committed, everything up to here. */
+  /**
+   * Records, on the leader, that the member has acknowledged the log up to {@code knownIndex} and
+   * that this much is committed.
+   */
   public void committed(MemberId member, Boot boot, long knownIndex) {
     learn(member, boot, new Known(0, knownIndex));
   }
 
-  /** What a leader passed on; true if the pins must be made durable. */
+  /**
+   * Merges what the leader reports about a member. Returns whether the pins must be made durable.
+   */
   public boolean heard(KnownPeer told) {
     Known known = told.known();
     Optional<Pin> pinned = pins.of(told.member());
@@ -122,7 +130,7 @@ public final class PeerIdentity {
     return false;
   }
 
-  /** What a leader puts into its heartbeats. */
+  /** Returns the list that a leader sends in its heartbeats. */
   public List<KnownPeer> knownPeers() {
     return pins.byMember().entrySet().stream()
         .map(
@@ -133,7 +141,7 @@ public final class PeerIdentity {
         .toList();
   }
 
-  /** The removal is committed: the id never comes back, so its pin is of no use. */
+  /** Drops the pin of a member whose removal is committed, since its id is never used again. */
   public void removed(MemberId member) {
     pins = pins.without(member);
   }
@@ -193,7 +201,10 @@ public final class PeerIdentity {
     return new Verdict.Accepted(true);
   }
 
-  /** Somebody else claims to be this member. The later start of one data dir is left to others. */
+  /**
+   * Checks a greeting that carries this member's own id. A later boot of the same data dir is left
+   * for the other members to check.
+   */
   private Verdict judgeNamesake(Origin origin) {
     boolean sameDataDir = origin.incarnation().equals(self.incarnation());
     if (sameDataDir

@@ -1,15 +1,16 @@
 package io.conclave.raft.peer;
 
 /**
- * Where messages between members go. The recipient's path decides which of Artery's connections
- * carries them (architecture, "Peers"): all but {@link #MEMBER} use the one for large messages.
+ * The receiving actor of a message between members. Its path decides which of Artery's connections
+ * carries the message (architecture, "Peers"): all lanes but {@link #MEMBER} use the one for large
+ * messages.
  *
- * <p>Each boot has paths of its own. Artery remembers which actor a path led to and does not look
- * again when that has ended, so after a supervised restart nothing would reach an actor under the
- * path of its predecessor.
+ * <p>Each boot has its own paths. Artery caches the actor that a path resolved to, even after that
+ * actor has stopped. So after a supervised restart, no message would reach an actor under the path
+ * of its predecessor.
  */
 public enum PeerLane {
-  /** What must not wait: heartbeats, votes, acknowledgements. */
+  /** Urgent messages: heartbeats, votes and acknowledgements. */
   MEMBER("/user/raft/", "member-"),
 
   /** All AppendEntries in their order, and whatever else is too large for {@link #MEMBER}. */
@@ -18,7 +19,10 @@ public enum PeerLane {
   SNAPSHOT_RECEIVER("/user/raft/snapshots/", "receiver-"),
   SNAPSHOT_SENDER("/user/raft/snapshots/", "sender-");
 
-  /** Greetings go here, by selection, whatever the boot. */
+  /**
+   * Path of the actor that receives greetings. It is the same for all boots, and is reached by
+   * actor selection.
+   */
   public static final String GREETINGS_PATH = "/user/raft/peers";
 
   private final String parent;
@@ -29,12 +33,12 @@ public enum PeerLane {
     this.name = name;
   }
 
-  /** Of the actor that receives what is meant for this boot. */
+  /** Returns the path of this lane's receiving actor for {@code boot}. */
   public String path(Boot boot) {
     return parent + name(boot);
   }
 
-  /** The last part of that. */
+  /** Returns the name of that actor, which is the last element of {@link #path}. */
   public String name(Boot boot) {
     return name + boot.counter();
   }

@@ -13,9 +13,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
- * One boot of one peer: the way to it, and what came from it. Signs and numbers what is sent,
- * chooses its lane, and cuts what is too large for a frame. What was sent may be lost; nobody is
- * told. Safe for any thread.
+ * The link to one boot of one peer. It wraps outgoing messages in numbered envelopes, chooses their
+ * lane, splits those that are too large for a frame, and counts incoming messages. Messages may be
+ * lost without notice. Thread-safe.
  */
 public final class PeerLink {
   private final Origin peer;
@@ -28,8 +28,8 @@ public final class PeerLink {
   private final AtomicLong durableSeq = new AtomicLong();
 
   /**
-   * @param self signs each envelope
-   * @param carrier takes each envelope on its lane; may lose it
+   * @param self supplies this member's identity for each envelope
+   * @param carrier sends an envelope on a lane; may lose it
    */
   PeerLink(Origin peer, Supplier<Origin> self, BiConsumer<PeerLane, PeerEnvelope> carrier) {
     this.peer = peer;
@@ -68,18 +68,23 @@ public final class PeerLink {
     greetings.incrementAndGet();
   }
 
-  /** Greetings and messages so far; it grows every few seconds while the peer can be reached. */
+  /**
+   * Number of greetings and messages received so far. It grows every few seconds while the peer is
+   * reachable.
+   */
   public long heard() {
     return accepted.get() + acceptedLarge.get() + greetings.get();
   }
 
-  /** The highest that it told. */
+  /** Highest durable journal sequence number that the peer has reported. */
   long durableSeq() {
     return durableSeq.get();
   }
 
   /**
-   * @param knownPeers with heartbeats only
+   * Sends a Raft message on the lane that suits it, in pieces if necessary.
+   *
+   * @param knownPeers empty except with heartbeats
    */
   public void send(RaftMessage message, List<KnownPeer> knownPeers) {
     int bytesMax = PeerMessageCodec.encodedBytesMax(message);

@@ -8,12 +8,12 @@ import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
 
-/** Everything that members tell each other; what an envelope holds. */
+/** A message between members; the content of a {@link PeerEnvelope}. */
 public sealed interface PeerMessage {
   /**
-   * For the core.
+   * A message for the Raft core.
    *
-   * @param knownPeers with heartbeats only
+   * @param knownPeers empty except with heartbeats
    */
   record Raft(RaftMessage message, List<KnownPeer> knownPeers) implements PeerMessage {
     public Raft {
@@ -22,21 +22,21 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * The sender wants to be known; answered by {@link Welcome} or {@link Refused}.
+   * Starts a handshake. The response is {@link Welcome} or {@link Refused}.
    *
-   * <p>On {@link PeerLane#BULK} it is only a sign of life. On {@link PeerLane#MEMBER} it says, too,
-   * that those signs are missed: the receiver has to connect anew.
+   * <p>On {@link PeerLane#BULK} it is only a keepalive. On {@link PeerLane#MEMBER} it also means
+   * that the receiver's keepalives are not arriving, so the receiver has to reconnect.
    */
   record Greeting(Introduction introduction) implements PeerMessage {}
 
-  /** The greeting was accepted, durably; introduces the answering side. */
+  /** The greeting was accepted and recorded on disk. Introduces the responding member. */
   record Welcome(Introduction introduction) implements PeerMessage {}
 
   /**
-   * The greeting was not accepted.
+   * The greeting was refused. This concerns only a process with the given incarnation and boot.
    *
-   * @param incarnation that was refused: it only concerns a process that still has it
-   * @param boot likewise
+   * @param incarnation the incarnation that was refused
+   * @param boot the boot that was refused
    */
   record Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text)
       implements PeerMessage {}
@@ -44,8 +44,8 @@ public sealed interface PeerMessage {
   /**
    * A part of an encoded {@link RaftMessage} too large for one frame of the ordinary lane.
    *
-   * @param transmission names the message among those of the sender's boot
-   * @param part from 0
+   * @param transmission identifies the message among those of the sender's boot
+   * @param part index of this piece, from 0
    */
   record Piece(long transmission, int part, int parts, Bytes bytes) implements PeerMessage {
     public Piece {
@@ -54,10 +54,10 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * The sender has this snapshot for the receiver, who fetches it.
+   * Offers a snapshot, which the receiver may then fetch.
    *
-   * @param sizeBytes of the transferable part of its file
-   * @param crc32c over these bytes
+   * @param sizeBytes size of the transferable part of its file
+   * @param crc32c checksum of those bytes
    */
   record SnapshotOffer(SnapshotMeta meta, long sizeBytes, int crc32c) implements PeerMessage {}
 
@@ -66,7 +66,7 @@ public sealed interface PeerMessage {
 
   record Chunk(LogPosition snapshot, long offset, Bytes bytes) implements PeerMessage {}
 
-  /** There is no such snapshot any more: wait for another offer. */
+  /** The requested snapshot no longer exists. The receiver has to wait for another offer. */
   record SnapshotGone(LogPosition snapshot) implements PeerMessage {}
 
   /**

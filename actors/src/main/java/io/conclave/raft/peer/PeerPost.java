@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a member reaches others, and keeps what it knows of them: by {@link PeerStreams}, and where
- * there is none by Artery. Greetings go by selection: Artery's plain messages don't reach the
- * successor of a peer that stopped gracefully (architecture, "What it rests on").
+ * Does the I/O for {@link Acquaintances}: sends messages to peers and saves the pins. Messages go
+ * over {@link PeerStreams}, or over Artery where no stream is connected. Greetings are sent by
+ * actor selection, because Artery's plain messages don't reach the successor of a peer that stopped
+ * gracefully (architecture, "What it rests on").
  */
 public final class PeerPost implements Acquaintances.Effects {
   private static final Logger LOG = LoggerFactory.getLogger(PeerPost.class);
@@ -32,18 +33,20 @@ public final class PeerPost implements Acquaintances.Effects {
   private final Consumer<SelfRefused> ends;
   private final Set<String> warned = new HashSet<>();
 
-  /** Touched by one thread at a time, as the pins are saved. */
+  /**
+   * Whether the last save failed. Saves run one at a time, so only one thread writes it at once.
+   */
   private volatile boolean failing;
 
-  /** What became of pins that were to be saved; told to the actor of the context. */
+  /** The result of saving the pins, sent to the actor that owns the context. */
   public record PinsSaved(boolean durable) {}
 
   /** A peer refuses this very process, which must end (exit code 13, or 0 if it was removed). */
   public record SelfRefused(MemberId by, IdentityRefusal why, String text) {}
 
   /**
-   * @param files runs {@code pins}, which blocks
-   * @param ends is told when the process has to end
+   * @param files the executor for the blocking calls to {@code pins}
+   * @param ends called when the process has to exit
    */
   public PeerPost(
       ActorContext<Object> context,
@@ -61,8 +64,8 @@ public final class PeerPost implements Acquaintances.Effects {
   }
 
   /**
-   * To the member at {@code address}, whatever its boot; this also lifts the quarantine of a former
-   * one.
+   * Sends to the member at {@code address}, whatever its boot. This also lifts the quarantine of an
+   * earlier boot.
    */
   @Override
   public void send(String address, Boot receiver, PeerMessage message) {
@@ -105,7 +108,10 @@ public final class PeerPost implements Acquaintances.Effects {
     files.execute(() -> self.tell(new PinsSaved(isSaved(changed))));
   }
 
-  /** Of failures in a row only the first is told: on a full disk there is one each second. */
+  /**
+   * Saves the pins and returns whether that succeeded. Only the first of consecutive failures is
+   * logged, since a full disk causes one each second.
+   */
   private boolean isSaved(Pins changed) {
     try {
       pins.save(changed);
@@ -134,7 +140,7 @@ public final class PeerPost implements Acquaintances.Effects {
     }
   }
 
-  /** Refusals come back each second for as long as nobody puts things right. */
+  /** Logs each distinct refusal once. Refusals repeat every second until the cause is fixed. */
   private void warnOnce(MemberId peer, IdentityRefusal why, String text) {
     if (warned.size() >= Pins.MEMBERS_MAX) {
       warned.clear();

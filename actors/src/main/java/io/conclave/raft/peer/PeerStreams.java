@@ -3,17 +3,17 @@ package io.conclave.raft.peer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Connections between members beside Artery's, on which a message wakes fewer threads. A member of
- * an earlier release takes none. Any thread.
+ * Connections between members that bypass Artery, so that a message wakes fewer threads. Members of
+ * earlier releases don't accept them. Thread-safe.
  */
 public interface PeerStreams {
-  /** From now on, what comes on the lane for this boot goes to this actor. */
+  /** Registers the actor that receives the envelopes for {@code boot} on {@code lane}. */
   void receive(Boot boot, PeerLane lane, ActorRef<PeerEnvelope> receiver);
 
-  /** This boot of a member was met there. */
+  /** Connects to the boot of a member that has completed a handshake at {@code address}. */
   void connect(String address, Boot boot);
 
-  /** The member there seems not to hear this one. */
+  /** Reconnects to {@code address}, because messages to it seem to get lost. */
   void reconnect(String address);
 
   /**

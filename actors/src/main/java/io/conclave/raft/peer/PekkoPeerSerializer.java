@@ -4,11 +4,14 @@ import io.conclave.raft.core.Bytes;
 import org.apache.pekko.serialization.JSerializer;
 
 /**
- * Puts {@link PeerEnvelope} on Artery's wire; named in {@code reference.conf}. Bytes that are none
- * of ours throw, and Artery drops the message.
+ * Serializes {@link PeerEnvelope} for Artery; registered in {@code reference.conf}. Malformed bytes
+ * cause an exception, and Artery then drops the message.
  */
 public final class PekkoPeerSerializer extends JSerializer {
-  /** Stands in every message; must be the same on all members, for ever. */
+  /**
+   * The serializer id, which is sent in every message. It must be the same on all members and never
+   * change.
+   */
   private static final int IDENTIFIER = 2379;
 
   @Override

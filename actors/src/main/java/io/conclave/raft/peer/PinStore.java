@@ -2,15 +2,18 @@ package io.conclave.raft.peer;
 
 import java.io.IOException;
 
-/** The pins that the data dir holds. Saved from one thread at a time, which may block. */
+/**
+ * Saves the {@link Pins} in the data dir, and remembers the last saved ones. Saving may block, and
+ * is done by one thread at a time.
+ */
 public final class PinStore {
   private final Disk disk;
   private volatile Pins saved;
 
-  /** Where they are kept. */
+  /** Durable storage for the pins. */
   @FunctionalInterface
   public interface Disk {
-    /** Replaces what was saved; durable when it returns. */
+    /** Replaces the saved pins. They are durable when this returns. */
     void save(Pins pins) throws IOException;
   }
 
@@ -22,7 +25,7 @@ public final class PinStore {
     this.saved = recovered;
   }
 
-  /** Each start of the Raft subtree begins with them. */
+  /** The pins that were saved last. Each start of the Raft subtree begins with them. */
   public Pins saved() {
     return saved;
   }

@@ -13,14 +13,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a member must not forget about the identity of the others, on disk in one synced file.
+ * The identities of the other members as this member has seen them, stored in one synced file.
+ * {@link PeerIdentity} checks each handshake against them.
  *
- * @param byMember read-only
+ * @param byMember the pin of each member; read-only
  */
 public record Pins(NavigableMap<MemberId, Pin> byMember) {
   public static final Pins NONE = new Pins(new TreeMap<>());
 
-  /** Members may come and go, but never so many. */
+  /** Maximum number of pins, which is far more than a cluster has members. */
   public static final int MEMBERS_MAX = 256;
 
   private static final int VERSION = 1;
@@ -40,11 +41,12 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
   }
 
   /**
-   * What is known about one member.
+   * The pinned identity and progress of one member.
    *
-   * @param boot the highest seen
-   * @param before what was known when that boot was first seen: it must have recovered this much
-   * @param now what is known by now
+   * @param boot the latest boot seen
+   * @param before the progress known when that boot was first seen; it must have recovered at least
+   *     this much
+   * @param now the progress known now
    */
   public record Pin(Incarnation incarnation, Boot boot, Known before, Known now) {}
 

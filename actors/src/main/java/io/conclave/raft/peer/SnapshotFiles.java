@@ -9,58 +9,60 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * The snapshots that this member has saved, for others to fetch, and the one that it fetches from
- * another. What throws may block; safe for several threads.
+ * Access to snapshot files for transfers: the saved ones that peers fetch, and the one that this
+ * member is fetching. Methods that throw {@code IOException} may block. Thread-safe.
  */
 public interface SnapshotFiles {
-  /** What there is to fetch of the saved snapshot; empty if it is gone. */
+  /** Returns the offer for a saved snapshot; empty if its file is gone. */
   Optional<SnapshotOffer> offer(SnapshotMeta saved) throws IOException;
 
   /**
-   * Bytes of what can be sent.
+   * Reads from the transferable part of a snapshot's file.
    *
-   * @param length to read, less at the end
-   * @return empty if there is no such snapshot (any more), or {@code offset} is not within it
+   * @param length number of bytes to read; fewer are returned at the end
+   * @return empty if the snapshot does not exist, or {@code offset} is outside it
    */
   Optional<Bytes> read(LogPosition snapshot, long offset, int length) throws IOException;
 
   /**
-   * Whether this member may need it: it has none as new, and none that came before waits to be
-   * installed, whose tree takes memory.
+   * Whether this member may need the offered snapshot: it has none that is as new, and no snapshot
+   * received earlier is waiting to be installed, with its tree in memory.
    */
   boolean wants(SnapshotOffer offer) throws IOException;
 
   /**
-   * Goes on with the unfinished file of exactly this offer (position, size and checksum), or begins
-   * a new one and deletes any other unfinished file.
+   * Resumes the unfinished file of exactly this offer (position, size and checksum), or starts a
+   * new one and deletes any other unfinished file.
    */
   Incoming open(SnapshotOffer offer) throws IOException;
 
   /**
-   * The tree of the snapshot that came completely and was found good; it is held in memory until
-   * that is discarded. Never blocks.
+   * Returns the tree of a snapshot that was received and verified. It stays in memory until {@link
+   * #discard}. Never blocks.
    */
   KeySpace arrived(SnapshotMeta meta);
 
-  /** Frees the tree of that snapshot, and its file unless the journal has named it. */
+  /**
+   * Frees the tree of a received snapshot, and deletes its file unless the journal refers to it.
+   */
   void discard(SnapshotMeta arrived) throws IOException;
 
-  /** A snapshot on its way. */
+  /** The file of a snapshot that is being received. */
   interface Incoming {
-    /** Bytes that are here already. */
+    /** Number of bytes received so far. */
     long length();
 
     void append(Bytes chunk) throws IOException;
 
     /**
-     * Makes the file durable and checks its size and checksum and that it can be loaded. One that
-     * fails the check is deleted.
+     * Makes the file durable and checks its size and checksum and that it can be loaded. A file
+     * that fails the check is deleted.
      *
-     * @return whether it is good
+     * @return whether it passed the check
      */
     boolean finish() throws IOException;
 
-    /** Lets go of the file; it stays, to be continued. */
+    /** Closes the file but keeps it, so that the transfer can be resumed. */
     void close() throws IOException;
   }
 }

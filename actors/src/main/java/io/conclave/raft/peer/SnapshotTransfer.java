@@ -11,19 +11,22 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * How snapshots travel (architecture, "Snapshots"): what a peer is answered that fetches one, which
- * of the offered ones is fetched, and what is asked for.
+ * Both ends of the snapshot transfer protocol (architecture, "Snapshots"): serves chunks to peers,
+ * chooses which offered snapshot to fetch, and requests its chunks.
  *
- * <p>A sender remembers nothing, so any member that holds a snapshot can serve it. A receiver
- * fetches one at a time: while bytes come, offers are ignored. When none came since the last one,
- * the next offer begins, or goes on where the file ends. So what gets lost needs no clock here: the
- * leader repeats its offer when it hears nothing.
+ * <p>The sender is stateless, so any member that holds a snapshot can serve it. The receiver
+ * fetches one snapshot at a time, and ignores offers while chunks keep arriving. If none arrived
+ * since the previous offer, the next offer starts a transfer or resumes at the end of the file.
+ * Lost messages therefore need no timer here: the leader repeats its offer when it receives no
+ * requests.
  *
  * <p>Only {@link SnapshotFiles} does I/O. After an {@link IOException} nothing is fetched until the
  * next offer. Not thread-safe.
  */
 public final class SnapshotTransfer {
-  /** Bytes asked for and not yet here, at most: what a fast link holds at 50 ms. */
+  /**
+   * Maximum bytes requested and not yet received; enough to fill a fast link with 50 ms of latency.
+   */
   static final int WINDOW_BYTES = 32 * Sizes.SNAPSHOT_CHUNK;
 
   private final PeerDirectory directory;
@@ -37,10 +40,10 @@ public final class SnapshotTransfer {
     private final SnapshotOffer offer;
     private final SnapshotFiles.Incoming file;
 
-    /** The next byte to ask for. */
+    /** Offset of the next chunk to request. */
     private long next;
 
-    /** Something came since the last offer. */
+    /** Whether a chunk arrived since the last offer. */
     private boolean moves;
 
     private Incoming(MemberId from, SnapshotOffer offer, SnapshotFiles.Incoming file) {
@@ -60,8 +63,8 @@ public final class SnapshotTransfer {
   }
 
   /**
-   * @param received told of a snapshot when all of it is on disk and checked
-   * @param fetched told of a peer that is fetching, and needs no other offer
+   * @param received called when a snapshot is completely on disk and verified
+   * @param fetched called for each chunk request of a peer, which then needs no further offer
    */
   public SnapshotTransfer(
       PeerDirectory directory,
@@ -74,7 +77,10 @@ public final class SnapshotTransfer {
     this.fetched = fetched;
   }
 
-  /** An accepted message of {@code from}; other kinds are ignored. */
+  /**
+   * Handles an accepted message from {@code from}. Messages that are not part of a transfer are
+   * ignored.
+   */
   public void received(MemberId from, PeerMessage message) throws IOException {
     switch (message) {
       case FetchChunk(LogPosition snapshot, long offset) -> {
@@ -131,7 +137,7 @@ public final class SnapshotTransfer {
     directory.peer(to).ifPresent(peer -> peer.send(lane, message));
   }
 
-  /** Lets go of the file, which can be continued later. */
+  /** Closes the incoming file. The transfer can be resumed later. */
   public void end() throws IOException {
     if (incoming != null) {
       SnapshotFiles.Incoming file = incoming.file;

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link SnapshotTransfer} in an actor, on a dispatcher that may block. What becomes of a
- * snapshot that came is decided by the core.
+ * Runs a {@link SnapshotTransfer} in an actor, on a dispatcher that may block. The core decides
+ * whether a received snapshot is installed.
  */
 public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEnvelope> {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransferActor.class);
@@ -30,9 +30,9 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
   public record Fetched(MemberId peer) {}
 
   /**
-   * @param lane at the end of which it runs
-   * @param member is told each {@link SnapshotOffer} that is on disk and checked, {@link Fetched},
-   *     and {@link LaterVersion} if this program must not go on
+   * @param lane the lane whose envelopes this actor receives
+   * @param member receives each {@link SnapshotOffer} that is on disk and verified, {@link
+   *     Fetched}, and {@link LaterVersion} if this program has to stop
    */
   public static Behavior<PeerEnvelope> create(
       PeerDirectory directory, PeerLane lane, SnapshotFiles files, ActorRef<Object> member) {
