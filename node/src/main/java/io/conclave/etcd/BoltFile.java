@@ -134,7 +134,7 @@ final class BoltFile implements Closeable {
     }
   }
 
-  /** The value of one key. It takes a scan, so it is meant for small buckets. */
+  /** Returns the value of one key. This scans the bucket, so it is meant for small buckets. */
   Optional<Bytes> get(String bucket, String key) throws IOException {
     Bytes wanted = Bytes.utf8(key);
     List<Bytes> found = new ArrayList<>();
@@ -170,7 +170,10 @@ final class BoltFile implements Closeable {
     return hash;
   }
 
-  /** If the first meta page is torn, the page size is unknown, and all sizes are tried. */
+  /**
+   * Returns the newer valid meta record. If the first meta page is torn, the page size is unknown,
+   * so all sizes are tried.
+   */
   private Meta newestMeta() throws IOException {
     Optional<Meta> first = metaAt(0);
     for (int size = PAGE_BYTES_MIN; size <= PAGE_BYTES_MAX; size *= 2) {

@@ -32,15 +32,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a member of etcd has kept, as a key space of ours.
+ * The contents of an etcd member's data directory, converted to a Conclave key space.
  *
- * @param tree with the index, the events, users and roles; its stamp is the time at which the log
- *     ends
- * @param position of the newest entry
- * @param version that the cluster had settled on
- * @param clusterId unsigned; 0 for etcd 0.4, which has none
- * @param memberId likewise
- * @param members as they were in the end
+ * @param tree the keys, index, events, users and roles; its stamp is the time at which the log ends
+ * @param position the position of the last log entry
+ * @param version the cluster version
+ * @param clusterId the cluster id, unsigned; 0 for etcd 0.4, which has none
+ * @param memberId the member id, unsigned; 0 for etcd 0.4
+ * @param members the cluster's members at the end of the log
  */
 public record EtcdData(
     KeySpace tree,
@@ -54,26 +53,29 @@ public record EtcdData(
   /** A member of the old cluster. */
   public record Member(String name, List<String> peerUrls) {}
 
-  /** How much there is. */
+  /** The numbers of keys, nodes with a TTL, users and roles. */
   public record Counts(long keys, long withTtl, int users, int roles) {
-    /** {@code 12345 keys, 87 with a TTL, 4 users and 6 roles}. */
+    /** Returns a text such as {@code 12345 keys, 87 with a TTL, 4 users and 6 roles}. */
     @Override
     public String toString() {
       return "%d keys, %d with a TTL, %d users and %d roles".formatted(keys, withTtl, users, roles);
     }
   }
 
-  /** When its log ends, in milliseconds since 1970. */
+  /** Returns the time at which the log ends, in milliseconds since 1970. */
   public long endMillis() {
     return tree.stamp().wallTime();
   }
 
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  /** Where etcd 0.4 kept what it knew of its members, among the keys. */
+  /** The directory among the keys in which etcd 0.4 stored its members. */
   private static final Bytes FIRST_MEMBERS = Bytes.utf8("_etcd");
 
-  /** Reads what is in the store; its nodes are gone after that, so that both need little memory. */
+  /**
+   * Converts the subtree {@code keys} of a store. The nodes are removed from the store as they are
+   * converted, so that two full trees are never in memory.
+   */
   static EtcdData of(
       EtcdStore store,
       String keys,
@@ -107,7 +109,7 @@ public record EtcdData(
     return new EtcdData(restore.finish(), position, version, clusterId, memberId, members, counts);
   }
 
-  /** For how many of the newest indexes there are events. */
+  /** Returns how many of the latest indexes the event history covers. */
   private static int history(EtcdStore store) {
     var events = store.events.subMap(store.index - EtcdStore.HISTORY, false, store.index, true);
     return events.isEmpty() ? 0 : (int) (store.index - events.firstKey() + 1);

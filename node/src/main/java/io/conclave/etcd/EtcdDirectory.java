@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The data directory of a member of etcd 0.4, 2 or 3. It is read and never changed, also beside a
- * running etcd.
+ * Reads the data directory of a member of etcd 0.4, 2 or 3. The directory is never modified, and
+ * may belong to a running etcd.
  *
  * <pre>
  * DIR/member/snap/*.snap     etcd 2 and 3; without "member" in 2.0.0
@@ -19,13 +19,13 @@ import java.util.Optional;
  * DIR/conf, log, snapshot/   etcd 0.4
  * </pre>
  *
- * @param log where the files of the log are
+ * @param log the WAL directory, or the log file of etcd 0.4
  */
 public record EtcdDirectory(Path root, Path snapshots, Path log) {
-  /** A running etcd deletes and writes files; nobody needs more attempts to read in between. */
+  /** Maximum number of read attempts. A running etcd may delete or write files during a read. */
   private static final int ATTEMPTS = 20;
 
-  /** From this version on names of in-order keys have 20 digits. */
+  /** First version that pads the names of in-order keys to 20 digits, as major * 1000 + minor. */
   private static final int PADS_NAMES = 2_002;
 
   private static final int HAS_V3 = 3_000;
@@ -33,9 +33,9 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   private static final int KEEPS_TTL_OF_DIRECTORIES = 3_005;
 
   /**
-   * Looks whether a directory is one of etcd's.
+   * Returns the directory if it has the layout of an etcd data directory.
    *
-   * @param log the directory of the log, if it is elsewhere
+   * @param log the WAL directory, if it is in a separate location
    */
   public static Optional<EtcdDirectory> at(Path root, Optional<Path> log) {
     for (Path member : List.of(root.resolve("member"), root)) {
@@ -75,7 +75,8 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
         throw refusal;
       } catch (IOException | MalformedData failure) {
         String problem = String.valueOf(failure.getMessage());
-        if (attempt == ATTEMPTS || problem.equals(before)) { // nothing has changed: it is so
+        // The same error twice is not caused by a concurrent write.
+        if (attempt == ATTEMPTS || problem.equals(before)) {
           throw new IOException(problem, failure);
         }
         before = problem;
@@ -83,7 +84,9 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     }
   }
 
-  /** From the newest snapshot that is whole; a damaged one only costs more of the log. */
+  /**
+   * Reads from the newest intact snapshot. If one is damaged, more of the log is replayed instead.
+   */
   private EtcdData readLatest(boolean dropV3Data) throws IOException {
     IOException problem = null;
     for (Path file : snapshotFiles().reversed()) {
@@ -145,7 +148,10 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     }
   }
 
-  /** What {@code etcdctl backup} of 3.x makes without a snapshot lacks all changes of members. */
+  /**
+   * Rejects a log without a snapshot and without membership changes. That is the output of {@code
+   * etcdctl backup} 3.x, which omits entries.
+   */
   private void requireMembers(EtcdLog entries) throws IOException {
     boolean isWhole =
         entries.beginsWithSnapshot()
@@ -158,7 +164,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     }
   }
 
-  /** 3,004 for version 3.4.0; 0 if the text is not a version. */
+  /** Returns 3,004 for version 3.4.0, or 0 if the text is not a version. */
   private static int number(String version) {
     String[] parts = version.split("\\.");
     int number = 0;
@@ -177,11 +183,11 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     return isOfFirstEtcd() ? List.of(log) : EtcdLog.files(log);
   }
 
-  /** The newest change of the log, in milliseconds since 1970. */
+  /** Returns the latest modification time of the log files, in milliseconds since 1970. */
   long lastWrite() throws IOException {
     long last = 0;
     for (Path file : logFiles()) {
-      last = Math.max(last, file.toFile().lastModified()); // 0 if it has gone
+      last = Math.max(last, file.toFile().lastModified()); // 0 if the file was deleted
     }
     return last;
   }

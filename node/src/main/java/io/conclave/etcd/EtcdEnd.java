@@ -16,11 +16,15 @@ import java.util.concurrent.Future;
 import java.util.function.Predicate;
 
 /**
- * Whether a cluster of etcd has ended with what a data directory holds, so that another one can go
- * on at its index. In doubt it has not: then indexes jump, which clients notice and survive.
+ * Checks whether an etcd cluster has stopped with the state in a data directory, so that a new
+ * cluster can continue at the same index. When in doubt, it is treated as not stopped. The indexes
+ * then jump, which clients detect and recover from.
  */
 public final class EtcdEnd {
-  /** An end that is older may have been restored before; of one in the future nobody knows. */
+  /**
+   * Maximum age of a shutdown, because an older one may already have been restored elsewhere. It
+   * also limits how far in the future the timestamp may be.
+   */
   private static final Duration AGE_MAX = Duration.ofHours(1);
 
   private static final Duration CONNECT_MAX = Duration.ofSeconds(1);
@@ -28,9 +32,9 @@ public final class EtcdEnd {
   private EtcdEnd() {}
 
   /**
-   * A member that still runs.
+   * Returns the name and URL of a member that is still running, if there is one.
    *
-   * @param isOfEtcd whether the program that listens at a peer URL is one of them
+   * @param isOfEtcd tests whether the process that listens at a peer URL is such a member
    */
   public static Optional<String> survivor(List<Member> members, Predicate<MemberUrl> isOfEtcd) {
     List<Future<Optional<String>>> answers = new ArrayList<>();
@@ -66,14 +70,19 @@ public final class EtcdEnd {
     }
   }
 
-  /** Whether a backup is the end of a cluster, and so new that nobody can have gone on since. */
+  /**
+   * Returns whether a backup is the final state of a cluster, and recent enough to assume that no
+   * other cluster has continued from it.
+   */
   public static boolean isRecent(Backup backup) {
     long age = System.currentTimeMillis() - backup.tree().stamp().wallTime();
     return backup.endedCluster().isPresent() && Math.abs(age) < AGE_MAX.toMillis();
   }
 
   /**
-   * @param ended whether no member runs any more
+   * Wraps etcd's data as a backup.
+   *
+   * @param ended whether all members of the etcd cluster have stopped
    */
   public static Backup backup(EtcdData data, boolean ended) {
     String mark =

@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Does to a store what the entries of a log of etcd 2 or 3 say: requests of the v2 API, and changes
- * of members, which are nodes of the same tree. Requests of the v3 API leave the store as it is.
+ * Applies the log entries of etcd 2 or 3 to an {@link EtcdStore}: v2 requests, and membership
+ * changes, which etcd stores in the same tree. Requests of the v3 API do not change the store.
  *
  * @see "etcd 2.3.8 etcdserver/server.go, applyRequest; etcd 3.5 etcdserver/apply_v2.go"
  */
@@ -38,7 +38,7 @@ final class EtcdEntries {
           .map(Bytes::utf8)
           .collect(Collectors.toSet());
 
-  /** What 3.5 has own messages for, and earlier versions set as keys. */
+  /** Field numbers of requests that etcd 3.5 uses where earlier versions set keys. */
   private static final int SET_VERSION = 1300;
 
   private static final int SET_ATTRIBUTES = 1301;
@@ -52,9 +52,9 @@ final class EtcdEntries {
   }
 
   /**
-   * The last version that the cluster has settled on in these entries.
+   * Returns the last cluster version that these entries set.
    *
-   * @param before it if there is none
+   * @param before the version to return if they set none
    */
   static String version(List<EtcdLog.Entry> entries, String before) throws IOException {
     String version = before;
@@ -71,7 +71,7 @@ final class EtcdEntries {
     return version;
   }
 
-  /** Some versions of 3.x wrap a request of the v2 API in another message. */
+  /** Decodes a request. Some 3.x versions wrap a v2 request in another message. */
   private static Message request(Bytes data) {
     Message outer = Message.of(data);
     Bytes method = outer.bytes(2);
@@ -138,7 +138,7 @@ final class EtcdEntries {
     return store.find(REMOVED + member) != null;
   }
 
-  /** A member of 3.5 tells its name and client URLs. */
+  /** Applies the request with which an etcd 3.5 member publishes its name and client URLs. */
   private void attributes(Message told) {
     String member = Long.toHexString(told.number(1));
     if (!isRemoved(member)) {
@@ -158,7 +158,7 @@ final class EtcdEntries {
     store.set(Bytes.utf8(path), false, Bytes.utf8(json.toString()), EtcdStore.NEVER, false);
   }
 
-  /** Adds, removes or changes a member; what etcd refuses there has no effect here either. */
+  /** Adds, removes or updates a member. A change that etcd would reject has no effect. */
   private void reconfigure(Message change) throws IOException {
     String id = Long.toHexString(change.number(3));
     String member = MEMBERS + "/" + id;
@@ -201,7 +201,7 @@ final class EtcdEntries {
     }
   }
 
-  /** Of all members but one. */
+  /** Returns the peer URLs of all members except the given one. */
   private List<String> peerUrls(String exceptFor) throws IOException {
     List<String> urls = new ArrayList<>();
     Node members = store.find(MEMBERS);

@@ -21,10 +21,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The write-ahead log of etcd 2 and 3, from a snapshot on. Its files stay open, and an entry is
- * read again when it is asked for, so that a long log takes little memory.
+ * Reads the write-ahead log of etcd 2 and 3, starting at a snapshot. The files stay open and an
+ * entry's data is read again on demand, so a long log needs little memory.
  *
- * <p>All entries count, also those above the newest commit: each may have been acknowledged.
+ * <p>Entries above the last recorded commit index are included, because any of them may have been
+ * acknowledged.
  *
  * @see "etcd 2.3.8 wal/wal.go, wal/decoder.go; etcd 3.4 wal/decoder.go"
  */
@@ -40,7 +41,7 @@ final class EtcdLog implements Closeable {
   private static final int FRAME_BYTES = Long.BYTES;
   private static final long LENGTH_BITS = (1L << 56) - 1;
 
-  /** A write that broke off may leave whole sectors of zeros. */
+  /** Size of a disk sector. A torn write may leave whole sectors of zeros. */
   private static final int SECTOR_BYTES = 512;
 
   private static final int[] CRC_TABLE = crcTable();
@@ -53,13 +54,13 @@ final class EtcdLog implements Closeable {
   private int crc;
 
   /**
-   * Where an entry stands.
+   * The type, term and file location of one log entry.
    *
-   * @param type 0 for a request, 1 for a change of members
-   * @param offset of its record in {@code file}
+   * @param type 0 for a request, 1 for a membership change
+   * @param offset the offset of the entry's record in {@code file}
    */
   record Entry(int type, long term, FileChannel file, long offset, int length) {
-    /** What was proposed; empty for the first entry of a leader. */
+    /** Reads the entry's payload, which is empty for a leader's first entry. */
     Bytes data() throws IOException {
       ByteBuffer record = ByteBuffer.allocate(length);
       while (record.hasRemaining()) {
@@ -71,7 +72,7 @@ final class EtcdLog implements Closeable {
     }
   }
 
-  /** A file, as its name tells. */
+  /** One WAL file, with the sequence number and first index from its name. */
   private record Part(Path path, long number, long firstIndex) {}
 
   private EtcdLog(LogPosition snapshot) {
@@ -79,8 +80,10 @@ final class EtcdLog implements Closeable {
   }
 
   /**
-   * @param snapshot what comes behind it is read; {@link LogPosition#ORIGIN} for all
-   * @throws IOException if the log is damaged or incomplete, in one sentence
+   * Opens and verifies the log.
+   *
+   * @param snapshot the position after which entries are read; {@link LogPosition#ORIGIN} for all
+   * @throws IOException if the log is damaged or incomplete; the message is one sentence
    */
   static EtcdLog read(Path directory, LogPosition snapshot) throws IOException {
     EtcdLog log = new EtcdLog(snapshot);
@@ -99,7 +102,7 @@ final class EtcdLog implements Closeable {
     }
   }
 
-  /** The last file that begins at the snapshot or before it, and all behind that. */
+  /** Returns the last file that begins at or before the snapshot, and all later files. */
   private static List<Part> parts(Path directory, long snapshotIndex) throws IOException {
     List<Part> parts = new ArrayList<>();
     for (Path file : files(directory)) {
@@ -125,7 +128,7 @@ final class EtcdLog implements Closeable {
     return needed;
   }
 
-  /** By name. */
+  /** Lists the files of a directory, sorted by name. */
   static List<Path> files(Path directory) throws IOException {
     List<Path> files = new ArrayList<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(directory)) {
@@ -179,7 +182,9 @@ final class EtcdLog implements Closeable {
   }
 
   /**
-   * @return false if the record is not what was written
+   * Verifies one record, and adds its content to this log.
+   *
+   * @return false if the record is malformed or its checksum is wrong
    */
   private boolean take(Bytes encoded, FileChannel file, long offset) throws IOException {
     Message record;
@@ -190,7 +195,7 @@ final class EtcdLog implements Closeable {
     }
     int told = (int) record.number(2);
     Bytes data = record.bytes(3);
-    if (record.number(1) == CRC) { // of all files before; 0 where the log begins
+    if (record.number(1) == CRC) { // the CRC of all earlier files; 0 at the log's start
       boolean goesOn = crc == 0 || crc == told;
       crc = told;
       return goesOn;
@@ -220,7 +225,10 @@ final class EtcdLog implements Closeable {
     return true;
   }
 
-  /** An entry takes the place of what another leader had there, and of all behind that. */
+  /**
+   * Adds an entry. It replaces an earlier leader's entry at the same index, and all entries after
+   * that.
+   */
   private void add(long index, Entry entry) throws IOException {
     long at = index - snapshot.index() - 1;
     if (at > entries.size()) {
@@ -232,7 +240,7 @@ final class EtcdLog implements Closeable {
     }
   }
 
-  /** Whether the record's part of some sector of the file is all zeros. */
+  /** Detects a torn write: returns whether the record's part of any sector is all zeros. */
   private static boolean wasNeverWritten(Bytes record, int padding, long offset) {
     int from = 0;
     while (from < record.length() + padding) {
@@ -250,7 +258,7 @@ final class EtcdLog implements Closeable {
     return false;
   }
 
-  /** Behind the snapshot, in order and without a gap. */
+  /** Returns the entries after the snapshot, in order and without gaps. */
   List<Entry> entries() {
     return entries;
   }
@@ -264,14 +272,14 @@ final class EtcdLog implements Closeable {
     return snapshot.index() > 0;
   }
 
-  /** The newest entry, or the snapshot. */
+  /** Returns the position of the last entry, or of the snapshot if there are no entries. */
   LogPosition end() {
     return entries.isEmpty()
         ? snapshot
         : new LogPosition(entries.getLast().term, snapshot.index() + entries.size());
   }
 
-  /** Unsigned, as the cluster's. */
+  /** Returns the member id. Like the cluster id, it is unsigned. */
   long memberId() {
     return Message.of(metadata).number(1);
   }
@@ -287,7 +295,7 @@ final class EtcdLog implements Closeable {
     }
   }
 
-  /** CRC-32C that goes on from that of what came before, which Java's own can't. */
+  /** Continues a CRC-32C from an earlier value, which the JDK's implementation cannot do. */
   static int crc(int before, Bytes data) {
     int crc = ~before;
     for (byte each : data.unsafeArray()) {

@@ -31,14 +31,17 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * A snapshot file of etcd 2 or 3: the v2 store as JSON, inside two protobuf messages. It may have
- * hundreds of megabytes, and is read piece by piece.
+ * A snapshot file of etcd 2 or 3: the v2 store as JSON, inside two protobuf messages. It may be
+ * hundreds of megabytes long, so it is parsed as a stream.
  *
- * @param store where the JSON begins
+ * @param store the file offset at which the JSON begins
  * @see "etcd 2.3.8 snap/snapshotter.go, store/store.go"
  */
 record EtcdSnapshot(Path file, LogPosition position, long store) {
-  /** A store may be as deep as a request line of etcd is long. */
+  /**
+   * JSON factory without a depth limit: only the length of etcd's request line limits a store's
+   * depth.
+   */
   static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -52,20 +55,21 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
 
   static final String ZERO_TIME = "0001-01-01T00:00:00Z";
 
-  /** Most bytes of the fields before the JSON. */
+  /** Maximum size of the protobuf fields before the JSON, in bytes. */
   private static final int HEAD_BYTES = 64;
 
   /**
-   * Keys may take less than a third of a member's heap, and in memory about what they take here.
+   * Heap bytes required per byte of snapshot. Keys may use at most a third of a member's heap, and
+   * need about as much memory as they take in the file.
    */
   private static final int HEAP_PER_BYTE = 3;
 
   private static final int BUFFER_BYTES = 1 << 16;
 
   /**
-   * Reads the file for its checksum and place in the log.
+   * Verifies the file's checksum, and reads its log position.
    *
-   * @throws IOException if it is not as it was written
+   * @throws IOException if the file is damaged
    */
   static EtcdSnapshot check(Path path) throws IOException {
     try (FileChannel file = FileChannel.open(path, READ)) {
@@ -117,9 +121,9 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
   }
 
   /**
-   * Fills a store with what the snapshot holds.
+   * Loads the snapshot into a store.
    *
-   * @throws IOException if it can't be read, or the heap is too small for it
+   * @throws IOException if it cannot be read, or the heap is too small for it
    */
   void load(EtcdStore into) throws IOException {
     long size = Files.size(file) >> 20;
@@ -136,7 +140,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     }
   }
 
-  /** Reads the JSON of a store, and nothing behind it. */
+  /** Loads the JSON of a store, and ignores any bytes after it. */
   static void load(InputStream json, EtcdStore into) throws IOException {
     JsonParser parser = JSON.createParser(json);
     Node root = null;
@@ -162,7 +166,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     }
   }
 
-  /** Without recursion, since a tree may be deeper than a stack. */
+  /** Parses the node tree without recursion, because it may be too deep for the stack. */
   private static Node tree(JsonParser json, EtcdStore into) throws IOException {
     expect(json.currentToken() == JsonToken.START_OBJECT);
     StoredNode node = new StoredNode(null, Bytes.EMPTY);
@@ -191,7 +195,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     }
   }
 
-  /** A node whose fields are still coming; its children come last. */
+  /** A node that is still being parsed. Its children are its last field. */
   private static final class StoredNode {
     private final StoredNode above;
     private final Bytes name;
@@ -259,7 +263,10 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     }
   }
 
-  /** Looks for events wherever they stand, since only those that are null are none. */
+  /**
+   * Reads the event history: every object in an array at any depth is an event, and unused slots
+   * are null.
+   */
   private static void events(JsonParser json, EtcdStore into) throws IOException {
     int depth = 1;
     while (depth > 0) {
@@ -332,7 +339,10 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     return new View(key, directory, value, expires, ttl, modified, created);
   }
 
-  /** Nanoseconds since 1970 of a time as Go writes it, whose zero stands for none. */
+  /**
+   * Parses a time in Go's format to nanoseconds since 1970. Go's zero time gives {@link
+   * EtcdStore#NEVER}.
+   */
   static long nanos(String text) {
     if (text.isEmpty() || text.equals(ZERO_TIME)) {
       return EtcdStore.NEVER;

@@ -10,9 +10,12 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * The v2 store of etcd as its log changes it: one tree with one index for keys, members, users and
- * roles. It differs from our key space where indexes would come out differently: times are
- * nanoseconds, all that is due expires at once, and every part of the tree counts.
+ * A model of etcd's v2 store, on which etcd's log is replayed: one tree, with one index, for keys,
+ * members, users and roles.
+ *
+ * <p>Conclave's key space cannot be used for this, because it would assign different indexes. Here
+ * times are in nanoseconds, all due nodes expire at once, and a change in any part of the tree
+ * takes an index.
  *
  * @see "etcd 2.3.8 store/store.go"
  */
@@ -20,10 +23,12 @@ final class EtcdStore {
   /** The expiration of a node without a TTL. */
   static final long NEVER = Long.MAX_VALUE;
 
-  /** How many indexes the history goes back. */
+  /** Number of indexes that the event history covers. */
   static final int HISTORY = 1000;
 
-  /** The year 2000: a node that is made with an earlier expiration has none. */
+  /**
+   * The year 2000, in nanoseconds. A node that is created with an earlier expiration never expires.
+   */
   private static final long EXPIRES_MIN = 946_684_800_000_000_000L;
 
   private static final Bytes SLASH = Bytes.utf8("/");
@@ -32,15 +37,15 @@ final class EtcdStore {
 
   final long[] counts = new long[Counter.values().length];
 
-  /** By index. */
+  /** The event history, by index. */
   final TreeMap<Long, Event> events = new TreeMap<>();
 
   long index;
 
-  /** The newest time in the log, in nanoseconds since 1970; 0 if it tells none. */
+  /** The latest time recorded in the log, in nanoseconds since 1970; 0 if there is none. */
   long now;
 
-  /** Events up to this index know their TTLs. */
+  /** Index up to which the events have their TTLs filled in. */
   private long timed;
 
   private final List<List<Bytes>> readOnly = new ArrayList<>();
@@ -50,11 +55,11 @@ final class EtcdStore {
   private Node root = new Node(null, Bytes.EMPTY, 0, true);
 
   /**
-   * What differs between versions of etcd.
+   * The behaviour that differs between versions of etcd.
    *
-   * @param padsNames names of in-order keys have 20 digits, since 2.2
-   * @param savesTimes a leader writes the time only while there are TTLs, since 3.1
-   * @param keepsTtlOfDirectories it can't be changed, since 3.5
+   * @param padsNames whether the names of in-order keys have 20 digits (since 2.2)
+   * @param savesTimes whether the leader logs the time only while there are TTLs (since 3.1)
+   * @param keepsTtlOfDirectories whether an update cannot change a directory's TTL (since 3.5)
    */
   record Rules(boolean padsNames, boolean savesTimes, boolean keepsTtlOfDirectories) {}
 
@@ -80,7 +85,7 @@ final class EtcdStore {
       return childrenOrNull != null;
     }
 
-    /** Null if there is none. */
+    /** Returns the child with this name, or null. */
     Node child(Bytes childName) {
       return childrenOrNull == null ? null : childrenOrNull.get(childName);
     }
@@ -103,7 +108,10 @@ final class EtcdStore {
     }
   }
 
-  /** One for each expiration that a node ever had. */
+  /**
+   * An entry of the expiry queue. It stays queued, but is ignored, if its node is removed or gets a
+   * new TTL.
+   */
   private record Expiry(long time, Node node) {
     private boolean counts(Node root) {
       Node top = node;
@@ -115,10 +123,11 @@ final class EtcdStore {
   }
 
   /**
-   * A node as an event shows it.
+   * A node as it appears in an event.
    *
-   * @param valueOrNull null for a directory, and for a key that is gone
-   * @param ttl in seconds, as at the event; {@link #TTL_UNKNOWN} until the log tells the time
+   * @param valueOrNull the value; null for a directory or a deleted key
+   * @param ttl the TTL in seconds at the time of the event; {@link #TTL_UNKNOWN} until the log
+   *     records a time
    */
   record View(
       Bytes key,
@@ -130,7 +139,7 @@ final class EtcdStore {
       long created) {
     static final long TTL_UNKNOWN = Long.MIN_VALUE;
 
-    /** As an {@code expire} event shows it until etcd 3.1. */
+    /** Returns the view without the directory flag, as in {@code expire} events until etcd 3.1. */
     View withoutDirectory() {
       return new View(key, false, valueOrNull, expires, ttl, modified, created);
     }
@@ -144,9 +153,9 @@ final class EtcdStore {
   }
 
   /**
-   * What a change did.
+   * One change of the store.
    *
-   * @param refresh nobody is told of it
+   * @param refresh whether the change only refreshed a TTL, so that watchers are not notified
    */
   record Event(Action action, View node, View beforeOrNull, boolean refresh) {
     Event at(long time) {
@@ -156,7 +165,10 @@ final class EtcdStore {
   }
 
   /**
-   * @param parts directories below the root that always exist and can't be changed
+   * Creates an empty store.
+   *
+   * @param parts the names of top-level directories that always exist and cannot be changed
+   *     themselves
    */
   EtcdStore(String... parts) {
     readOnly.add(List.of());
@@ -170,7 +182,7 @@ final class EtcdStore {
     rules = ofVersion;
   }
 
-  /** Takes the tree of a snapshot, with the events that are here already. */
+  /** Installs the tree of a snapshot. The snapshot's events must already be in {@link #events}. */
   void restore(Node stored) {
     root = stored;
     for (List<Bytes> part : readOnly) {
@@ -187,7 +199,7 @@ final class EtcdStore {
     }
   }
 
-  /** Puts a node of a snapshot below its parent, in place of one of the same name. */
+  /** Adds a node to its parent, replacing any child of the same name, and schedules its expiry. */
   void attach(Node node) {
     Node replaced = node.parentOrNull.childrenOrNull.put(node.name, node);
     if (replaced != null) {
@@ -198,7 +210,7 @@ final class EtcdStore {
     }
   }
 
-  /** Null if there is none. */
+  /** Returns the node at the path, or null. */
   Node find(List<Bytes> path) {
     Node node = root;
     for (int i = 0; i < path.size() && node != null; i++) {
@@ -207,12 +219,12 @@ final class EtcdStore {
     return node;
   }
 
-  /** As {@link #find(List)}, for a path that is clean. */
+  /** Splits the path with {@link #clean}, and returns the node there, or null. */
   Node find(String path) {
     return find(clean(Bytes.utf8(path)));
   }
 
-  /** As Go's {@code path.Clean} does it, for a path from the root. */
+  /** Splits an absolute path into its segments, normalized as by Go's {@code path.Clean}. */
   static List<Bytes> clean(Bytes path) {
     List<Bytes> parts = new ArrayList<>();
     int from = 0;
@@ -314,7 +326,7 @@ final class EtcdStore {
       count(Counter.UPDATE_FAIL);
       return;
     }
-    count(Counter.UPDATE_SUCCESS); // etcd counts a refusal below as one, too
+    count(Counter.UPDATE_SUCCESS); // etcd also counts the rejection below as a success.
     if (!node.isDirectory() || value.isEmpty() && !rules.keepsTtlOfDirectories) {
       change(Action.UPDATE, node, refresh ? node.value : value, expires, refresh);
     }
@@ -335,10 +347,10 @@ final class EtcdStore {
   }
 
   /**
-   * What a node must be for a change.
+   * The condition of a compare-and-swap or compare-and-delete.
    *
-   * @param value any if empty
-   * @param modified any if 0
+   * @param value the expected value; empty matches any
+   * @param modified the expected modified index; 0 matches any
    */
   record Comparison(Bytes value, long modified) {
     boolean isGiven() {
@@ -392,9 +404,10 @@ final class EtcdStore {
   }
 
   /**
-   * When the log ends, in milliseconds since 1970.
+   * Returns the time at which the log ends, in milliseconds since 1970.
    *
-   * @param lastWrite of its files, which counts if the log tells no time
+   * @param lastWrite the modification time of the log files, used if the log records no current
+   *     time
    */
   long end(long lastWrite) {
     boolean isTold =
@@ -403,7 +416,7 @@ final class EtcdStore {
     return isTold ? Math.ceilDiv(now, 1_000_000L) : lastWrite;
   }
 
-  /** All that is due goes, the earliest first, each at an index of its own. */
+  /** Removes all nodes that are due at {@code time}, earliest first, each at its own index. */
   void expire(long time) {
     now = Math.max(now, time);
     events.tailMap(timed, false).replaceAll((at, event) -> event.at(time));

@@ -27,13 +27,13 @@ import java.util.List;
  * and roles, and the newest events.
  */
 final class EtcdStoreJson {
-  /** An event that concerns nobody, since each index must have one. */
+  /** Key of a placeholder event that no client watches. etcd needs an event for every index. */
   private static final String NOWHERE = "/0/conclave";
 
   private final KeySpace tree;
   private final JsonGenerator json;
 
-  /** Of the open directories, innermost first. */
+  /** Paths of the directories that are being written, innermost first. */
   private final Deque<String> paths = new ArrayDeque<>();
 
   private EtcdStoreJson(KeySpace tree, JsonGenerator json) {
@@ -42,8 +42,10 @@ final class EtcdStoreJson {
   }
 
   /**
+   * Writes the JSON of the store to {@code out}.
+   *
    * @param self the only member of the cluster
-   * @param version that the cluster has settled on
+   * @param version the cluster version
    */
   static void write(KeySpace tree, ClusterMember self, String version, OutputStream out)
       throws IOException {
@@ -84,7 +86,7 @@ final class EtcdStoreJson {
     json.writeEndObject();
   }
 
-  /** Depth first, as the nodes come, without those that v2 can't name. */
+  /** Writes the keys depth first, and skips those that v2 cannot name. */
   private void keys() throws IOException {
     int top = paths.size() - 1;
     int depthMax = Integer.MAX_VALUE;
@@ -123,7 +125,7 @@ final class EtcdStoreJson {
     return Instant.ofEpochMilli(millis).toString();
   }
 
-  /** A directory stays open for its children. */
+  /** Writes a node. The JSON object of a directory is left open for its children. */
   private void node(
       String path, long created, long modified, String expires, String value, boolean directory)
       throws IOException {
@@ -164,7 +166,7 @@ final class EtcdStoreJson {
     void write(JsonGenerator object) throws IOException;
   }
 
-  /** An object as the value of a node. */
+  /** Serializes a JSON object to a string, for use as a node's value. */
   private static String text(Fields fields) throws IOException {
     var text = new StringWriter();
     try (JsonGenerator object = EtcdSnapshot.JSON.createGenerator(text)) {
@@ -238,7 +240,10 @@ final class EtcdStoreJson {
     }
   }
 
-  /** In a ring that begins at its first place; etcd finds an event by its distance from there. */
+  /**
+   * Writes the history as etcd's ring buffer, starting at slot 0. etcd finds an event by its offset
+   * from the start.
+   */
   private void events() throws IOException {
     long newest = tree.index();
     long oldest = Math.max(tree.history().oldestIndex(), newest - EtcdStore.HISTORY + 1);

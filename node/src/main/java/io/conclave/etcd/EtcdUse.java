@@ -13,16 +13,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells whether an etcd runs on a data directory. It has locks on its newest files of the log,
- * which Linux lists; Java itself would not notice those of 2.x. Locks of other containers are not
- * listed: there a log that has just been written to counts, since a leader does so twice a second.
+ * Detects whether an etcd is running on a data directory. etcd locks its newest log files, and
+ * Linux lists those locks in {@code /proc/locks}; Java's own file locks would not notice those of
+ * etcd 2.x.
+ *
+ * <p>Locks held in other containers are not listed. Inside a container, a recently modified log
+ * therefore also counts as in use, since a leader writes to it twice a second.
  */
 public final class EtcdUse {
   private static final Path LOCKS = Path.of("/proc/locks");
   private static final Pattern FILE =
       Pattern.compile("(\\p{XDigit}+):(\\p{XDigit}+):(\\d+) \\d+ (?:\\d+|EOF)$");
 
-  /** The process ids of the machine itself: who has these sees the locks of all. */
+  /**
+   * Link to this process's PID namespace. A process in the host's namespace sees the locks of all
+   * processes.
+   */
   private static final Path PROCESS_IDS = Path.of("/proc/self/ns/pid");
 
   private static final String OF_MACHINE = "pid:[4026531836]";
@@ -69,7 +75,7 @@ public final class EtcdUse {
     return false;
   }
 
-  /** The file that a line of {@code /proc/locks} is about. */
+  /** Returns the id of the file that a line of {@code /proc/locks} refers to. */
   static Optional<String> locked(String line) {
     return Optional.of(FILE.matcher(line))
         .filter(Matcher::find)
@@ -90,14 +96,20 @@ public final class EtcdUse {
   }
 
   /**
-   * @param device as stat(2) has it: 12 bits of the major number between those of the minor one
+   * Returns the id of a file from its device and inode numbers.
+   *
+   * @param device the device number of stat(2): 12 bits of the major number between the bits of the
+   *     minor one
    */
   static String file(long device, long inode) {
     return file(
         (int) (device >>> 8) & 0xFFF, (int) (device & 0xFF | device >>> 12 & 0xFFF00), inode);
   }
 
-  /** Where there is no disk below, as in btrfs, stat(2) tells another device than the lock. */
+  /**
+   * Formats a file id. The device is omitted if it is virtual, as with btrfs, because stat(2) then
+   * reports a different device than the lock does.
+   */
   private static String file(int major, int minor, long inode) {
     return (major == 0 ? "" : major + ":" + minor) + ":" + inode;
   }

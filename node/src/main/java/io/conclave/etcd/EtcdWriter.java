@@ -37,7 +37,7 @@ public final class EtcdWriter {
   private final Version version;
   private final ClusterMember self;
 
-  /** Which etcd shall start on it. */
+  /** The version of etcd for which the directory is written. */
   public enum Version {
     TWO("2.3", "2.3.0"),
     THREE("3", "3.0.0");
@@ -50,7 +50,7 @@ public final class EtcdWriter {
       this.settled = settled;
     }
 
-    /** As it is typed: {@code 2.3}, {@code 3} or any 3.x. */
+    /** Parses a version as typed by the user: {@code 2}, {@code 2.3}, {@code 3}, or 3.0 to 3.5. */
     public static Optional<Version> named(String text) {
       return text.equals(TWO.name) || text.equals("2")
           ? Optional.of(TWO)
@@ -66,8 +66,10 @@ public final class EtcdWriter {
   }
 
   /**
-   * @param position of the newest entry in {@code tree}
-   * @param directory may not have a member yet
+   * Writes the data directory.
+   *
+   * @param position the position of the last entry applied to {@code tree}
+   * @param directory the target, which must not have a {@code member} directory yet
    * @return the member that the directory belongs to
    */
   public static ClusterMember write(
@@ -88,7 +90,10 @@ public final class EtcdWriter {
     return writer.self;
   }
 
-  /** The JSON comes first, since its length and checksum stand in front of it. */
+  /**
+   * Writes the snapshot. The JSON goes to a temporary file first, because its length and checksum
+   * precede it.
+   */
   private void writeSnapshot(Path directory) throws IOException {
     String name = "%016x-%016x.snap".formatted(position.term(), position.index());
     Path json = directory.resolve("tmp" + name);
@@ -129,7 +134,7 @@ public final class EtcdWriter {
     DurableFiles.forceDirectory(directory);
   }
 
-  /** For the owner's eyes only: it holds password hashes. */
+  /** Opens a file that only its owner can read, because it holds password hashes. */
   private static OutputStream open(Path file) throws IOException {
     return new BufferedOutputStream(Channels.newOutputStream(DurableFiles.open(file)));
   }
@@ -172,7 +177,9 @@ public final class EtcdWriter {
   }
 
   /**
-   * @return the checksum of all data up to here
+   * Appends one record to the log.
+   *
+   * @return the running checksum of all data so far
    */
   private static int record(ByteArrayOutputStream log, int type, int before, Bytes data) {
     int crc = EtcdLog.crc(before, data);
@@ -192,8 +199,8 @@ public final class EtcdWriter {
   }
 
   /**
-   * The v3 keys, which etcd 3 demands beside a snapshot: a database of bbolt that holds none, and
-   * says up to which entry. Without that etcd starts on it once, and never again.
+   * Builds the v3 database that etcd 3 requires beside a snapshot: a bbolt file with no keys that
+   * records the last applied index. Without that index etcd starts once, but cannot restart.
    */
   private static Bytes database(long index) {
     ByteBuffer pages = ByteBuffer.allocate(4 * PAGE_BYTES).order(ByteOrder.LITTLE_ENDIAN);
@@ -213,7 +220,7 @@ public final class EtcdWriter {
     return Bytes.adopt(pages.array());
   }
 
-  /** A page with one element; {@code flags} is 1 for a bucket. */
+  /** Builds a leaf page with one element. {@code flags} is 1 if the element is a bucket. */
   private static byte[] leaf(long page, int flags, String key, byte[] value) {
     return ByteBuffer.allocate(32 + key.length() + value.length)
         .order(ByteOrder.LITTLE_ENDIAN)

@@ -27,8 +27,9 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
- * What etcd 0.4 kept: a snapshot with its store as Base64, and a log whose entries name commands of
- * the store. Its members are keys below {@code /_etcd}, which are read for their indexes only.
+ * Reads the data of etcd 0.4: a snapshot that holds the store in Base64, and a log of named store
+ * commands. Members are keys below {@code /_etcd}; their changes are replayed only because they
+ * take indexes.
  *
  * @see "etcd 0.4.9 store/, server/*_command.go; goraft log_entry.go, snapshot.go"
  */
@@ -39,7 +40,7 @@ final class FirstEtcd {
   private static final String CONFIG = "/_etcd/config";
   private static final int MACHINES_MAX = 9;
 
-  /** Eight digits and a newline. */
+  /** Size of the header of a snapshot or log entry: eight digits and a newline. */
   private static final int HEAD_BYTES = 9;
 
   private final EtcdStore store = new EtcdStore();
@@ -81,7 +82,7 @@ final class FirstEtcd {
     }
   }
 
-  /** The newest first. */
+  /** Lists the snapshots, newest first. */
   private static List<Snapshot> snapshots(Path directory) throws IOException {
     try {
       return EtcdLog.files(directory).stream()
@@ -100,7 +101,7 @@ final class FirstEtcd {
     }
   }
 
-  /** The number before the first newline, which is padded with spaces. */
+  /** Parses the number in a header, which is padded with spaces. */
   private static long number(Bytes text, int radix) throws IOException {
     try {
       String digits = new String(text.slice(0, HEAD_BYTES - 1).unsafeArray(), ISO_8859_1);
@@ -117,7 +118,7 @@ final class FirstEtcd {
       long length = number(content.slice(at, at + HEAD_BYTES), 16);
       at += HEAD_BYTES;
       if (length > content.length() - at) {
-        return; // a write that broke off
+        return; // a torn write
       }
       Message entry = Message.of(content.slice(at, at + (int) length));
       at += (int) length;
@@ -171,7 +172,10 @@ final class FirstEtcd {
     store.set(Bytes.utf8(CONFIG), false, Bytes.utf8(config.toString()), EtcdStore.NEVER, false);
   }
 
-  /** Refused if another machine has the URL, or there are enough. */
+  /**
+   * Applies a join command. A new machine is ignored if another one has its URL, or the cluster is
+   * full.
+   */
   private void join(JsonNode command) throws IOException {
     String raft = command.path("raftURL").asText();
     Map<Bytes, Map<String, String>> machines = new HashMap<>();

@@ -6,15 +6,18 @@ import io.conclave.raft.core.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A protobuf message as a list of its fields. As in protobuf, the last one of a number counts. */
+/**
+ * A protobuf message, decoded without a schema as a list of fields. As in protobuf, if a field
+ * number repeats, the last value wins.
+ */
 record Message(List<Field> fields) {
   private static final Field ABSENT = new Field(0, 0, Bytes.EMPTY);
 
   /**
-   * One field.
+   * One field of a message.
    *
-   * @param value of a number, else 0
-   * @param bytes of a text, of bytes or of another message, else empty
+   * @param value the value of a numeric field; otherwise 0
+   * @param bytes the content of a string, bytes or message field; otherwise empty
    */
   record Field(int number, long value, Bytes bytes) {}
 
@@ -43,7 +46,7 @@ record Message(List<Field> fields) {
     return last(number) != ABSENT;
   }
 
-  /** 0 if it is absent. */
+  /** Returns a numeric field, or 0 if it is absent. */
   long number(int number) {
     return last(number).value;
   }
@@ -52,7 +55,7 @@ record Message(List<Field> fields) {
     return last(number).value != 0;
   }
 
-  /** Empty if it is absent. */
+  /** Returns the bytes of a field, which are empty if it is absent. */
   Bytes bytes(int number) {
     return last(number).bytes;
   }

@@ -32,7 +32,9 @@ public final class V3Check {
   }
 
   /**
-   * @param log of {@code directory}, from its newest snapshot on
+   * Creates the check for one data directory.
+   *
+   * @param log the log of {@code directory}, from its newest snapshot on
    * @param isOfEtcd3 whether the cluster's version is 3.0 or later
    */
   V3Check(EtcdDirectory directory, EtcdLog log, boolean isOfEtcd3) {
@@ -42,6 +44,8 @@ public final class V3Check {
   }
 
   /**
+   * Checks that a restore source is not a v3 database.
+   *
    * @throws IOException if {@code source} is a file of {@code etcdctl snapshot save}
    */
   public static void refuseSnapshotFile(Path source) throws IOException {
@@ -63,6 +67,8 @@ public final class V3Check {
   }
 
   /**
+   * Checks that the directory has no v3 data.
+   *
    * @throws Refusal if the directory has v3 keys, users or roles, or if that can't be ruled out
    */
   void refuseV3Data() throws Refusal {
@@ -110,13 +116,19 @@ public final class V3Check {
     throw new IOException("v3 clients keep changing " + file);
   }
 
-  /** A member that crashed while it installed its leader's snapshot has not renamed it yet. */
+  /**
+   * Returns the path of the v3 database. A member that crashed while it installed its leader's
+   * snapshot has not renamed the received file yet.
+   */
   private Path database() {
     Path received = directory.snapshots().resolve("%016x.snap.db".formatted(log.start().index()));
     return Files.exists(received) ? received : directory.snapshots().resolve("db");
   }
 
-  /** An inaccessible file does not count as missing: opening it reports the cause. */
+  /**
+   * Returns whether the file is absent or empty. An inaccessible file is not missing: opening it
+   * reports the cause.
+   */
   private static boolean isMissing(Path file) throws IOException {
     return Files.notExists(file) || Files.size(file) == 0;
   }

@@ -83,6 +83,8 @@ final class V3Store {
   }
 
   /**
+   * Creates an empty store.
+   *
    * @param bytesMax limit on the heap for the keys that exist at one time
    */
   V3Store(long bytesMax) {
@@ -154,7 +156,7 @@ final class V3Store {
         case USER_DELETE -> users.remove(request.message(USER_DELETE).bytes(1));
         case ROLE_ADD -> roles.add(request.message(ROLE_ADD).bytes(1));
         case ROLE_DELETE -> roles.remove(request.message(ROLE_DELETE).bytes(1));
-        default -> {} // It creates and removes nothing.
+        default -> {} // Other requests create and remove nothing.
       }
     }
   }
@@ -296,7 +298,10 @@ final class V3Store {
     }
   }
 
-  /** A short value itself; for a longer one its SHA-256 and a byte that marks it as a hash. */
+  /**
+   * Returns a short value unchanged, and for a longer one its SHA-256 plus a byte that marks it as
+   * a hash.
+   */
   private static Bytes digest(Bytes value) {
     if (value.length() <= DIGEST_BYTES) {
       return value;
@@ -310,8 +315,8 @@ final class V3Store {
   }
 
   /**
-   * What a takeover would lose, such as {@code 3 keys} and {@code 1 user}. Deleted keys and leases
-   * without keys don't count.
+   * Describes what a takeover would lose, such as {@code 3 keys} and {@code 1 user}. Deleted keys
+   * and leases without keys don't count.
    */
   List<String> contents() {
     List<String> contents = new ArrayList<>();
