@@ -4,11 +4,11 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * How many messages with entries went one way, and how fast lately (spec v2-cluster §8). Safe for
- * any thread.
+ * Counts the messages with entries in one direction, and computes their recent rate (spec
+ * v2-cluster §8). Thread-safe.
  */
 public final class AppendRate {
-  /** Messages that the rate is taken over. */
+  /** Number of recent messages over which the rate is computed. */
   static final int SAMPLES = 200;
 
   private static final long SILENCE_NANOS = 1_000_000_000L;
@@ -21,15 +21,15 @@ public final class AppendRate {
   private record Sample(long nanos, long bytes) {}
 
   /**
-   * What is known at one moment.
+   * The count and the rates at one moment.
    *
-   * @param total messages ever
-   * @param messagesPerSecond 0 after a second of silence
-   * @param bytesPerSecond likewise
+   * @param total number of messages so far
+   * @param messagesPerSecond recent message rate; 0 after a second without messages
+   * @param bytesPerSecond recent byte rate; 0 after a second without messages
    */
   public record Reading(long total, double messagesPerSecond, double bytesPerSecond) {}
 
-  /** One message passed at {@code nowNanos}, on the monotonic clock. */
+  /** Counts a message of {@code size} bytes at {@code nowNanos}, on the monotonic clock. */
   synchronized void count(long size, long nowNanos) {
     total++;
     if (samples.size() == SAMPLES) {

@@ -14,20 +14,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells operators how the cluster is, as this member sees it: one log line when the leader is lost
- * or found, when a member goes silent or comes back, and when the quorum is lost or back. Time
- * during which this process stood still does not count: the others were not silent then.
+ * Determines which members are reachable from this one, and logs changes for operators: one line
+ * when the leader is lost or elected, when a member goes silent or comes back, and when the quorum
+ * is lost or restored. Time during which this process was paused does not count as silence of the
+ * others.
  *
  * <p>Not thread-safe.
  */
 final class ClusterNews {
-  /** Members that have nothing else to say greet each other every second. */
+  /**
+   * Time without messages after which a peer counts as silent. Idle members greet each other every
+   * second.
+   */
   static final Duration SILENT_AFTER = Duration.ofSeconds(5);
 
-  /** Members that are started together need some time to meet. */
+  /**
+   * Time allowed for a peer's first message. Members that start together need a while to connect.
+   */
   private static final Duration FIRST_HEARD_WITHIN = Duration.ofSeconds(20);
 
-  /** Elections are over by then. */
+  /**
+   * Time without a leader after which an error is logged. Normal elections have finished by then.
+   */
   static final Duration NO_QUORUM_AFTER = Duration.ofSeconds(10);
 
   static final Duration REPEATED_EVERY = Duration.ofMinutes(1);
@@ -39,7 +47,7 @@ final class ClusterNews {
   private final Map<MemberId, Sight> others = new HashMap<>();
   private long lookedNanos;
 
-  /** Time that passed while this process ran. */
+  /** Elapsed time without the pauses of this process. The timestamps below are on this scale. */
   private long watchedNanos;
 
   private MemberId leader = MemberId.NONE;
@@ -47,7 +55,7 @@ final class ClusterNews {
   private long tellNoQuorumAt = NO_QUORUM_AFTER.toNanos();
   private boolean toldNoQuorum;
 
-  /** What was last seen of another member. */
+  /** The last observed activity of one peer. */
   private static final class Sight {
     private long messages = -1;
     private long heardAt;
@@ -55,12 +63,13 @@ final class ClusterNews {
   }
 
   /**
-   * What this member knows now.
+   * This member's current knowledge of the cluster.
    *
    * @param leader {@link MemberId#NONE} if none is known
    * @param inForce the newest configuration in the log
-   * @param published the members as the key space shows them, with the names that they go by
-   * @param messages how many messages of a member have arrived; any change is a sign of life
+   * @param published the members as the key space shows them, with their published names
+   * @param messages number of messages received from a member, or -1 without a link; any change
+   *     shows that it is alive
    */
   record Known(
       MemberId leader,
@@ -68,7 +77,7 @@ final class ClusterNews {
       Membership inForce,
       List<ClusterMember> published,
       ToLongFunction<MemberId> messages) {
-    /** As people call the member; its id if it has no name yet. */
+    /** Returns the member's name, or its id if it has no name yet. */
     String name(MemberId id) {
       return published.stream()
           .filter(member -> member.id().equals(id))
@@ -94,7 +103,7 @@ final class ClusterNews {
     this.lookedNanos = nowNanos;
   }
 
-  /** To be called whenever the leader may have changed. */
+  /** Logs a change of the leader. Call it whenever the leader may have changed. */
   void leader(Known known) {
     if (known.leader().equals(leader)) {
       return;
@@ -121,7 +130,7 @@ final class ClusterNews {
     }
   }
 
-  /** The configuration in force is another one. */
+  /** Logs the members of a new configuration. */
   void changed(Known known, Membership membership) {
     var line = LOG.atInfo().addKeyValue("voters", known.names(membership.voters()));
     if (!membership.learners().isEmpty()) {
@@ -130,15 +139,15 @@ final class ClusterNews {
     line.log("the cluster has these members");
   }
 
-  /** Whether to {@link #look} again. */
+  /** Whether the next {@link #look} is due. */
   boolean isTime(long nowNanos) {
     return nowNanos - lookedNanos >= LOOK_NANOS;
   }
 
   /**
-   * Compares what is known with what was.
+   * Compares the current state with that of the last check, and logs what changed.
    *
-   * @return the members that answer, this one included
+   * @return the reachable members, this one included
    */
   NavigableSet<MemberId> look(Known known, long nowNanos) {
     watchedNanos += Math.min(nowNanos - lookedNanos, 2 * LOOK_NANOS);

@@ -16,12 +16,15 @@ import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
-/** What to do with a journal that has just been recovered. */
+/**
+ * What to do after the journal has been recovered: run, write initial entries first, or refuse to
+ * start. {@link #after} makes that decision.
+ */
 sealed interface FirstStep {
   /**
    * The member can start.
    *
-   * @param begun there is a log already
+   * @param begun whether it already has a log
    */
   record Run(RecoveredState recovered, long durableSeq, KeySpace tree, boolean begun)
       implements FirstStep {
@@ -30,7 +33,10 @@ sealed interface FirstStep {
     }
   }
 
-  /** Write this first; the cluster begins with it, and the member with what {@code then} says. */
+  /**
+   * Append {@code first}, which founds a new or forced cluster, and then start the member with
+   * {@code then}.
+   */
   record WriteFirst(JournalEvent.Appended first, Run then) implements FirstStep {}
 
   record Refuse(ExitCode code, String reason) implements FirstStep {}
@@ -60,9 +66,9 @@ sealed interface FirstStep {
   }
 
   /**
-   * The others are lost for good, so that nobody can vote for their removal: it is written as if
-   * they had. All that this member holds counts as committed then, for it may have been
-   * acknowledged (spec v2-cluster §17).
+   * Implements {@code --force-new-cluster}. The other members are lost for good and can't vote on
+   * their removal, so it is written as if they had. The whole local log then counts as committed,
+   * because any of it may have been acknowledged (spec v2-cluster §17).
    */
   private static FirstStep alone(Run run, MemberId self) {
     RecoveredState state = run.recovered();
@@ -140,7 +146,10 @@ sealed interface FirstStep {
     };
   }
 
-  /** Only while the note that the log has begun is missing do the founders come from the flags. */
+  /**
+   * Whether the log has other initial members than the flags. The flags apply only as long as the
+   * data dir does not record that the log has begun.
+   */
   private static boolean isOfOtherFounders(RecoveredState state, Founding founding) {
     return !state.entries().isEmpty()
         && state.entries().getFirst().payload()

@@ -1,24 +1,24 @@
 package io.conclave.raft;
 
 /**
- * How sending to one follower goes, as {@code /v2/stats/leader} shows it.
+ * Replication statistics for one follower, as {@code /v2/stats/leader} shows them.
  *
- * @param successes messages with entries that it acknowledged
- * @param failures AppendEntries that it rejected, because its log did not match
- * @param latency from sending to acknowledgement
+ * @param successes number of messages with entries that it acknowledged
+ * @param failures number of AppendEntries that it rejected because its log did not match
+ * @param latency time from sending to acknowledgement
  */
 public record FollowerStats(long successes, long failures, Latency latency) {
-  /** Of a follower that nothing was sent to. */
+  /** The statistics of a follower to which nothing was sent. */
   public static final FollowerStats NONE = new FollowerStats(0, 0, Latency.NONE);
 
   /**
-   * In milliseconds.
+   * Latency statistics, in milliseconds.
    *
-   * @param minimum 2^63 before the first success
+   * @param minimum the lowest latency; 2^63 before the first success
    */
   public record Latency(
       double current, double average, double averageSquare, double minimum, double maximum) {
-    /** Of a follower that has acknowledged nothing. */
+    /** The latency of a follower that has acknowledged nothing. */
     public static final Latency NONE = new Latency(0, 0, 0, 0x1p63, 0);
 
     public double standardDeviation() {

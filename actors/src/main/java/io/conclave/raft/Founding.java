@@ -3,39 +3,40 @@ package io.conclave.raft;
 import io.conclave.raft.core.Membership;
 
 /**
- * Whether this member may begin a log, and the durable note that it has one. Without the note an
- * empty journal could be a new member or one that lost everything.
+ * Decides whether this member may begin a new log, and durably records that it has one. Without
+ * that record, an empty journal could belong to a new member or to one that lost all its data.
  */
 public interface Founding {
   /** What an empty journal means now. */
   sealed interface Beginning {
     /**
-     * The cluster begins.
+     * The member is an initial member of a new cluster.
      *
-     * @param initial the log's first configuration, the same at all its members; contains this one
+     * @param initial the log's first configuration, which is the same on all its members and
+     *     contains this one
      */
     record NewCluster(Membership initial) implements Beginning {}
 
     /** The cluster exists and sends this member its log; until then it has no configuration. */
     record Join() implements Beginning {}
 
-    /** The member has had a journal before: an empty one is damage. */
+    /** The member has had a journal before, so an empty one means that data was lost. */
     record Over() implements Beginning {}
   }
 
   Beginning beginning();
 
   /**
-   * Whether the member goes on alone, because the others are lost for good. True at most until the
-   * log has begun: who joins later stays.
+   * Whether the member continues alone because the others are lost for good. It is true at most
+   * until {@link #formed} is called, so that members that join later are kept.
    */
   default boolean forcesNewCluster() {
     return false;
   }
 
   /**
-   * The log has begun on disk. Called before the member promises anything that rests on it, also at
-   * every later start; durable when it returns.
+   * Records that the log exists on disk; durable when it returns. Called before the member sends
+   * anything that depends on the log, and again at every later start.
    */
   void formed();
 }

@@ -15,29 +15,29 @@ import org.apache.pekko.actor.typed.ActorRef;
 public final class Journal {
   private Journal() {}
 
-  /** What a journal accepts. */
+  /** A message to the journal. */
   public sealed interface Command {}
 
   /**
-   * Make {@code event} durable; answered by {@link Appended} after the sync that covers it, and
-   * only then comes the next one. A failure is never answered: the process ends.
+   * Makes {@code event} durable. The reply is {@link Appended}, after the sync, and the next {@code
+   * Append} may be sent only then. A failure gets no reply: the process ends.
    */
   public record Append(JournalEvent event, ActorRef<Reply> replyTo) implements Command {}
 
   /**
-   * Save a snapshot beside the running journal; answered by {@link SnapshotSaved} or {@link
-   * SnapshotFailed}. Afterwards the journal may drop what no recovery needs.
+   * Saves a snapshot while the journal keeps running. The reply is {@link SnapshotSaved} or {@link
+   * SnapshotFailed}. Afterwards the journal may delete events that no recovery needs.
    */
   public record SaveSnapshot(MemberPort.Snapshot snapshot, ActorRef<Reply> replyTo)
       implements Command {}
 
-  /** What a journal tells. */
+  /** A message from the journal. */
   public sealed interface Reply {}
 
   /**
-   * Everything that survived.
+   * The state that the journal recovered from disk.
    *
-   * @param tree of the snapshot, or empty if there is none
+   * @param tree the tree of the snapshot, or empty if there is none
    * @param durableSeq highest sequence number that is on disk
    */
   public record Recovered(RecoveredState state, Optional<KeySpace> tree, long durableSeq)
@@ -48,16 +48,18 @@ public final class Journal {
 
   public record SnapshotSaved(LogPosition position, long sizeBytes) implements Reply {}
 
-  /** The older snapshots are unharmed; try again after more entries. */
+  /**
+   * The snapshot could not be saved. The older snapshots are intact, and it can be retried later.
+   */
   public record SnapshotFailed(LogPosition position, String reason) implements Reply {}
 
   /**
-   * The commit index to note beside the log, unsynced, at most once a second (architecture,
+   * Writes the commit index to the witness note, unsynced and at most once a second (architecture,
    * "Journal", witness note).
    *
    * @param commit an index up to which the entries that this journal has confirmed are the
-   *     committed ones. At recovery it counts as committed, so a commit that rests on entries not
-   *     yet confirmed may not be noted: other ones may stand on disk at the same indices.
+   *     committed ones. Recovery treats it as committed, so it must not cover unconfirmed entries:
+   *     the disk may hold different ones at the same indices.
    */
   public record Note(long commit) implements Command {}
 }

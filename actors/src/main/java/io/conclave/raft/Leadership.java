@@ -16,11 +16,11 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * The actors that a member has only while it leads: the scheduler of TTLs, and a replicator for
- * each follower. The other roles need none.
+ * Manages the actors that a member has only while it leads: the TTL scheduler, and a replicator for
+ * each follower.
  */
 final class Leadership {
-  /** How often it looks for keys whose time has come; nothing is written unless there are. */
+  /** Interval between two checks for expired keys. Nothing is written unless there are any. */
   private static final Duration EXPIRY_CHECK = Duration.ofMillis(50);
 
   private final ActorContext<Object> context;
@@ -38,7 +38,7 @@ final class Leadership {
     this.published = published;
   }
 
-  /** Another role, or another configuration. */
+  /** Starts and stops actors to match the core's current role and configuration. */
   void follow(RaftCore core) {
     boolean leads = core.role() == Role.LEADER;
     if (leads && expiry == null) {

@@ -13,41 +13,43 @@ import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
 
 /**
- * Lets the actors of a write run on the thread that sends to them, if that has been lent for it: an
- * event loop on a request's way in, the journal's thread after a sync. To wake a thread that sleeps
- * takes longer than all decisions about a write together.
+ * A Pekko executor that runs the actors of the write path on the thread that sends to them, if that
+ * thread was registered with {@link #lend}: an event loop when a request arrives, or the journal's
+ * thread after a sync. Waking a sleeping thread takes longer than all the decisions about a write
+ * together.
  *
- * <p>An actor still handles one message at a time; the dispatcher sees to that. It gets one turn on
- * a lent thread, which the setting {@code throughput-deadline-time} ends. If it has more to do, it
- * goes on on the one thread that belongs to this executor, as it does for senders that lend none.
- * So neither sockets nor the journal wait for much work.
+ * <p>An actor still handles one message at a time, which the dispatcher guarantees. It gets one run
+ * on a lent thread, limited by the setting {@code throughput-deadline-time}. If it has more to do,
+ * it continues on this executor's single thread, which also serves senders whose thread is not
+ * lent. So neither sockets nor the journal are delayed for long.
  *
- * <p>If the system gives this process no more threads, an event loop only logs that a part of the
- * member failed. Elsewhere Pekko ends the process then.
+ * <p>If the system can't create more threads for this process, an event loop only logs that a part
+ * of the member failed. On other threads Pekko ends the process in that case.
  */
 public final class LentThreads extends ExecutorServiceConfigurator {
   private static final ThreadLocal<Lent> HERE = new ThreadLocal<>();
 
-  /** For Pekko, which finds the name in the settings of a dispatcher. */
+  /** Called by Pekko, which finds this class by its name in a dispatcher's settings. */
   public LentThreads(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
   }
 
-  /** What somebody who lends his thread does for others. */
+  /** Schedules tasks on a lent thread. Implemented by the thread's owner. */
   @FunctionalInterface
   public interface Loan {
     /**
-     * Runs a task on this thread, after the present one and before any that blocks.
+     * Runs a task on this thread, after the current one and before any that blocks.
      *
-     * @throws RejectedExecutionException if this thread ends
+     * @throws RejectedExecutionException if this thread is shutting down
      */
     void runSoon(Runnable task);
 
     /**
-     * Runs a task that may block on this thread, once nothing else waits for it.
+     * Runs a task that may block on this thread, once the thread has no other work.
      *
-     * @param elsewhere runs instead if somebody needs this thread meanwhile
-     * @throws RejectedExecutionException if this thread ends
+     * @param elsewhere runs instead of {@code task} if the thread is needed for other work
+     *     meanwhile
+     * @throws RejectedExecutionException if this thread is shutting down
      */
     default void block(Runnable task, Runnable elsewhere) {
       elsewhere.run();
@@ -64,7 +66,10 @@ public final class LentThreads extends ExecutorServiceConfigurator {
     return () -> new Borrower(threads);
   }
 
-  /** Has a thread of its own, and uses it only if there is none to borrow. */
+  /**
+   * The executor for actors. It uses its own thread only if the caller's thread is not lent, or if
+   * an actor reschedules itself.
+   */
   static final class Borrower extends ThreadPoolExecutor {
     Borrower(ThreadFactory threads) {
       super(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
@@ -78,7 +83,7 @@ public final class LentThreads extends ExecutorServiceConfigurator {
           here.loan.runSoon(() -> here.run(turn));
           return;
         } catch (RejectedExecutionException ending) {
-          // An event loop takes nothing more once it has been told to end, but still calls others.
+          // An event loop that is shutting down rejects tasks, but still sends messages to actors.
         }
       }
       super.execute(turn);
@@ -103,9 +108,9 @@ public final class LentThreads extends ExecutorServiceConfigurator {
     }
   }
 
-  /** For tasks that block, one after the other: see {@link Blocking}. */
+  /** Configures a dispatcher that runs blocking tasks one at a time; see {@link Blocking}. */
   public static final class Lender extends ExecutorServiceConfigurator {
-    /** For Pekko, as above. */
+    /** Called by Pekko, which finds this class by its name in a dispatcher's settings. */
     public Lender(Config config, DispatcherPrerequisites prerequisites) {
       super(config, prerequisites);
     }
@@ -117,14 +122,18 @@ public final class LentThreads extends ExecutorServiceConfigurator {
   }
 
   /**
-   * Has a thread that lends itself: what actors leave there is done before its own next task. Where
-   * the thread that asks has nobody else to serve, the tasks run on that one instead.
+   * An executor that runs blocking tasks one at a time. Its own thread is lent: actor work
+   * scheduled there runs before its next task. If the submitting thread is lent and has no other
+   * work, the tasks run on that thread instead.
    */
   static final class Blocking extends ThreadPoolExecutor {
-    /** In their order, whatever thread runs them. Guarded by itself, as is the next field. */
+    /**
+     * The queued tasks, which run in order on whichever thread. Its lock also guards {@link
+     * #running}.
+     */
     private final Deque<Runnable> tasks = new ArrayDeque<>();
 
-    /** Some thread has undertaken to run them all. */
+    /** Whether a thread is working through the queue. */
     private boolean running;
 
     private final Loan own = this::addFirst;

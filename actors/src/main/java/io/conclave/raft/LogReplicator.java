@@ -8,9 +8,9 @@ import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Carries what a leader has for one follower, in order. What that is, and when it has to be sent
- * again, is decided by the core: if this actor fails, it has lost some messages, as the network
- * may, and the next one goes on. Lives as long as its follower is a member and this member leads.
+ * The actor that sends a leader's messages to one follower, in order. The core decides what to send
+ * and when to resend it. If this actor fails, it loses some messages, as the network may, and is
+ * restarted. It lives as long as its follower is a member and this member leads.
  */
 final class LogReplicator {
   private LogReplicator() {}

@@ -4,17 +4,17 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 
 /**
- * What became of a request to the member.
+ * The result of a request to the member.
  *
- * @param <T> {@link io.conclave.keyspace.tree.Outcome} of a proposal, or the tree for a
- *     linearizable read
+ * @param <T> the {@link io.conclave.keyspace.tree.Outcome} of a proposal, the tree for a
+ *     linearizable read, or the response to a lease request
  */
 public sealed interface MemberReply<T> {
   /**
-   * The published tree shows it.
+   * The request succeeded, and the published tree includes everything up to {@code position}.
    *
-   * @param position of the entry, or the last one that the tree has applied; for X-Raft-Index and
-   *     X-Raft-Term
+   * @param position of the request's entry, or of the last one that the tree has applied; for
+   *     X-Raft-Index and X-Raft-Term
    */
   record Done<T>(T result, LogPosition position) implements MemberReply<T> {}
 

@@ -7,14 +7,14 @@ import io.conclave.raft.peer.PeerStreams;
 import java.util.random.RandomGenerator;
 
 /**
- * What a member is made with; outlives the restarts of the Raft subtree.
+ * The settings and collaborators of a member. They outlive restarts of the Raft subtree.
  *
- * @param founding how its log begins
- * @param peers how it meets the other members
- * @param streams what there is beside Artery
- * @param published what readers see
- * @param access where the gateways' requests come through
- * @param random unpredictable, since it also makes the boot nonces
+ * @param founding decides how its log begins
+ * @param peers its identity and address for handshakes
+ * @param streams the peer connections that bypass Artery
+ * @param published the state that it publishes for readers
+ * @param access the entry point for the gateways' requests
+ * @param random must be unpredictable, since it also generates the boot nonces
  */
 public record MemberSetup(
     RaftSettings raft,

@@ -4,12 +4,12 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Role;
 
 /**
- * What a member knows about itself and its cluster, published for readers in the same process.
+ * A member's view of itself and its cluster, published for readers in the same process.
  *
  * @param leader {@link MemberId#NONE} if none is known
  * @param leaderSinceMillis Unix time at which this leader became known, 0 if none ever was
- * @param appliedIndex of the newest entry applied to the published tree
- * @param ready the member has published itself and the cluster version is set
+ * @param appliedIndex index of the newest entry applied to the published tree
+ * @param ready whether the member has published its attributes and the cluster version is set
  */
 public record MemberView(
     MemberId self,

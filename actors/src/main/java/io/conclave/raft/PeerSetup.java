@@ -6,13 +6,14 @@ import io.conclave.raft.peer.PinStore;
 import java.io.IOException;
 
 /**
- * What a member needs in order to know its peers and be known by them.
+ * The identity and storage that a member needs for handshakes with its peers.
  *
- * @param incarnation names the data dir; drawn when it was made
- * @param boots counts the starts on it; the nonce of a boot is also the one in its request ids
- * @param pins what the data dir remembers of the peers
- * @param address host and port at which Artery of this process is reached, spelled as in the first
- *     of the member's own peer URLs; see {@link io.conclave.raft.peer.PeerAddress}
+ * @param incarnation identifies the data dir; generated when it was created
+ * @param boots counts the starts on that data dir; the nonce of a boot is also the one in its
+ *     request ids
+ * @param pins the identities of the peers that are stored in the data dir
+ * @param address host and port of this process's Artery endpoint, spelled as in the first of the
+ *     member's own peer URLs; see {@link io.conclave.raft.peer.PeerAddress}
  */
 public record PeerSetup(Incarnation incarnation, BootCounter boots, PinStore pins, String address) {
   /**
@@ -22,8 +23,9 @@ public record PeerSetup(Incarnation incarnation, BootCounter boots, PinStore pin
   @FunctionalInterface
   public interface BootCounter {
     /**
-     * The next boot: its counter is higher than any before on this data dir, its nonce is random.
-     * The counter is synced when this returns, for the first message of the boot leaves after that.
+     * Returns the next boot, with a counter higher than any before on this data dir and a random
+     * nonce. The counter is synced when this returns, because the boot's first message is sent
+     * afterwards.
      */
     Boot next() throws IOException;
   }

@@ -12,20 +12,21 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What the Raft subtree publishes for readers in the same process. They outlive its restarts, and
- * none of them ever goes back to an older state.
+ * The state that the Raft subtree publishes for readers in the same process. These values outlive
+ * its restarts, and none of them ever goes back to an older state.
  *
- * @param tree the newest applied one
- * @param view of this member and its cluster
+ * @param tree the newest applied tree
+ * @param view this member's view of itself and its cluster
  * @param now cluster time
- * @param progress how far this member has brought each of the others while it leads; empty
- *     otherwise. Replaced once in a heartbeat interval
- * @param reachable the members that this one has heard of within the last seconds, itself included
- * @param replication counts of what goes between members
- * @param caughtUp done once the tree holds all that was known to be committed when the member
- *     started, or was added if it joins; before that it lacks what clients were promised to find
- * @param founded done once the member has caught up and, in a new cluster, a quorum of the founders
- *     has started; before that the v3 API cannot be served
+ * @param progress the replication progress of each peer while this member leads, otherwise empty.
+ *     Updated once per heartbeat interval
+ * @param reachable the members that sent messages within the last seconds, and this one
+ * @param replication replication statistics
+ * @param caughtUp completes once the tree holds everything that was known to be committed when the
+ *     member started, or when it was added if it joins; before that, the tree lacks acknowledged
+ *     writes
+ * @param founded completes once the member has caught up and, in a new cluster, a quorum of the
+ *     founders has started; before that the v3 API cannot be served
  */
 public record Publications(
     Published<KeySpace> tree,
@@ -37,7 +38,7 @@ public record Publications(
     CompletableFuture<Void> caughtUp,
     CompletableFuture<Void> founded) {
 
-  /** Of a member that has not started. */
+  /** Returns the initial values for a member that has not started. */
   public static Publications ofStarting(MemberId self, long clusterId, KeySpace empty) {
     MemberView view =
         new MemberView(self, clusterId, Role.FOLLOWER, 0, MemberId.NONE, 0, 0, 0, false);

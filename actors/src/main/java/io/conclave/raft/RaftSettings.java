@@ -10,10 +10,10 @@ import java.time.Duration;
 /**
  * Settings of the Raft subtree; each is explained at its key in {@code reference.conf}.
  *
- * @param tick of the core's clock, to which its timers are rounded
- * @param core what the core itself goes by, in ticks
- * @param pending limits on what waits at this member
- * @param noteInterval between two notes of the commit index
+ * @param tick length of one tick of the core, to which its timers are rounded
+ * @param core the core's options, with intervals in ticks
+ * @param pending limits on pending requests at this member
+ * @param noteInterval interval between two writes of the commit index to the witness note
  */
 public record RaftSettings(
     Duration tick,
@@ -23,13 +23,15 @@ public record RaftSettings(
     Duration noteInterval) {
   private static final Duration TICK_MIN = Duration.ofMillis(10);
 
-  /** An idle member does little else than tick. */
+  /** Upper limit of a tick. Ticks are most of the work of an idle member. */
   private static final Duration TICK_MAX = Duration.ofMillis(50);
 
   /** Name of the dispatcher that the Raft subtree runs on. */
   public static final String DISPATCHER = "conclave.raft.dispatcher";
 
-  /** Name of the dispatcher for what waits for files: snapshots of peers, and their identities. */
+  /**
+   * Name of the dispatcher for blocking file operations: snapshot transfers and saving the pins.
+   */
   public static final String FILES_DISPATCHER = "conclave.raft.files-dispatcher";
 
   /** How often silent peers are greeted. */
@@ -39,25 +41,28 @@ public record RaftSettings(
   private static final int ENTRIES_MAX = 1 << 20;
   private static final long BYTES_MAX = 1 << 30;
 
-  /** One entry may be larger: the log is full with it, and empty once a snapshot is saved. */
+  /**
+   * Lowest allowed limit of the log. A single entry may be larger: it fills the log until a
+   * snapshot is saved.
+   */
   private static final long LOG_BYTES_MIN = 1 << 20;
 
   private static final Duration ELECTION_TIMEOUT_MAX = Duration.ofSeconds(50);
   private static final int HEARTBEATS_PER_ELECTION_MIN = 5;
 
   /**
-   * How often a failed Raft subtree is started again.
+   * The restart policy for a failed Raft subtree.
    *
-   * @param max in a row; one more failure ends the process
-   * @param backoffMin before the first; doubles each time
-   * @param resetAfter running so long without a failure forgives all before
+   * @param max number of consecutive restarts; one more failure ends the process
+   * @param backoffMin delay before the first restart; it doubles each time
+   * @param resetAfter running time without a failure after which the count is reset
    */
   public record Restarts(int max, Duration backoffMin, Duration backoffMax, Duration resetAfter) {
 
     /**
-     * How long to wait.
+     * Returns the delay before the next restart.
      *
-     * @param failures in a row so far, at least 1
+     * @param failures number of consecutive failures so far, at least 1
      */
     Duration backoff(int failures) {
       Duration doubled = backoffMin.multipliedBy(1L << Math.min(failures - 1, 30));
@@ -65,14 +70,17 @@ public record RaftSettings(
     }
   }
 
-  /** Two in a heartbeat interval, unless it is very short or long. */
+  /** Returns the tick length: half the heartbeat interval, clamped to between 10 and 50 ms. */
   public static Duration tick(Duration heartbeat) {
     Duration half = heartbeat.dividedBy(2);
     Duration atMost = half.compareTo(TICK_MAX) < 0 ? half : TICK_MAX;
     return atMost.compareTo(TICK_MIN) > 0 ? atMost : TICK_MIN;
   }
 
-  /** The member's own proposals wait as long as etcd's: 5 s and two election timeouts. */
+  /**
+   * Returns the loop's intervals. The member's own proposals time out like etcd's, after 5 s and
+   * two election timeouts.
+   */
   MemberLoop.Pace pace() {
     Duration patience =
         Duration.ofSeconds(5).plus(tick.multipliedBy(2L * core.timing().electionTicks()));

@@ -31,13 +31,13 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Starts the journal, then the {@link RaftSubtree} on what it recovered, and gives them one fate:
- * when one of their actors ends, the others are stopped, and after a while all start again from
- * what the disk holds. After too many failures in a row the process ends with {@link
+ * Starts the journal, then the {@link RaftSubtree} on the recovered state, and supervises them as a
+ * unit. When one of their actors stops, the others are stopped too, and after a backoff all start
+ * again from the state on disk. After too many consecutive failures the process ends with {@link
  * ExitCode#RESTARTS_EXHAUSTED}.
  *
- * <p>An empty journal first gets the cluster's first entry, which every initial member writes
- * alike.
+ * <p>In a new cluster, the empty journal first gets the bootstrap entry, which is the same on every
+ * initial member.
  */
 public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSupervisor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(RaftSupervisor.class);
@@ -54,22 +54,23 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   private Optional<ActorRef<Journal.Command>> journal = Optional.empty();
   private Optional<ActorRef<Stopped>> stopping = Optional.empty();
 
-  /** What to do when the entries that a cluster begins with are on disk. */
+  /** The state to start with once the entries that found the cluster are on disk. */
   private Optional<FirstStep.Run> founded = Optional.empty();
 
   private boolean failed;
   private int failures;
 
-  /** What the supervisor accepts. */
+  /** A message to the supervisor. */
   public sealed interface Command {}
 
   /**
-   * Stop for good: requests under way are answered, nothing more is taken; answered by {@link
-   * Stopped} when all is down. A leader hands over before, by {@link MemberAccess#handOver}.
+   * Stops the subtree for good. Pending requests are completed or failed, and new ones are refused.
+   * The reply is {@link Stopped}, after all actors have stopped. A leader should first transfer
+   * leadership with {@link MemberAccess#handOver}.
    */
   public record Stop(ActorRef<Stopped> replyTo) implements Command {}
 
-  /** Answer to {@link Stop}. */
+  /** The reply to {@link Stop}. */
   public enum Stopped {
     ALL
   }
@@ -148,14 +149,20 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     journal = Optional.of(started);
   }
 
-  /** The journal calls this on its own thread; whoever ends afterwards is not started again. */
+  /**
+   * Calls the exit handler at most once, and disables restarts. The journal calls this on its own
+   * thread.
+   */
   private void exitOnce(ExitCode code, String reason) {
     if (exiting.compareAndSet(false, true)) {
       exit.exit(code, reason);
     }
   }
 
-  /** What a journal said before it ended is read before the next one starts, and not heeded. */
+  /**
+   * Handles a reply of the journal. Late replies of a stopped journal arrive before the next one
+   * starts, and are ignored.
+   */
   private void onJournal(Journal.Reply reply) {
     if (failed || stopping.isPresent()) {
       return;
@@ -164,7 +171,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
       case Journal.Recovered recovered when subtree.isEmpty() -> onRecovered(recovered);
       case Journal.Appended(long durableSeq) when subtree.isEmpty() -> {
         FirstStep.Run next = founded.orElseThrow().at(durableSeq);
-        founded = Optional.empty(); // it holds a tree and a log
+        founded = Optional.empty(); // frees its tree and log
         run(next);
       }
       case Journal.Reply unexpected -> {
@@ -203,7 +210,10 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     }
   }
 
-  /** A start is refused; a restart is tried for as long as it takes until a full disk has room. */
+  /**
+   * Handles a failure to record the boot on disk. A first start is refused; a restart is retried
+   * indefinitely, until a full disk has space again.
+   */
   private void onNotNoted(String reason) {
     if (failures == 0) {
       exitOnce(ExitCode.START_REFUSED, reason);
@@ -235,7 +245,10 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     }
   }
 
-  /** Whoever asked for the removal is answered, and the leader hears that it arrived. */
+  /**
+   * Exits after two heartbeat intervals, so that the client that requested the removal gets its
+   * response and the leader its acknowledgement.
+   */
   private void onSelfRemoved() {
     RaftSettings raft = setup.raft();
     Duration grace = raft.tick().multipliedBy(2L * raft.core().timing().heartbeatTicks());
@@ -254,7 +267,10 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     return alive.isEmpty() ? stopped() : this;
   }
 
-  /** The member first, each after what was sent to it before, the journal last. */
+  /**
+   * Stops the next actor: the member first and the journal last, so that each still handles what
+   * its predecessor sent.
+   */
   private void stopNext() {
     subtree
         .flatMap(started -> started.actors().stream().filter(alive::contains).findFirst())
@@ -326,8 +342,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   }
 
   /**
-   * Why starting again can't help: the log holds a committed entry that this program can't read, or
-   * one may come, because all others know more. Empty if it can.
+   * Returns the reason to exit if a restart can't help: the log holds a committed entry that this
+   * program can't read, or may receive one because the cluster uses a later version. Otherwise
+   * empty.
    */
   private static Optional<FirstStep.Refuse> unreadable(Terminated ended) {
     Throwable cause = ended instanceof ChildFailed failure ? failure.cause() : null;

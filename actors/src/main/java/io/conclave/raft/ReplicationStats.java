@@ -13,11 +13,14 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What goes to and fro between this member and the others for the log, and who led, for people to
- * look at; nothing rests on it. Safe for any thread.
+ * Statistics on log replication and leader changes. They are only displayed, and no behaviour
+ * depends on them. Any thread may read them.
  */
 public final class ReplicationStats {
-  /** More are on their way only while nothing comes back; the oldest are not timed then. */
+  /**
+   * Maximum number of timed messages per follower. It is reached only while the follower does not
+   * respond; the oldest are then dropped.
+   */
   private static final int TIMED_MAX = 1024;
 
   private static final double NANOS_PER_MILLI = 1e6;
@@ -28,7 +31,7 @@ public final class ReplicationStats {
       new ConcurrentSkipListMap<>();
   private final LongAdder leadersSeen = new LongAdder();
 
-  /** Messages with entries on their way; the member's thread alone looks at them. */
+  /** The unacknowledged messages with entries, by follower. Used only by the member's thread. */
   private final Map<MemberId, Deque<Sent>> onTheirWay = new HashMap<>();
 
   private record Sent(long lastIndex, long atNanos) {}
@@ -43,7 +46,10 @@ public final class ReplicationStats {
     return received;
   }
 
-  /** Of a leader: its followers since it leads, also those that were removed meanwhile. */
+  /**
+   * The statistics of each follower since this member became leader, including followers that were
+   * removed meanwhile.
+   */
   public NavigableMap<MemberId, FollowerStats> followers() {
     return Collections.unmodifiableNavigableMap(followers);
   }
@@ -57,13 +63,13 @@ public final class ReplicationStats {
     leadersSeen.increment();
   }
 
-  /** This member leads from now on. */
+  /** Resets the followers' statistics, because this member has become leader. */
   void lead() {
     followers.clear();
     onTheirWay.clear();
   }
 
-  /** Leaves for a follower. */
+  /** Records a message sent to a follower. */
   void sent(MemberId to, AppendEntries append, long nowNanos) {
     sent.count(PeerMessageCodec.encodedBytesMax(append), nowNanos);
     Deque<Sent> timed = onTheirWay.computeIfAbsent(to, _ -> new ArrayDeque<>());
@@ -73,12 +79,12 @@ public final class ReplicationStats {
     timed.add(new Sent(append.lastIndex(), nowNanos));
   }
 
-  /** Came from a leader. */
+  /** Records a message received from a leader. */
   void received(AppendEntries append, long nowNanos) {
     received.count(PeerMessageCodec.encodedBytesMax(append), nowNanos);
   }
 
-  /** A follower has everything up to {@code matchIndex}. */
+  /** Records the latency of each message that the follower's {@code matchIndex} covers. */
   void acknowledged(MemberId follower, long matchIndex, long nowNanos) {
     Deque<Sent> timed = onTheirWay.getOrDefault(follower, new ArrayDeque<>());
     while (!timed.isEmpty() && timed.peek().lastIndex() <= matchIndex) {
@@ -87,14 +93,14 @@ public final class ReplicationStats {
   }
 
   /**
-   * @param millis from sending to acknowledgement
+   * @param millis time from sending to acknowledgement
    */
   void acknowledged(MemberId follower, double millis) {
     followers.merge(
         follower, FollowerStats.NONE.succeeded(millis), (old, first) -> old.succeeded(millis));
   }
 
-  /** Entries on their way to this follower are lost, or of no use. */
+  /** Records a rejection by the follower. The messages in flight to it are no longer timed. */
   void failed(MemberId follower) {
     onTheirWay.remove(follower);
     followers.merge(follower, FollowerStats.NONE.failed(), (old, first) -> old.failed());

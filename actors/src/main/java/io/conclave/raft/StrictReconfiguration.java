@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What {@code --strict-reconfig-check} asks of a change before it is proposed, by the member that
- * got the request: that of the members after the change a quorum has started. A member counts as
- * started once it has a name, whether it runs now or not (spec v2-cluster §5).
+ * The part of {@code --strict-reconfig-check} that runs before a change is proposed, on the member
+ * that received the request: a quorum of the members after the change must have started. A member
+ * counts as started once it has a name, whether or not it is running now (spec v2-cluster §5).
  *
- * <p>Which voters run now is known to the leader alone, who refuses what would leave too few of
- * them; {@link #explain} puts that into the same words.
+ * <p>Only the leader knows which voters are running, and it refuses a change that would leave too
+ * few of them. {@link #explain} describes such a refusal in the same words.
  */
 public final class StrictReconfiguration {
   private static final String NOT_ENOUGH =
@@ -22,8 +22,8 @@ public final class StrictReconfiguration {
   private StrictReconfiguration() {}
 
   /**
-   * Why no member can be added to {@code members}, with the arithmetic; empty if one can. A second
-   * member always can: that is how a cluster of one is restored.
+   * Returns why no member can be added to {@code members}, with the counts; empty if one can. A
+   * second member can always be added, because that is how a cluster of one is restored.
    */
   public static Optional<String> problemOfAdding(List<ClusterMember> members) {
     long started = started(members);
@@ -35,8 +35,8 @@ public final class StrictReconfiguration {
   }
 
   /**
-   * Why {@code id} can't be removed from {@code members}, with the arithmetic; empty if it can. An
-   * id that is none of them leaves them as they are.
+   * Returns why {@code id} can't be removed from {@code members}, with the counts; empty if it can.
+   * For an unknown id, the unchanged members are checked.
    */
   public static Optional<String> problemOfRemoving(List<ClusterMember> members, MemberId id) {
     List<ClusterMember> left = members.stream().filter(member -> !member.id().equals(id)).toList();
@@ -44,8 +44,8 @@ public final class StrictReconfiguration {
   }
 
   /**
-   * The arithmetic behind the refusal to remove {@code id} from {@code membership}; empty if there
-   * is none behind {@code why}.
+   * Describes the refusal to remove {@code id} from {@code membership}, with the counts; empty if
+   * {@code why} is not about the number of voters.
    */
   public static Optional<String> explain(Refusal why, Membership membership, MemberId id) {
     return switch (why) {

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shows people and readers what this member knows: its view, the statistics of replication, the
- * log's lines about roles and members.
+ * Observes the core's inputs and effects, and updates the member's {@link Publications}: its view,
+ * progress, reachability and replication statistics. It also logs changes of roles and members.
  */
 final class ViewPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
@@ -35,7 +35,7 @@ final class ViewPublisher {
   private int ticks;
 
   /**
-   * @param loop as it has started
+   * @param loop the member loop, just after its start
    */
   ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
     this.setup = setup;
@@ -45,7 +45,8 @@ final class ViewPublisher {
     this.stats = setup.published().replication();
     RaftCore core = loop.core();
     this.recoveredCommit = core.commitIndex();
-    // A log that does not reach to where the member was added can't tell what is committed.
+    // Until the log reaches the entry that added this member, its commit index is no measure of
+    // having caught up.
     this.joins =
         core.lastPosition().index() == 0 || core.membership().member(core.self()).isEmpty();
   }
@@ -72,7 +73,10 @@ final class ViewPublisher {
     }
   }
 
-  /** Called before entries leave for the key space: whoever is answered sees their commit. */
+  /**
+   * Observes drained effects and publishes the view. It runs before entries go to the key space, so
+   * a client that gets a response also sees its commit index.
+   */
   void drained(List<Effect> effects, MemberLoop loop) {
     for (Effect effect : effects) {
       switch (effect) {
@@ -144,7 +148,7 @@ final class ViewPublisher {
     }
   }
 
-  /** The member has stopped: nobody is known to lead. */
+  /** Publishes the view of a stopped member, which has no leader and no reachable peers. */
   void stopped() {
     setup.published().progress().set(List.of());
     setup.published().reachable().set(new TreeSet<>());

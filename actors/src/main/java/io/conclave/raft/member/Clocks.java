@@ -3,10 +3,10 @@ package io.conclave.raft.member;
 import java.util.function.LongSupplier;
 
 /**
- * Where a member gets its time from, in one place so that a test can hold it.
+ * The member's sources of time, in one place so that a test can control them.
  *
  * @param nanos monotonic, on {@link System#nanoTime}'s scale
- * @param wallMillis Unix time; only for what people see
+ * @param wallMillis Unix time; used only for the times that are displayed
  * @param clusterNanos monotonic, on any scale; cluster time, and so every TTL, advances with it. A
  *     test can stop this clock while Raft's timers continue
  */

@@ -26,8 +26,8 @@ final class LeaderTerm implements LeaseKeeper.Leader {
   private long appendedIndex;
 
   /**
-   * @param core leads now
-   * @param step gives an input to {@code core}
+   * @param core the core, which must be the leader now
+   * @param step passes an input to {@code core}
    * @param reads starts a linearizable read
    */
   LeaderTerm(

@@ -56,23 +56,29 @@ final class LeaseKeeper {
   private final Leader leader;
   private final LeaseTiming timing;
 
-  /** By lease, when it was renewed in memory. No entry has been appended for these yet. */
+  /** The time of each in-memory renewal, by lease id. No entry has been appended for these yet. */
   private Map<Long, Long> unlogged = new LinkedHashMap<>();
 
-  /** The same for renewals whose entry is appended, but not applied yet. */
+  /** The time of each renewal whose entry is appended but not applied yet, by lease id. */
   private Map<Long, Long> appended = Map.of();
 
   /** The newest clock that was appended in this term. */
   private LeaseClock appendedClock = LeaseClock.ZERO;
 
-  /** Ahead of the clock in the log; valid once {@link #started} is set. */
+  /**
+   * The current lease clock, which is ahead of the one in the log; valid once {@link #started} is
+   * set.
+   */
   private LeaseClock clock = LeaseClock.ZERO;
 
   private boolean started;
   private boolean probing;
   private long probedAt;
 
-  /** The end of the log when the clock last advanced. It stands still until this is applied. */
+  /**
+   * The end of the log when the clock last advanced. The clock does not advance again until this
+   * index is applied.
+   */
   private long awaitedIndex;
 
   LeaseKeeper(Leader leader, LeaseTiming timing) {
@@ -81,9 +87,9 @@ final class LeaseKeeper {
   }
 
   /**
-   * Reads and appends what is due. Call it at each tick and after entries were applied.
+   * Starts the reads and appends that are due. Call it at each tick and after entries were applied.
    *
-   * @param tree the applied one
+   * @param tree the newest applied tree
    */
   void advance(KeySpace tree) {
     if (tree.commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION
@@ -209,7 +215,10 @@ final class LeaseKeeper {
         });
   }
 
-  /** A quorum has confirmed this leader, and {@code tree} holds all entries of earlier terms. */
+  /**
+   * Advances the clock after a quorum has confirmed this leader. {@code tree} holds all entries of
+   * earlier terms.
+   */
   private void confirmed(KeySpace tree, long now) {
     if (leader.appliedIndex() < awaitedIndex) {
       return;

@@ -28,7 +28,10 @@ import java.util.function.BiConsumer;
  * keeper, because only that knows the renewals and pauses that are not in the log yet.
  */
 final class LeaseRequests {
-  /** A client that renews three times in a TTL has time to try another member after this part. */
+  /**
+   * Renewals fail after a third of the TTL without a leader, so that a client that renews three
+   * times per TTL can still try another member.
+   */
   private static final int TTL_PARTS = 3;
 
   private final Requests requests;
@@ -46,7 +49,7 @@ final class LeaseRequests {
     private final Request.Leases request;
     private final LeaseRequest message;
 
-    /** Also set on the thread that applies. */
+    /** Whether the caller has its result. Also set on the key space's thread. */
     private final AtomicBoolean done = new AtomicBoolean();
 
     private boolean sendNow;
@@ -89,7 +92,7 @@ final class LeaseRequests {
   }
 
   /**
-   * @param send takes a request to the keeper of a member, which may be this one; may lose it
+   * @param send sends a request to the keeper of a member, which may be this one; may lose it
    */
   LeaseRequests(
       Requests requests,
@@ -133,7 +136,7 @@ final class LeaseRequests {
     leader = change.leader();
   }
 
-  /** Repeats what is overdue, and fails what has waited too long. */
+  /** Resends overdue requests, and fails those that have waited too long. */
   void tick(KeySpace tree, long nowNanos) {
     leaderHasKeeper = tree.commandVersion() >= KeySpaceBatch.LEASE_CLOCK_VERSION;
     if (!leader.isNone()) {
@@ -164,7 +167,7 @@ final class LeaseRequests {
             .anyMatch(ttl -> leaderlessMillis >= ttl / TTL_PARTS);
   }
 
-  /** The member stops: all requests fail. */
+  /** Fails all requests, because the member is stopping. */
   void abandon() {
     pending.values().forEach(one -> one.fail(new Failure.Stopped()));
     pending.clear();

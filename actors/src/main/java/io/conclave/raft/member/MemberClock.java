@@ -5,8 +5,9 @@ import io.conclave.raft.core.Stamp;
 import java.util.Optional;
 
 /**
- * Turns timer messages into ticks of the core: a late one is one tick, and those that follow on its
- * heels are none, so that a pause never ends in a burst. No millisecond gets lost.
+ * Turns timer messages into ticks of the core, and measures the time that passes. A late timer
+ * message is one tick, and those that follow right after it are ignored, so that a pause never ends
+ * in a burst of ticks. Fractions of a millisecond are carried over, so no time is lost.
  */
 final class MemberClock {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -23,12 +24,15 @@ final class MemberClock {
     this.toldNanos = clocks.clusterNanos().getAsLong();
   }
 
-  /** On the scale of deadlines. */
+  /** The current monotonic time, on the scale of deadlines. */
   long nanos() {
     return clocks.nanos().getAsLong();
   }
 
-  /** What passed since this was asked last; empty if that is less than a millisecond. */
+  /**
+   * Returns the time that passed since it was last reported; empty if that is less than a
+   * millisecond.
+   */
   Optional<Input.TimePassed> passed() {
     long millis = (clocks.clusterNanos().getAsLong() - toldNanos) / NANOS_PER_MILLI;
     if (millis == 0) {
@@ -38,12 +42,16 @@ final class MemberClock {
     return Optional.of(new Input.TimePassed(millis, clocks.wallMillis().getAsLong()));
   }
 
-  /** The timer fired; false if it did so within half a tick. */
+  /**
+   * Counts a timer message as a tick. Returns false if it came within half a tick of the last one.
+   */
   boolean takeTick() {
     return takeTickAfter(tickNanos / 2);
   }
 
-  /** Whether a tick is over though the timer has not been heard yet. */
+  /**
+   * Counts a tick if the timer message is at least half a tick overdue, and returns whether it did.
+   */
   boolean takeLateTick() {
     return takeTickAfter(tickNanos + tickNanos / 2);
   }
@@ -58,9 +66,9 @@ final class MemberClock {
   }
 
   /**
-   * Cluster time as the core knows it since it was told the time.
+   * Pairs the core's cluster time with the moment up to which time was reported to the core.
    *
-   * @param led it goes on
+   * @param led whether there is a leader, so that cluster time advances
    */
   ClusterNow now(Stamp known, boolean led) {
     return new ClusterNow(known, toldNanos, led && clocks.isClusterTimeReal());

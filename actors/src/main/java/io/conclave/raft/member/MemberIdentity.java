@@ -4,11 +4,11 @@ import io.conclave.raft.core.MemberId;
 import java.util.List;
 
 /**
- * Who this member is.
+ * The ids and attributes of this member.
  *
  * @param clusterId derived from the initial members (spec v2-cluster §4)
- * @param name published into the key space at each start
- * @param clientUrls likewise
+ * @param name its name, published into the key space at each start
+ * @param clientUrls its client URLs, published with the name
  */
 public record MemberIdentity(MemberId self, long clusterId, String name, List<String> clientUrls) {
   public MemberIdentity {

@@ -38,11 +38,13 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
- * A member of a cluster in one thread: the core and all that happens around it, without actors,
- * clocks or files. The process runs it in an actor, the simulator in virtual time.
+ * The single-threaded logic of a cluster member: the {@link RaftCore} with the requests,
+ * handshakes, leases and snapshots around it. It uses no actors, system clocks or files, so the
+ * process runs it in an actor and the simulator runs it in virtual time.
  *
- * <p>What happens is only taken in. What the core wants is carried out by {@link #flush}, which the
- * owner calls behind whatever waited already: all of it becomes one journal event and one sync.
+ * <p>Input methods only update state. The core's effects are carried out by {@link #flush}, which
+ * the owner calls after the inputs that were already queued, so that they share one journal event
+ * and one sync.
  *
  * @see "docs/architecture.md: The rules of order"
  */
@@ -71,10 +73,12 @@ public final class MemberLoop {
   private boolean stepped;
 
   /**
-   * What a member goes by.
+   * The settings of the loop.
    *
-   * @param proposalBytesMax of commands that wait for their outcome, or are on their way still
-   * @param history how much its tree remembers, whatever the sender of a snapshot holds
+   * @param proposalBytesMax limit on the total size of commands that are pending or still being
+   *     sent to the leader
+   * @param history limits of this member's event history; also applied to trees from other members'
+   *     snapshots
    */
   public record Settings(
       MemberIdentity identity,
@@ -86,26 +90,26 @@ public final class MemberLoop {
   /**
    * Intervals, in nanoseconds.
    *
-   * @param tick of the core
-   * @param greeting between two looks for silent peers
-   * @param note at least so long between two notes of the commit index
-   * @param patience with what the member proposes of its own accord
+   * @param tick length of one tick of the core
+   * @param greeting interval between two checks for silent peers
+   * @param note minimum interval between two writes of the commit index to the witness note
+   * @param patience timeout of the member's own proposals
    */
   public record Pace(long tick, long greeting, long note, long patience) {}
 
   /**
-   * What the data directory holds when the member starts.
+   * The state that the member starts with.
    *
-   * @param tree as of the log's snapshot
-   * @param pins what it remembers of the peers
-   * @param address at which others reach this process
+   * @param tree the tree of the log's snapshot
+   * @param pins the saved identities of the peers
+   * @param address the address at which other members reach this process
    */
   public record Start(RecoveredState log, KeySpace tree, Pins pins, String address) {}
 
   /** A tree that has applied exactly up to {@code position}. */
   public record Applied(KeySpace tree, LogPosition position) {}
 
-  /** Tells once in each interval that it is over. */
+  /** A periodic timer that is polled: {@code isOver} returns true once per interval. */
   private static final class Interval {
     private final long nanos;
     private long next;
@@ -125,9 +129,9 @@ public final class MemberLoop {
   }
 
   /**
-   * @param directory of this boot; this loop alone changes it
-   * @param acquainting greets peers and keeps what is known of them
-   * @param random for election timeouts and numbers that nobody else may guess
+   * @param directory the peer directory of this boot; only this loop changes it
+   * @param acquainting does the I/O of the handshakes
+   * @param random the source of randomized election timeouts
    */
   public MemberLoop(
       Settings settings,
@@ -201,7 +205,10 @@ public final class MemberLoop {
     requests.read(new Request.Read(clock.nanos() + patience, reader));
   }
 
-  /** Begins, if there is something to hand over and somebody to take it. */
+  /**
+   * Starts a leadership transfer. It ends at once if this member does not lead or is the only
+   * voter.
+   */
   private void handOver(Request.HandOver order) {
     if (!leads() || core.membership().voters().equals(List.of(core.self()))) {
       order.ended().run();
@@ -216,7 +223,7 @@ public final class MemberLoop {
     handOvers.removeIf(over);
   }
 
-  /** Some connection broke: is the leader still there? */
+  /** Checks whether the leader is still alive, after a connection from some peer broke. */
   private void connectionLost() {
     if (!core.leader().isNone() && !leads()) {
       acquaintances.greet(core.leader());
@@ -224,12 +231,15 @@ public final class MemberLoop {
     }
   }
 
-  /** What was on its way to this peer may be lost. */
+  /** Makes a leader probe this peer, because messages to it may have been lost. */
   private void lost(MemberId peer) {
     step(new Input.PeerUnreachable(peer));
   }
 
-  /** From another member; nothing of it is checked yet. What is not to be believed is dropped. */
+  /**
+   * Handles an unchecked envelope from another member. Except for handshakes, it is dropped unless
+   * it comes from a trusted boot.
+   */
   public void received(PeerEnvelope envelope) {
     if (envelope.message() instanceof LeaseRequest request) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
@@ -251,10 +261,11 @@ public final class MemberLoop {
   }
 
   /**
-   * The same for what came on {@link PeerLane#BULK}.
+   * Like {@link #received}, for an envelope that arrived on {@link PeerLane#BULK}.
    *
-   * @return false if it was only a piece, or a sign of life, so that there is nothing to flush
-   * @throws MalformedData if it was the last piece of something that is no message
+   * @return false if it completed no message, like a piece or a keepalive, so that there is nothing
+   *     to flush
+   * @throws MalformedData if it was the last piece of an invalid message
    */
   public boolean receivedBulk(PeerEnvelope envelope) {
     if (!directory.accept(PeerLane.BULK, envelope)) {
@@ -265,13 +276,13 @@ public final class MemberLoop {
     return whole.isPresent();
   }
 
-  /** See {@link Acquaintances.Effects#save}. */
+  /** Reports the result of {@link Acquaintances.Effects#save}. */
   public void pinsSaved(boolean durable) {
     acquaintances.saved(durable);
   }
 
   /**
-   * See {@link MemberPort#append}.
+   * Reports that {@link MemberPort#append} has completed.
    *
    * @param durableSeq highest sequence number of the journal whose sync is confirmed
    */
@@ -280,12 +291,12 @@ public final class MemberLoop {
     step(new Input.Persisted());
   }
 
-  /** See {@link MemberPort#save}. */
+  /** Reports that {@link MemberPort#save} has succeeded. */
   public void saved(long sizeBytes) {
     step(new Input.SnapshotSaved(snapshots.ended(), sizeBytes));
   }
 
-  /** See {@link MemberPort#save}. */
+  /** Reports that {@link MemberPort#save} has failed. */
   public void notSaved() {
     snapshots.ended();
     step(new Input.SnapshotFailed());
@@ -296,15 +307,15 @@ public final class MemberLoop {
     step(new Input.SnapshotReceived(offer.meta(), offer.sizeBytes()));
   }
 
-  /** A peer fetches a part of a snapshot. */
+  /** Reports that a peer requested a chunk of a snapshot. */
   public void fetched(MemberId by) {
     snapshots.fetched(by);
   }
 
   /**
-   * See {@link MemberPort#find}.
+   * Reports the result of {@link MemberPort#find}.
    *
-   * @param offer empty if it is gone, or damaged
+   * @param offer empty if the snapshot's file is gone or damaged
    */
   public void found(Optional<SnapshotOffer> offer, MemberId to) {
     snapshots.found(offer, to);
@@ -320,7 +331,7 @@ public final class MemberLoop {
     followCluster();
     requests.applied(tree);
     introduce();
-    expire(); // one Sync ends so many keys and no more: the rest follow at once
+    expire(); // one Sync expires a limited number of keys; the rest follow at once
     leading().ifPresent(term -> term.advance(applied));
   }
 
@@ -329,7 +340,10 @@ public final class MemberLoop {
         .ifPresent(proposal -> requests.propose(proposal, applied.tree()));
   }
 
-  /** TTLs may have run out, or the log has to tell the time: see {@link KeySpace#wantsSync}. */
+  /**
+   * Proposes a Sync on the leader if keys have expired or the log needs a new time stamp; see
+   * {@link KeySpace#wantsSync}.
+   */
   public void expire() {
     tellTime();
     if (leads()) {
@@ -342,7 +356,7 @@ public final class MemberLoop {
     return core.role() == Role.LEADER;
   }
 
-  /** The timer fired. */
+  /** Handles the timer: ticks the core, and does the periodic work. */
   public void tick() {
     tellTime();
     if (clock.takeTick()) {
@@ -388,7 +402,10 @@ public final class MemberLoop {
     }
   }
 
-  /** What a peer is known to have on disk can be held against its data dir. */
+  /**
+   * Records how much of the log a peer has on disk, so that a handshake can detect lost writes in
+   * its data dir.
+   */
   private void remember(PeerProgress progress) {
     long known = Math.min(progress.matchIndex(), core.commitIndex());
     directory
@@ -397,7 +414,10 @@ public final class MemberLoop {
         .ifPresent(peer -> acquaintances.committed(progress.peer(), peer.boot(), known));
   }
 
-  /** Whom to greet and whom to send away; only removals that the tree shows are committed. */
+  /**
+   * Passes the current members and the removed ones to the handshakes. Removals are taken from the
+   * applied tree, because only those are certainly committed.
+   */
   private void followCluster() {
     Set<MemberId> gone = applied.tree().membership().removed();
     if (core.membership() != inForce || !gone.equals(removed)) {
@@ -412,9 +432,9 @@ public final class MemberLoop {
   }
 
   /**
-   * Steps the core. It hears what time it is before anything else, so that an entry's stamp is
-   * right to the millisecond; and of a tick that is late, or a leader that was paused would answer
-   * for a term that others have long left.
+   * Steps the core. The elapsed time is reported first, so that an entry's stamp is accurate to the
+   * millisecond. So is an overdue tick: otherwise a leader that was paused would respond for a term
+   * that the others have long left.
    */
   private void step(Input input) {
     tellTime();
@@ -434,7 +454,7 @@ public final class MemberLoop {
     port.stepped(input, core);
   }
 
-  /** Carries out what the core wants, and answers the reads that can be answered. */
+  /** Carries out the core's effects, and completes the reads that are ready. */
   public void flush() {
     do {
       requests.attempt(this::step);
@@ -476,30 +496,35 @@ public final class MemberLoop {
   private void onRoleChanged(Effect.RoleChanged change) {
     requests.roleChanged(change);
     leases.roleChanged(change);
-    stepped = true; // what was held can be tried now
+    stepped = true; // held proposals can be attempted now
     if (change.role() != Role.LEADER) {
       endHandOvers(_ -> !change.leader().isNone());
     }
   }
 
-  /** However the member ends, nobody is left waiting for it. Nothing may be called afterwards. */
+  /**
+   * Fails all pending requests. It must be called however the member stops, and no method may be
+   * called afterwards.
+   */
   public void stop() {
     requests.abandon();
     leases.abandon();
     endHandOvers(_ -> true);
   }
 
-  /** For reading only. */
+  /** Returns the core, which callers must only read. */
   public RaftCore core() {
     return core;
   }
 
-  /** What the key space has told last. */
+  /** The tree and position that the key space reported last. */
   public Applied applied() {
     return applied;
   }
 
-  /** The member has introduced itself and the versions of the cluster are decided. */
+  /**
+   * Whether the member has published its attributes and the versions of the cluster are decided.
+   */
   public boolean isReady() {
     return own.isIntroduced(applied.tree()) && !isFounding();
   }

@@ -14,16 +14,16 @@ import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
 
 /**
- * All that a {@link MemberLoop} touches: its disk, its key space, its peers. The process carries
- * this out with actors, the simulator in virtual time.
+ * The interface through which a {@link MemberLoop} reaches its disk, its key space and its peers.
+ * The process implements it with actors, the simulator in virtual time.
  *
- * <p>Called on the loop's thread only. Every call returns at once and never calls back: what
- * becomes of it is told to the loop later, by the method that is named here.
+ * <p>It is called on the loop's thread only. Every call returns at once and never calls back. Its
+ * result is reported later, through the loop's method that its comment names.
  */
 public interface MemberPort {
   /**
    * Makes {@code event} durable; {@link MemberLoop#persisted} follows, before the next call. A
-   * failure is never told: the process ends.
+   * failure is never reported: the process ends.
    */
   void append(JournalEvent event);
 
@@ -34,11 +34,11 @@ public interface MemberPort {
   void save(Snapshot snapshot);
 
   /**
-   * What is to be saved.
+   * A snapshot to save.
    *
-   * @param tree as of {@code meta.position()}
-   * @param firstKept the lowest index of the log that must survive in the journal, for followers
-   *     that are a little behind
+   * @param tree the tree as of {@code meta.position()}
+   * @param firstKept the lowest log index that the journal must retain, for followers that are a
+   *     little behind
    */
   record Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept) {
     public LogPosition position() {
@@ -46,47 +46,50 @@ public interface MemberPort {
     }
   }
 
-  /** The tree of a snapshot that came from another member; it is held until it is discarded. */
+  /**
+   * Returns the tree of a snapshot received from another member. It stays in memory until {@link
+   * #discard}.
+   */
   KeySpace arrived(SnapshotMeta meta);
 
-  /** A snapshot that came from another member is installed, or of no use. */
+  /** Releases a received snapshot that has been installed or is not needed. */
   void discard(SnapshotMeta arrived);
 
   /**
-   * Looks for the file of a saved snapshot and checks it, which may take long; {@link
-   * MemberLoop#found} follows.
+   * Finds and checks the file of a saved snapshot, which may take long; {@link MemberLoop#found}
+   * follows.
    *
-   * @param to who is to be offered it
+   * @param to the member to which it will be offered
    */
   void find(SnapshotMeta saved, MemberId to);
 
   /**
-   * Notes how far the log is committed, beside it and unsynced. At recovery it counts as committed,
-   * so nothing may be noted that is not durable here.
+   * Writes the commit index to the witness note, unsynced. Recovery treats it as committed, so it
+   * must not cover entries that are not durable here.
    */
   void note(long commit);
 
-  /** Whether there is room for what an append may need; takes microseconds. */
+  /** Whether the disk has enough free space for appends. Returns within microseconds. */
   boolean diskHasSpace();
 
   /**
-   * Applies entries, which continue the log, publishes the tree, then tells whoever waits; {@link
+   * Applies the next entries of the log, publishes the tree, then notifies their proposers; {@link
    * MemberLoop#applied} follows, once or several times.
    */
   void apply(List<Attached<Proposer>> entries);
 
-  /** Goes on from an installed snapshot; {@link MemberLoop#applied} follows. */
+  /** Replaces the tree with that of an installed snapshot; {@link MemberLoop#applied} follows. */
   void replace(KeySpace tree, LogPosition position);
 
-  /** Sends to the boot of that member that is believed now; it may get lost. */
+  /** Sends to the currently trusted boot of that member. The message may be lost. */
   void send(MemberId to, RaftMessage message);
 
-  /** This member has applied its own removal; told once. */
+  /** Reports that this member has applied its own removal. Called once. */
   void removed();
 
-  /** The core was stepped with this. Changes nothing, as {@link #drained}. */
+  /** Observes an input after the core has processed it. It must not change the core. */
   void stepped(Input input, RaftCore core);
 
-  /** The core wants all this; nothing of it is done yet. */
+  /** Observes the drained effects before they are carried out. It must not change the core. */
   void drained(List<Effect> effects, RaftCore core);
 }

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The member's side of snapshots: its own tree is saved when the core wants it, one at a time, and
- * followers that are far behind are offered what is on disk.
+ * Carries out the core's snapshot effects: saves the member's own tree, one snapshot at a time, and
+ * offers saved snapshots to followers that are far behind.
  */
 final class MemberSnapshots {
   private final MemberPort port;
@@ -22,10 +22,12 @@ final class MemberSnapshots {
   private final PeerDirectory directory;
   private Optional<SnapshotMeta> saving = Optional.empty();
 
-  /** Followers for whom a file is looked for, which takes as long as it takes. */
+  /** Followers for which a snapshot file is being looked up and checked, which may take long. */
   private final Set<MemberId> finding = new HashSet<>();
 
-  /** Followers that have fetched something since the last offer, and so need none. */
+  /**
+   * Followers that have fetched a chunk since the last offer, so that the next offer is skipped.
+   */
   private final Set<MemberId> fetching = new HashSet<>();
 
   MemberSnapshots(MemberPort port, RaftCore core, PeerDirectory directory) {
@@ -34,7 +36,9 @@ final class MemberSnapshots {
     this.directory = directory;
   }
 
-  /** Saves this tree; false if the log begins behind it by now, so that it is of no use. */
+  /**
+   * Starts saving this tree. Returns false if the log now begins after it, which makes it obsolete.
+   */
   boolean take(MemberLoop.Applied now) {
     long index = now.position().index();
     Optional<SnapshotMeta> described = core.describeSnapshot(index);
@@ -47,14 +51,14 @@ final class MemberSnapshots {
     return described.isPresent();
   }
 
-  /** What was being saved is, or is not. */
+  /** Ends the current save, whether it succeeded or failed, and returns its metadata. */
   SnapshotMeta ended() {
     SnapshotMeta done = saving.orElseThrow();
     saving = Optional.empty();
     return done;
   }
 
-  /** The core wants this one offered. */
+  /** Starts to offer a snapshot, unless the follower is fetching or its lookup is still running. */
   void offer(SnapshotMeta meta, MemberId to) {
     if (!fetching.remove(to) && finding.add(to)) {
       port.find(meta, to);

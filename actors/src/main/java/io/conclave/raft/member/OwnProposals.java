@@ -10,10 +10,11 @@ import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.Optional;
 
 /**
- * What a member proposes of its own accord. At each start its name and client URLs, then, if it
- * leads and nobody has decided it yet, the version of the cluster (spec v2-cluster §7, v2-keys
- * §14); only then is it ready to serve, so that the first client write of a fresh member gets index
- * 4. And, as leader, the end of keys whose time has come. One of each at a time.
+ * Creates the proposals that a member makes by itself. At each start it publishes its name and
+ * client URLs. Then, if it leads and the cluster version is not set yet, it proposes that version
+ * (spec v2-cluster §7, v2-keys §14). Only then is it ready to serve, so that the first client write
+ * of a fresh member gets index 4. As leader it also proposes the Sync that expires keys. At most
+ * one proposal of each kind is pending.
  */
 final class OwnProposals {
   /** The version of the v2 API that all members of a cluster speak. */
@@ -26,8 +27,8 @@ final class OwnProposals {
   private boolean published;
 
   /**
-   * One under way. It is over when the member's own tree shows it, not when it is told to be
-   * applied: till then, what was due would seem to be due still.
+   * A pending proposal. It ends when the loop's own tree includes it, not when its outcome is
+   * reported: until then, the same proposal would still seem to be due.
    */
   private static final class Pending implements Proposer {
     private static final Pending NONE = new Pending();
@@ -36,7 +37,7 @@ final class OwnProposals {
       NONE.failed = true;
     }
 
-    /** Set on the thread that applies. */
+    /** Index of the proposal's entry once it is applied. Set on the key space's thread. */
     private volatile long appliedAt = Long.MAX_VALUE;
 
     private boolean failed;
@@ -65,7 +66,7 @@ final class OwnProposals {
     this.patienceNanos = patienceNanos;
   }
 
-  /** Goes on with the introduction, if it waits for nothing. */
+  /** Returns the next startup proposal, if one is needed and none is pending. */
   Optional<Request.Propose> introduce(MemberLoop.Applied now, boolean leads, long nowNanos) {
     if (isIntroduced(now.tree()) || introduction.isUnderWay(now)) {
       return Optional.empty();
@@ -83,12 +84,14 @@ final class OwnProposals {
     return Optional.of(propose(next, introduction, nowNanos));
   }
 
-  /** The member has introduced itself and the version is decided. */
+  /** Whether the member has published its attributes and the cluster version is set. */
   boolean isIntroduced(KeySpace tree) {
     return published && !tree.clusterVersion().isEmpty();
   }
 
-  /** For a leader, if its tree wants one. */
+  /**
+   * Returns a Sync proposal if the tree needs one and none is pending. Call it only on the leader.
+   */
   Optional<Request.Propose> sync(MemberLoop.Applied now, long clusterTime, long nowNanos) {
     if (sync.isUnderWay(now) || !now.tree().wantsSync(clusterTime)) {
       return Optional.empty();

@@ -12,20 +12,19 @@ import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.peer.PeerMessage.LeaseResponse;
 import java.util.List;
 
-/** What a member is asked for within its own process. Deadlines are on its monotonic clock. */
+/** A request to the member from within its own process. Deadlines are on its monotonic clock. */
 public sealed interface Request {
-  /** The member ends, and nothing was done. */
+  /** Fails this request without processing it, for example because the member is stopping. */
   default void failed(Failure why) {}
 
   /**
-   * Replicate a command, or change the configuration of the cluster by one step, and tell the
-   * outcome once this member has applied it. Forwarded to the leader where needed, and proposed
-   * again only while it is certain that it can't have been committed. A change waits for an earlier
-   * one that is under way.
+   * Replicates a command or a single-step configuration change, and reports the outcome once this
+   * member has applied it. It is forwarded to the leader if necessary, and proposed again only if
+   * it certainly can't have been committed. A change waits for an earlier one that is in progress.
    *
-   * @param content a change adds a learner, removes a member or gives one other peer URLs; the
-   *     leader itself promotes learners
-   * @param deadlineNanos afterwards the outcome is unknown
+   * @param content a command, or a change that adds a learner, removes a member or replaces its
+   *     peer URLs; the leader promotes learners by itself
+   * @param deadlineNanos the time at which the request fails, possibly with an unknown outcome
    */
   record Propose(Proposal.Content content, long deadlineNanos, Proposer proposer)
       implements Request {
@@ -42,7 +41,7 @@ public sealed interface Request {
     }
   }
 
-  /** Answer with a tree that holds every write acknowledged before now, anywhere. */
+  /** Requests a tree that holds every write that any member has acknowledged before now. */
   record Read(long deadlineNanos, Reader reader) implements Request {
     @Override
     public void failed(Failure why) {
@@ -50,7 +49,7 @@ public sealed interface Request {
     }
   }
 
-  /** Whoever waits for a linearizable read; told exactly once, on the member's thread. */
+  /** Receives the result of a linearizable read, exactly once, on the member's thread. */
   interface Reader {
     /** {@code tree} has applied exactly up to {@code position}. */
     void applied(KeySpace tree, LogPosition position);
@@ -81,10 +80,11 @@ public sealed interface Request {
   }
 
   /**
-   * Hand leadership over, if this member leads.
+   * Transfers leadership, if this member leads.
    *
-   * @param to {@link MemberId#NONE} for whoever is most up to date
-   * @param ended runs when another one leads, or when that is not to be had
+   * @param to the target, or {@link MemberId#NONE} for the most up-to-date voter
+   * @param ended runs when another member leads, or when the transfer is impossible or has timed
+   *     out
    */
   record HandOver(MemberId to, long deadlineNanos, Runnable ended) implements Request {
     @Override
@@ -93,9 +93,9 @@ public sealed interface Request {
     }
   }
 
-  /** Pekko Cluster can't reach this peer: ask it what became of all that was sent to it. */
+  /** Pekko Cluster can't reach this peer, so a leader should probe it. */
   record PeerSilent(MemberId peer) implements Request {}
 
-  /** A connection from another member broke, perhaps the leader's: find out soon. */
+  /** A connection from another member broke. The member should check that its leader is alive. */
   record ConnectionLost() implements Request {}
 }

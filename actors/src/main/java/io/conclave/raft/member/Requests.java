@@ -22,14 +22,17 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Everybody who waits for this member, from the request to the one answer that each gets. */
+/**
+ * Tracks this member's pending proposals and linearizable reads, and makes sure that each gets a
+ * result.
+ */
 final class Requests {
   private static final Failure TOO_MANY = new Failure.Refused(Refusal.OVERLOADED);
 
   private final ProposalTracker<Proposer> proposals;
   private final ReadBarrier<Request.Reader> reads;
 
-  /** Handed to the key space, which answers them unless it fails. */
+  /** Proposals that were passed to the key space, which completes them unless it fails. */
   private final Deque<Applying> applying = new ArrayDeque<>();
 
   /** Commands that a new cluster cannot take until a quorum of its founders has started. */
@@ -38,9 +41,10 @@ final class Requests {
   private record Applying(long lastIndex, List<Proposer> waiting) {}
 
   /**
-   * @param self its boot names the attempts and questions
-   * @param proposalBytesMax counts what is still on its way to the leader, too, though nobody waits
-   *     for it any more; all other limits are those of who lets requests in
+   * @param self this member, whose boot goes into the ids of attempts and the numbers of ReadIndex
+   *     requests
+   * @param proposalBytesMax limit on pending commands, including timed-out ones that are still
+   *     being sent to the leader; all other limits are enforced by the caller
    * @param applied index of the last entry in the tree
    */
   Requests(Origin self, long proposalBytesMax, long applied) {
@@ -49,7 +53,7 @@ final class Requests {
   }
 
   /**
-   * @param tree tells which commands every member knows
+   * @param tree the applied tree, which shows the command version that all members support
    */
   void propose(Request.Propose request, KeySpace tree) {
     if (request.content() instanceof Proposal.Command(Bytes command)
@@ -91,7 +95,7 @@ final class Requests {
     reads.register(request.reader(), request.deadlineNanos());
   }
 
-  /** Hands the core what can be tried now. */
+  /** Passes the proposal attempts and the ReadIndex request that are due to the core. */
   void attempt(Consumer<Input> core) {
     proposals.dropAbandoned(Proposer::isAbandoned).forEach(Requests::tell);
     proposals.attempts().forEach(core);
@@ -115,13 +119,16 @@ final class Requests {
     reads.confirmed(confirmed);
   }
 
-  /** What the leader did not take, or may not have heard, is tried again. */
+  /**
+   * Retries the proposals that the leader refused temporarily, and ReadIndex requests that may have
+   * been lost.
+   */
   void retry() {
     proposals.retry();
     reads.retry();
   }
 
-  /** A snapshot has replaced the tree: nobody knows what became of proposals under way. */
+  /** Fails the attempted proposals, whose outcome is unknown after a snapshot replaced the tree. */
   void snapshotInstalled() {
     proposals.snapshotInstalled().forEach(Requests::tell);
   }
@@ -135,7 +142,7 @@ final class Requests {
     return attached;
   }
 
-  /** Answers the reads that this tree may serve. */
+  /** Completes the reads that this tree may serve. */
   void answerReads(MemberLoop.Applied applied) {
     long index = applied.position().index();
     while (!applying.isEmpty() && applying.peek().lastIndex() <= index) {
@@ -145,7 +152,7 @@ final class Requests {
     reads.ready().forEach(reader -> reader.applied(applied.tree(), applied.position()));
   }
 
-  /** Answers whoever has waited until his deadline. */
+  /** Fails the requests whose deadline has passed. */
   void expire(long nowNanos) {
     proposals.expire(nowNanos).forEach(Requests::tell);
     takeEarly(request -> nowNanos - request.deadlineNanos() >= 0)
@@ -154,8 +161,8 @@ final class Requests {
   }
 
   /**
-   * The disk is nearly full, so that this member takes no entries: who needs more of them than it
-   * has is told so.
+   * Fails the reads that need entries after {@code lastIndex}. The disk is nearly full, so this
+   * member accepts no more entries.
    */
   void lackSpace(long lastIndex) {
     reads
@@ -163,7 +170,7 @@ final class Requests {
         .forEach(reader -> reader.failed(new Failure.Refused(Refusal.NO_SPACE)));
   }
 
-  /** The member stops: nobody is left waiting. */
+  /** Fails all requests, because the member is stopping. */
   void abandon() {
     Failure stopped = new Failure.Stopped();
     applying.forEach(batch -> batch.waiting().forEach(each -> each.failed(stopped)));
