@@ -11,12 +11,12 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
- * Lets requests wait until the member has its data back. The ports are bound before that, as etcd's
- * are, but a tree that lacks what was acknowledged before the start must not be served.
+ * Delays requests until the member has recovered its data. The ports are bound before that, as in
+ * etcd, but a tree that lacks writes acknowledged before the start must not be served.
  *
- * <p>They wait no longer than any request may take, or than their clients do: who has given up has
- * asked another member by then, and what he wrote may have been overwritten since. Liveness and
- * readiness probes never wait.
+ * <p>A request waits no longer than the request timeout, and only while its client is connected: a
+ * client that gave up has retried at another member, and its write may have been overwritten since.
+ * Liveness and readiness probes never wait.
  */
 public final class AfterRecovery implements RequestHandler {
   private static final String STOPPING = "the member stops before it has its data back\n";
@@ -27,13 +27,16 @@ public final class AfterRecovery implements RequestHandler {
   private final Duration patience;
   private final Executor executor;
 
-  /** Each is done when its request goes on: true if it is to be carried out. */
+  /**
+   * One future per waiting request. It completes with true when recovery ends, and with false on a
+   * timeout or a disconnect.
+   */
   private final Set<CompletableFuture<Boolean>> waiting = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param recovered done when there is something to serve; fails when there never will be
-   * @param patience how long a request may wait for that
-   * @param executor runs the handler of requests that have waited
+   * @param recovered completes when the member can serve, and fails if it never will
+   * @param patience maximum time that a request waits for recovery
+   * @param executor runs the handler for requests that have waited
    */
   public AfterRecovery(
       RequestHandler handler,

@@ -5,19 +5,20 @@ import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * Whose connection a request came by; every request carries it as an attribute.
+ * Identifies the client connection on which a request arrived. Every request carries it as an
+ * attribute.
  *
- * @param address of the other end
- * @param commonName of the client certificate that was checked, "" for none
+ * @param address the remote address of the connection
+ * @param commonName the common name of the verified client certificate, or "" if there is none
  */
 public record ClientAddress(InetAddress address, String commonName) {
   private static final AttributeKey<ClientAddress> KEY =
       AttributeKey.create("client", ClientAddress.class);
 
-  /** For requests that came by no connection, in tests. */
+  /** The default for requests without a connection, as in tests. */
   public static final ClientAddress NONE = new ClientAddress(InetAddress.getLoopbackAddress(), "");
 
-  /** The same request, coming from here. */
+  /** Returns {@code request} with this client attached. */
   public HttpRequest of(HttpRequest request) {
     return request.addAttribute(KEY, this);
   }

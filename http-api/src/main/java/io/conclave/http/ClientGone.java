@@ -5,11 +5,11 @@ import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * Tells whoever keeps a request waiting that its client has gone, as an attribute of the request.
- * One for each connection, which has one request in progress at a time. Safe for any thread.
+ * A request attribute that notifies the handler of a waiting request when its client disconnects.
+ * There is one for each connection, which has one request in progress at a time. Thread-safe.
  */
 public final class ClientGone {
-  /** Where a request carries it. */
+  /** The key of the request attribute. */
   public static final AttributeKey<ClientGone> KEY =
       AttributeKey.create("client-gone", ClientGone.class);
 
@@ -23,7 +23,10 @@ public final class ClientGone {
     return () -> request.getAttribute(KEY).filter(client -> client.gone).isPresent();
   }
 
-  /** Runs {@code then} when the client goes before it has an answer; now, if it has gone. */
+  /**
+   * Runs {@code then} if the client disconnects before the response is ready, or immediately if it
+   * already has. Replaces any earlier callback.
+   */
   public void then(Runnable then) {
     synchronized (this) {
       if (!gone) {
@@ -34,7 +37,7 @@ public final class ClientGone {
     then.run();
   }
 
-  /** The request is answered: nobody has to be told any more. */
+  /** Removes the callback, because the response is ready. */
   synchronized void answered() {
     wanted = NOTHING;
   }

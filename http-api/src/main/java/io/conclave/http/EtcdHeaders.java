@@ -5,7 +5,7 @@ import java.util.List;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
-/** The {@code X-} headers of one cluster's answers (spec v2-keys §7). */
+/** Builds the {@code X-} response headers for one cluster (spec v2-keys §7). */
 public final class EtcdHeaders {
   private final HttpHeader cluster;
   private final List<HttpHeader> clusterOnly;
@@ -18,17 +18,17 @@ public final class EtcdHeaders {
     this.clusterOnly = List.of(cluster);
   }
 
-  /** Of answers that tell no index. */
+  /** Returns the headers for a response that reports no index. */
   public List<HttpHeader> cluster() {
     return clusterOnly;
   }
 
-  /** Of an error: 0 if the request never reached the store. */
+  /** Returns the headers for an error. The index is 0 if the request never reached the store. */
   public List<HttpHeader> error(long storeIndex) {
     return List.of(cluster, index(storeIndex));
   }
 
-  /** Of a success or a watch. */
+  /** Returns the headers for a successful response or a watch. */
   public List<HttpHeader> success(long storeIndex, LogPosition raft) {
     HttpHeader raftIndex = RawHeader.create("X-Raft-Index", Long.toString(raft.index()));
     return List.of(cluster, index(storeIndex), raftIndex, term(raft.term()));

@@ -32,8 +32,8 @@ public final class HeldConnections implements OtherProtocol {
 
   /**
    * @param started completes when the member can serve, and fails if it never will
-   * @param room the budget for what clients send meanwhile
-   * @param timeout after which a held connection is closed
+   * @param room the budget for the bytes that clients send while they are held
+   * @param timeout time after which a held connection is closed
    */
   public HeldConnections(
       OtherProtocol server, CompletableFuture<Void> started, TransferRoom room, Duration timeout) {
@@ -64,7 +64,10 @@ public final class HeldConnections implements OtherProtocol {
     return server.stop();
   }
 
-  /** Keeps reading, so that it notices a client that closes. Runs on the channel's event loop. */
+  /**
+   * Buffers the input of one held connection. It keeps reading, so that it notices when the client
+   * closes. Runs on the channel's event loop.
+   */
   private final class Held extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final ByteBuf received = Unpooled.buffer(0);

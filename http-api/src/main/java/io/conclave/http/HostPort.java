@@ -3,16 +3,16 @@ package io.conclave.http;
 import java.util.Optional;
 
 /**
- * A {@code host:port}; the host may be empty, and an IPv6 address stands in brackets.
+ * A {@code host:port} pair. The host may be empty, and an IPv6 address is written in brackets.
  *
- * @param host without brackets
- * @param port as written
+ * @param host the host, without brackets
+ * @param port the port as written, not validated
  */
 public record HostPort(String host, String port) {
-  /** What no host has, on top of blanks and control characters. */
+  /** Characters that are invalid in a host, in addition to spaces and control characters. */
   private static final String NOT_IN_HOSTS = "\"<>\\^`{|}";
 
-  /** Empty if {@code text} has another form: no port, or a bare IPv6 address. */
+  /** Parses {@code text}. Returns empty if it has no port, or an IPv6 address without brackets. */
   public static Optional<HostPort> parse(String text) {
     int colon = text.lastIndexOf(':');
     if (colon < 0) {
@@ -28,7 +28,10 @@ public record HostPort(String host, String port) {
     return port.contains("]") ? Optional.empty() : Optional.of(new HostPort(host, port));
   }
 
-  /** Whether the host could be one; the zone of an IPv6 address may have a percent sign. */
+  /**
+   * Whether the host has only valid characters. A percent sign is allowed only in an IPv6 address,
+   * for its zone.
+   */
   boolean isHost() {
     boolean named = !host.contains(":");
     return host.chars()

@@ -8,29 +8,30 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Limits and times of the HTTP servers; each is explained at its key in {@code reference.conf}.
+ * The limits and timeouts of the HTTP servers. Each is explained at its key in {@code
+ * reference.conf}.
  *
- * @param connectionsMax open at one time, of one server
- * @param idleTimeout after which a connection without a request is closed
- * @param stopGrace how long requests in progress may take when the server stops
- * @param slowRequest from which on the log names a request
- * @param formBytesMax of a form body
- * @param headerBytesMax of a header that means something
- * @param headsBytesMax of all large heads of requests that one server is reading or answering
- * @param bodiesBytesMax of all bodies that one server is reading
- * @param keyBytesMax of a key
- * @param keyDepthMax components of a key
- * @param valueBytesMax of a value
- * @param answersBytesMax of all large answers that are being made or sent
- * @param watchQueueEvents events that wait for one slow reader
- * @param watchBytesMax of all events that wait for slow readers
- * @param corsOrigins as {@code --cors} gives them
- * @param auth false to let everybody do everything, whatever the cluster's users are
- * @param rightsValid how long users' rights count at a member that knows no leader
- * @param clientCertUsers whether the common name of a client's certificate is a user's
- * @param ui whether there is a page to look at the keys and members with
- * @param v3 whether the API of etcd 3 is served, too
- * @param v3Api the settings of that API
+ * @param connectionsMax maximum number of open connections of one server
+ * @param idleTimeout time after which a connection without a request is closed
+ * @param stopGrace time that requests in progress get to finish when the server stops
+ * @param slowRequest duration from which a request is logged as slow
+ * @param formBytesMax maximum size of a form body
+ * @param headerBytesMax maximum size of a header that the server interprets
+ * @param headsBytesMax budget for all large request heads that one server is reading or handling
+ * @param bodiesBytesMax budget for all request bodies that one server is reading
+ * @param keyBytesMax maximum size of a key
+ * @param keyDepthMax maximum number of components in a key
+ * @param valueBytesMax maximum size of a value
+ * @param answersBytesMax budget for all large responses that are being built or sent
+ * @param watchQueueEvents maximum number of events queued for one slow reader
+ * @param watchBytesMax budget for all events queued for slow readers
+ * @param corsOrigins the allowed origins, from {@code --cors}
+ * @param auth false to permit every request, regardless of the cluster's users
+ * @param rightsValid how long users' permissions stay valid on a member that knows no leader
+ * @param clientCertUsers whether the common name of a client certificate identifies a user
+ * @param ui whether the web page for browsing keys and members is served
+ * @param v3 whether the API of etcd 3 is also served
+ * @param v3Api the settings of the v3 API
  */
 public record HttpSettings(
     int connectionsMax,
@@ -65,7 +66,7 @@ public record HttpSettings(
 
   /**
    * @param root the whole configuration
-   * @throws InvalidSettings naming every bad key
+   * @throws InvalidSettings naming every invalid key
    */
   public static HttpSettings from(Config root) {
     SettingsReader reader = new SettingsReader(root, "conclave.http");
@@ -98,8 +99,8 @@ public record HttpSettings(
   }
 
   /**
-   * The same with no more connections at one time, those included that are told that they are too
-   * many, than {@code descriptors} allow.
+   * Returns a copy whose connection limit fits into {@code descriptors} file descriptors, including
+   * the connections that are accepted only to be refused.
    */
   public HttpSettings within(int descriptors) {
     long fitting = Math.max(descriptors * (long) REFUSED_PART / (REFUSED_PART + 1), 1);
@@ -133,7 +134,7 @@ public record HttpSettings(
     return Math.min(formBytesMax, v3Api.messageBytesMax());
   }
 
-  /** Connections beyond the limit that still get a sentence. */
+  /** Returns how many connections beyond the limit still get an error response before closing. */
   int refusedMax() {
     return Math.clamp(connectionsMax / REFUSED_PART, 1, REFUSED_MAX);
   }

@@ -21,10 +21,10 @@ public final class JsonBytes {
   private static final VarHandle EIGHT_BYTES =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
-  /** Times a byte: that byte eight times. */
+  /** Multiplying a byte by this constant repeats it in all eight bytes of a long. */
   private static final long EACH = 0x0101010101010101L;
 
-  /** Whether an ASCII byte stands for itself inside a string. */
+  /** For each ASCII byte, whether it is written unescaped inside a string. */
   private static final boolean[] LITERAL = new boolean[128];
 
   static {
@@ -63,12 +63,12 @@ public final class JsonBytes {
     return padded(number, digits(number));
   }
 
-  /** Writes the shortest digits that stand for {@code number}, finite, without an exponent. */
+  /** Writes a finite {@code number} in its shortest decimal form, without an exponent. */
   public JsonBytes number(double number) {
     return raw(new BigDecimal(Double.toString(number)).stripTrailingZeros().toPlainString());
   }
 
-  /** Writes {@code number}, not negative, with leading zeros. */
+  /** Writes a non-negative {@code number}, padded with leading zeros to {@code digits} digits. */
   public JsonBytes padded(long number, int digits) {
     ensure(digits);
     long rest = number;
@@ -98,7 +98,7 @@ public final class JsonBytes {
     return this;
   }
 
-  /** What {@link #escaped} would write of {@code text}. */
+  /** Returns the number of bytes that {@link #escaped} would write for {@code text}. */
   public static long escapedLength(Bytes text) {
     byte[] source = text.unsafeArray();
     long length = 0;
@@ -138,7 +138,7 @@ public final class JsonBytes {
     return written;
   }
 
-  /** The written bytes without a copy; the buffer must not be used afterwards. */
+  /** Returns the written bytes without copying them. The buffer must not be used afterwards. */
   public ByteString toByteString() {
     return ByteString.fromArrayUnsafe(buffer, 0, length);
   }
@@ -162,8 +162,9 @@ public final class JsonBytes {
   }
 
   /**
-   * Whether each of eight bytes is {@link #LITERAL}; several times as fast as to look at each.
-   * Where all are ASCII, a sum reaches the highest bit of a byte and never the next byte.
+   * Whether all eight bytes are {@link #LITERAL}. This is several times as fast as checking each
+   * one. If all are ASCII, each sum can set the highest bit of a byte, but never carries into the
+   * next byte.
    */
   private static boolean isLiteral(long bytes) {
     long printable = bytes + 0x60 * EACH;
@@ -174,7 +175,10 @@ public final class JsonBytes {
     return (all & 0x80 * EACH) == 0x80 * EACH;
   }
 
-  /** Writes the character at {@code at}, which is not literal ASCII; returns where the next is. */
+  /**
+   * Writes the character at {@code at}, which is not literal ASCII, and returns the index of the
+   * next one.
+   */
   private int escapeOne(byte[] source, int at) {
     byte first = source[at];
     if (first >= 0) {
@@ -233,8 +237,8 @@ public final class JsonBytes {
   }
 
   /**
-   * Bytes of the valid multi-byte character that begins at {@code at}; 0 if none begins there.
-   * Calls are for bytes that are not ASCII. RFC 3629: no overlong forms, no surrogates, at most
+   * Returns the length of the valid multi-byte character that begins at {@code at}, or 0 if there
+   * is none. Called only for non-ASCII bytes. RFC 3629: no overlong forms, no surrogates, at most
    * U+10FFFF.
    */
   private static int sequenceLength(byte[] text, int at) {

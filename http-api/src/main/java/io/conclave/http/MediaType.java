@@ -5,18 +5,18 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The media type of a Content-Type header, read as strictly as 2.3.8 reads it, because what it
- * can't parse is an error 210 (spec v2-keys §2).
+ * The media type of a Content-Type header. It is parsed as strictly as in etcd 2.3.8, where an
+ * unparsable header is error 210 (spec v2-keys §2).
  *
- * @param name lower case, without parameters; "" if unknown
- * @param problem what is wrong with the header, in Go's words; "" if nothing
+ * @param name the type in lower case, without parameters; "" if unknown
+ * @param problem Go's error message for a malformed header; "" if the header is valid
  */
 public record MediaType(String name, String problem) {
   private static final String FORM = "application/x-www-form-urlencoded";
   private static final MediaType FORM_TYPE = new MediaType(FORM, "");
 
   /**
-   * @param header its text; "" for none, which is valid and no form
+   * @param header the header's value; "" for a missing header, which is valid and not a form
    */
   public static MediaType parse(String header) {
     if (header.equals(FORM)) {
@@ -93,7 +93,9 @@ public record MediaType(String name, String problem) {
       }
     }
 
-    /** True, with all read, if nothing but blanks follows a semicolon. */
+    /**
+     * Consumes a semicolon that is followed only by whitespace, and returns whether there was one.
+     */
     private boolean isLastSemicolon() {
       if (text.charAt(at) != ';') {
         return false;
@@ -107,7 +109,7 @@ public record MediaType(String name, String problem) {
       return false;
     }
 
-    /** Reads {@code ; name =}; "" if it isn't there. */
+    /** Reads {@code ; name =} and returns the name, or "" if the text has another form. */
     private String parameterName() {
       if (text.charAt(at) != ';') {
         return "";
@@ -126,7 +128,7 @@ public record MediaType(String name, String problem) {
       return name;
     }
 
-    /** Reads a token or a quoted text, and stays where it is if there is neither. */
+    /** Reads a token or a quoted string. Does not advance if there is neither. */
     private String parameterValue() {
       if (at == text.length() || text.charAt(at) != '"') {
         int from = at;

@@ -18,21 +18,23 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.event.Level;
 
 /**
- * All that the HTTP side knows of the member behind it.
+ * Everything that the HTTP layer needs from the member behind it.
  *
- * @param published what reads are served from
- * @param member where writes and linearizable reads go
- * @param treeLimit how much the keys may take here
- * @param watchers where watches are registered
- * @param watchStats published by the watcher hub
- * @param requestTimeout for a write or a linearizable read, 5 s + 2 election timeouts in etcd
- * @param electionTimeout of this member
- * @param strictReconfigCheck refuse changes that leave too few members that have started
- * @param name of this member
+ * @param published the published state from which reads are served
+ * @param member the entry point for writes and linearizable reads
+ * @param treeLimit the limit on the memory that the keys may use on this member
+ * @param watchers the actor with which watches are registered
+ * @param watchStats the statistics published by the watcher hub
+ * @param requestTimeout timeout of a write or a linearizable read; 5 s + 2 election timeouts in
+ *     etcd
+ * @param electionTimeout the election timeout of this member
+ * @param strictReconfigCheck whether to refuse membership changes that leave too few started
+ *     members
+ * @param name the name of this member
  * @param startedAt when the process started
- * @param logLevels what {@code /config/local/log} switches
- * @param hasDiskSpace false while writes are refused for want of it
- * @param backups what {@code /v2/backup} sends
+ * @param logLevels sets the log level, for {@code /config/local/log}
+ * @param hasDiskSpace false while writes are refused for lack of disk space
+ * @param backups creates the files that {@code /v2/backup} sends
  */
 public record MemberGateways(
     Publications published,
@@ -54,20 +56,20 @@ public record MemberGateways(
     return published.tree().get().commandVersion();
   }
 
-  /** Of a request that comes now, for {@link MemberAccess}. */
+  /** Returns the deadline for a request that arrives now, for {@link MemberAccess}. */
   public long deadlineNanos() {
     return System.nanoTime() + requestTimeout.toNanos();
   }
 
-  /** Saves the keys as they were at one moment. */
+  /** Writes a point-in-time backup of the keys. */
   @FunctionalInterface
   public interface Backups {
     /**
-     * Blocks until all is written and read back.
+     * Writes a backup file, and blocks until it has been written and read back.
      *
-     * @param position of the newest entry in {@code tree}
-     * @return open for reading, and without a name: it is gone when it is closed
-     * @throws IOException with the reason for the client
+     * @param position the log position of the newest entry applied to {@code tree}
+     * @return the file, open for reading and already unlinked, so that closing it deletes it
+     * @throws IOException with a message for the client
      */
     FileChannel take(KeySpace tree, LogPosition position) throws IOException;
   }

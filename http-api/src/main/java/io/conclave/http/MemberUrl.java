@@ -12,28 +12,30 @@ import java.util.regex.Pattern;
  *
  * @param scheme {@code http} or {@code https}
  * @param host name or address, IPv6 without brackets; empty for all addresses of the machine
- * @param port digits; whether there is such a port shows when it is listened on, as in etcd
+ * @param port the port's digits; as in etcd, the range is checked only when the port is bound
  */
 public record MemberUrl(String scheme, String host, String port) implements Comparable<MemberUrl> {
-  /** Most URLs in one list. */
+  /** Maximum number of URLs in one list. */
   public static final int LIST_MAX = 64;
 
-  /** Of all URLs in a list: a snapshot holds those of every member in its head. */
+  /**
+   * Maximum total length of the URLs in a list. A snapshot's header holds those of every member.
+   */
   private static final int LIST_CHARS_MAX = 4 << 10;
 
   private static final Pattern SCHEME = Pattern.compile("([A-Za-z][A-Za-z0-9+.-]*):(.*)");
 
-  /** Why the comma-separated {@code list} can't be taken, in the words of etcd 2.3.8. */
+  /** Returns why the comma-separated {@code list} is invalid, in the words of etcd 2.3.8. */
   public static Optional<String> problemOfList(String list) {
     return problemOf(items(list));
   }
 
-  /** The URLs of a list that has no problem, sorted by their text. */
+  /** Parses a valid comma-separated list, and sorts the URLs by their text. */
   public static List<MemberUrl> parseList(String list) {
     return parse(items(list));
   }
 
-  /** Why {@code urls} can't be taken, for the first of them that can't. */
+  /** Returns why the list, or its first invalid URL, is rejected; empty if all is valid. */
   public static Optional<String> problemOf(List<String> urls) {
     if (urls.isEmpty()) {
       return Optional.of("no valid URLs given");
@@ -47,17 +49,17 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     return urls.stream().map(url -> problem(url.strip())).flatMap(Optional::stream).findFirst();
   }
 
-  /** The URLs of {@code urls}, which have no problem, sorted by their text. */
+  /** Parses valid URLs, and sorts them by their text. */
   public static List<MemberUrl> parse(List<String> urls) {
     return urls.stream().map(url -> parse(url.strip())).sorted().toList();
   }
 
-  /** The URLs of a list, separated by commas. */
+  /** Joins URLs with commas. */
   public static String join(List<MemberUrl> urls) {
     return String.join(",", urls.stream().map(MemberUrl::toString).toList());
   }
 
-  /** What a server binds for these, host names resolved to the address that etcd would take. */
+  /** Converts URLs to the URIs that a server binds. An empty host becomes {@code 0.0.0.0}. */
   public static List<URI> bindable(List<MemberUrl> urls) {
     return urls.stream().map(MemberUrl::bindable).toList();
   }
@@ -76,7 +78,7 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     return new HostPort(host, port).toString();
   }
 
-  /** The port as a number, if there is such a port. */
+  /** Returns the port as a number, or empty if it is out of range. */
   public Optional<Integer> portNumber() {
     boolean isPort = port.length() <= 5 && Integer.parseInt(port) <= 65535;
     return isPort ? Optional.of(Integer.parseInt(port)) : Optional.empty();
@@ -136,7 +138,7 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
         matcher.group(1).toLowerCase(Locale.ROOT), hostPort.host(), hostPort.port());
   }
 
-  /** What stands between the slashes and the path, the query or the fragment. */
+  /** Returns the text between the two slashes and the path, query or fragment. */
   private static String authority(String afterScheme) {
     if (!afterScheme.startsWith("//")) {
       return "";

@@ -6,7 +6,10 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.util.ByteString;
 
-/** Errors of every API but the keys: {@code {"message":"…"}} (spec v2-cluster §2). */
+/**
+ * Builds the error responses of every v2 API except the keys API: {@code {"message":"…"}} (spec
+ * v2-cluster §2).
+ */
 public final class MessageErrors {
   private MessageErrors() {}
 
@@ -16,7 +19,7 @@ public final class MessageErrors {
     return Responses.of(status, Responses.JSON, body, headers);
   }
 
-  /** Bodies that are being read leave no room for another one. */
+  /** Returns the 503 response for an exhausted memory budget. */
   public static HttpResponse tooManyRequests() {
     return of(503, MemberAccess.TOO_MANY_REQUESTS, List.of());
   }

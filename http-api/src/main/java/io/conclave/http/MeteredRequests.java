@@ -6,10 +6,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Counts requests for keys and how they end, whatever API they came by. */
+/** Records metrics for key requests and their outcomes, for any API version. */
 public record MeteredRequests(Metrics metrics) {
   /**
-   * @param method as the metrics name it
+   * @param method the value of the metrics' method label
    */
   public CompletionStage<HttpResponse> metered(
       String method, Supplier<CompletionStage<HttpResponse>> request) {

@@ -4,16 +4,16 @@ import io.netty.channel.Channel;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What is spoken on the same ports as HTTP/1.1, to clients that begin with HTTP/2. Its connections
- * count against the same limit.
+ * The protocol served on the HTTP/1.1 ports to clients that open with the HTTP/2 preface. Its
+ * connections count against the same connection limit.
  */
 public interface OtherProtocol {
-  /** Takes a connection over, from its first byte on; called on its event loop. */
+  /** Takes over a connection, starting from its first byte. Called on the channel's event loop. */
   void accept(Channel channel);
 
-  /** How many are open now. */
+  /** Returns the number of open connections. */
   int connections();
 
-  /** Lets what is in progress end, within the grace of the server, and closes all connections. */
+  /** Lets calls in progress finish within the server's grace period, and closes all connections. */
   CompletionStage<Void> stop();
 }

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** Percent-encoding (RFC 3986) of raw bytes, whatever they mean in UTF-8. */
 public final class PercentEncoding {
-  /** What stands for itself in paths as Go writes them, beside letters and digits. */
+  /** The characters, besides letters and digits, that Go leaves unescaped in paths. */
   public static final String LITERAL_IN_PATHS = "-_.~/$&+,:;=@";
 
   private static final String HEX = "0123456789ABCDEF";
@@ -14,7 +14,7 @@ public final class PercentEncoding {
   private PercentEncoding() {}
 
   /**
-   * @param literal what stands for itself beside letters and digits
+   * @param literal the characters, besides letters and digits, that are left unescaped
    */
   public static String encode(Bytes text, String literal) {
     var encoded = new StringBuilder(text.length() + 16);
@@ -57,7 +57,9 @@ public final class PercentEncoding {
     return Optional.of(Bytes.adopt(Arrays.copyOf(decoded, length)));
   }
 
-  /** The first bad escape of a text that {@link #decode} refused, at most three bytes of it. */
+  /**
+   * Returns the first invalid escape (at most three bytes) of a text that {@link #decode} refused.
+   */
   public static Bytes badEscape(Bytes text, int from, int to) {
     for (int i = from; i < to; i++) {
       if (text.at(i) == '%') {
@@ -84,7 +86,9 @@ public final class PercentEncoding {
     return at + 2 < to && hex(text.at(at + 1)) >= 0 && hex(text.at(at + 2)) >= 0;
   }
 
-  /** -1 for anything but a hex digit; unlike {@link Character#digit} ASCII only. */
+  /**
+   * Returns the value of a hex digit, or -1. Unlike {@link Character#digit}, accepts only ASCII.
+   */
   private static int hex(byte digit) {
     if (digit >= '0' && digit <= '9') {
       return digit - '0';

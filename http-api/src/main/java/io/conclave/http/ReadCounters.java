@@ -4,9 +4,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 
 /**
- * Reads of the store, counted by each member for itself (spec v2-cluster §8). As in etcd the
- * look-up whether authentication is on, which every request to keys, members and auth makes, counts
- * as a failed read until it has been set up.
+ * Counts the store reads of this member, for the statistics (spec v2-cluster §8). Every request to
+ * keys, members and auth looks up whether authentication is enabled. As in etcd, that lookup counts
+ * as a failed read until authentication has been set up.
  */
 public final class ReadCounters {
   private final BooleanSupplier authBegun;
@@ -14,13 +14,13 @@ public final class ReadCounters {
   private final LongAdder fail = new LongAdder();
 
   /**
-   * @param authBegun whether anything about users and roles was ever changed
+   * @param authBegun whether users or roles have ever been changed
    */
   public ReadCounters(BooleanSupplier authBegun) {
     this.authBegun = authBegun;
   }
 
-  /** A request that needs to know whether authentication is on. */
+  /** Counts one lookup of whether authentication is enabled. */
   public void lookUpAuth() {
     (authBegun.getAsBoolean() ? success : fail).increment();
   }

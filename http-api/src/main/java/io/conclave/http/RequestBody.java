@@ -7,7 +7,8 @@ import io.conclave.raft.core.Bytes;
  * with its limit before it uses the bytes.
  *
  * @param bytes the whole body, or empty if it exceeds the limit
- * @param length of a body above the limit: the announced length, or the bytes counted so far
+ * @param length the length of the body; above the limit, the announced length or the bytes counted
+ *     so far
  */
 public record RequestBody(Bytes bytes, long length) {
   public static final RequestBody EMPTY = of(Bytes.EMPTY);

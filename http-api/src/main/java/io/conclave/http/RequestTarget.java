@@ -36,7 +36,7 @@ public record RequestTarget(Bytes path, String rawQuery) {
     return path.utf8();
   }
 
-  /** Whether it is {@code *}: the server as a whole, for which only OPTIONS may ask. */
+  /** Whether the target is {@code *}, the server as a whole, which is valid only for OPTIONS. */
   public boolean isServer() {
     return path.equals(SERVER);
   }
@@ -104,7 +104,10 @@ public record RequestTarget(Bytes path, String rawQuery) {
     return to - from == 2 && path.at(from) == '.' && path.at(from + 1) == '.';
   }
 
-  /** Where the last component of {@code clean} begins, with its slash; each is dropped once. */
+  /**
+   * Returns the index of the slash that begins the last component of {@code clean}. Each component
+   * is scanned at most once, because the caller then drops it.
+   */
   private static int parentLength(byte[] clean, int length) {
     int at = Math.max(0, length - 1);
     while (at > 0 && clean[at] != '/') {

@@ -12,14 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Names requests whose answer took long, with what they may have waited for. One line a second at
- * most: when all stand still, one of them tells as much. Any thread.
+ * Logs slow requests, together with the member state that may explain the delay. It logs at most
+ * one line a second: when all requests stall, one line is as informative as many. Thread-safe.
  */
 public final class SlowRequests {
   private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
   private static final int PATH_CHARS_MAX = 200;
 
-  /** What watches the member: the first scrape after a start loads classes, and nobody waits. */
+  /**
+   * Monitoring paths, which are never logged: the first scrape after a start loads classes, and no
+   * user waits for it.
+   */
   private static final Set<String> WATCHERS = Set.of("/metrics", "/v2/stats/cluster");
 
   private final MemberGateways gateways;
@@ -28,14 +31,14 @@ public final class SlowRequests {
   private final AtomicLong untold = new AtomicLong();
 
   /**
-   * @param slow from which on a request is named
+   * @param slow the duration from which a request is logged
    */
   public SlowRequests(MemberGateways gateways, Duration slow) {
     this.gateways = gateways;
     this.slowNanos = slow.toNanos();
   }
 
-  /** An answer that is there at once costs nothing here. */
+  /** Logs the request if its response is slow. A response that is already complete is not timed. */
   public CompletionStage<HttpResponse> timed(
       HttpRequest request, RequestTarget target, CompletionStage<HttpResponse> answer) {
     boolean isWork = !WATCHERS.contains(target.pathText());

@@ -8,8 +8,9 @@ import java.time.Duration;
  * The settings of the v3 API that etcd has flags for. Each is explained at its key in {@code
  * reference.conf}.
  *
- * @param txnOperationsMax comparisons, or operations in one branch, of a transaction
- * @param requestBytesMax size of an encoded request that writes keys
+ * @param txnOperationsMax maximum number of comparisons, or of operations in one branch, in a
+ *     transaction
+ * @param requestBytesMax maximum size of an encoded request that writes keys
  * @param progressInterval time between the progress notifications of a quiet watch
  * @param tokenTtl time after its last use at which an authentication token expires
  * @param gateway whether the calls are also served as JSON over HTTP/1.1

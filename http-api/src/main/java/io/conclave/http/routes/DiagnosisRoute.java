@@ -31,8 +31,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.util.ByteString;
 
 /**
- * {@code GET /v2/stats/cluster}: the {@link Diagnosis} of the cluster and its members, as this
- * member sees them. It asks those that it hears of how they are, once a second at most.
+ * Serves {@code GET /v2/stats/cluster}: the {@link Diagnosis} of the cluster and its members, as
+ * this member sees them. It fetches the metrics of the reachable members at most once a second.
  */
 final class DiagnosisRoute {
   private static final long VALID_NANOS = Duration.ofSeconds(1).toNanos();
@@ -56,7 +56,7 @@ final class DiagnosisRoute {
         request, () -> diagnosis().thenApply(json -> Responses.of(200, Responses.JSON, json)));
   }
 
-  /** Shared by all who ask at a time. */
+  /** Returns the diagnosis as JSON. Requests within the same second share one result. */
   private synchronized CompletionStage<ByteString> diagnosis() {
     long now = System.nanoTime();
     if (now - validUntil >= 0) {
@@ -88,7 +88,10 @@ final class DiagnosisRoute {
         : CompletableFuture.completedFuture(MemberReport.silent(id, member.name(), List.of()));
   }
 
-  /** An older version tells nothing here, and one that is slow may the next time. */
+  /**
+   * Fetches a member's metrics from its peer URLs. The report is empty if the member runs an older
+   * version, or is too slow this time.
+   */
   private MemberReport ask(ClusterMember member) {
     String id = member.id().toString();
     for (MemberUrl url : MemberUrl.parse(member.peerUrls())) {
@@ -98,7 +101,7 @@ final class DiagnosisRoute {
           return MemberReport.of(id, member.name(), List.of(), url.toString(), answer);
         }
       } catch (IOException silent) {
-        // The next URL may do.
+        // Try the next URL.
       }
     }
     return MemberReport.silent(id, member.name(), List.of());
@@ -116,7 +119,8 @@ final class DiagnosisRoute {
     texts(diagnosis.findings(), json);
     json.raw("],\"self\":").string(view.self().toString());
     json.raw(",\"term\":").number(view.term());
-    // Listings don't show them, and a question for a key that is not there counts as a failure.
+    // Reported here because listings omit hidden keys, and a GET of a missing key counts as a
+    // failed read.
     json.raw(",\"hiddenLocks\":").raw(String.valueOf(hasHiddenLocks(tree)));
     json.raw(",\"members\":[");
     String comma = "";

@@ -20,7 +20,7 @@ import io.conclave.http.members.MaintenanceCalls;
 import io.conclave.raft.MemberAccess;
 import java.util.concurrent.CompletionStage;
 
-/** All calls of v3, by whatever way they come. */
+/** Dispatches each v3 call to its service, for both gRPC and the JSON gateway. */
 record EtcdCalls(
     MemberGateways gateways,
     KeyCalls keys,
@@ -46,7 +46,10 @@ record EtcdCalls(
     };
   }
 
-  /** A tree that lacks what was acknowledged before the start must not be served. */
+  /**
+   * Refuses calls until the member has caught up: a tree that lacks writes acknowledged before the
+   * start must not be served.
+   */
   @Override
   public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
     if (!gateways.published().caughtUp().isDone()) {

@@ -32,9 +32,14 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** The calls of v3 in JSON, as etcd's gateway serves them to clients without gRPC. */
+/**
+ * The JSON gateway: serves the v3 calls over HTTP/1.1 and WebSocket to clients without gRPC, as
+ * etcd's gateway does.
+ */
 final class GatewayRoute implements RequestHandler {
-  /** Names and base64 make a request longer than it is. */
+  /**
+   * Factor by which a JSON body may exceed the request limit, to allow for field names and base64.
+   */
   private static final int JSON_GROWTH = 2;
 
   private final Calls calls;
@@ -42,10 +47,12 @@ final class GatewayRoute implements RequestHandler {
   private final AnswerRoom room;
   private final LongResponses longResponses;
 
-  /** Of what a request says: members can't pass on much more. */
+  /**
+   * Maximum size of a request in its protobuf encoding. Members cannot forward much larger ones.
+   */
   private final int requestBytesMax;
 
-  /** Streams whose clients read on. */
+  /** The streaming responses that are currently open. */
   private final Set<GatewayStream> open = ConcurrentHashMap.newKeySet();
 
   private volatile boolean stopped;
@@ -63,7 +70,7 @@ final class GatewayRoute implements RequestHandler {
     this.requestBytesMax = requestBytesMax;
   }
 
-  /** The call that a path names, with any version that etcd ever had there. */
+  /** Returns the call that a path names, accepting every version prefix that etcd has used. */
   static Optional<EtcdApi.Call> call(String path) {
     for (String version : new String[] {"/v3/", "/v3beta/", "/v3alpha/"}) {
       if (path.startsWith(version)) {
@@ -153,7 +160,7 @@ final class GatewayRoute implements RequestHandler {
     return Responses.streamed(HttpResponse.create(), Responses.JSON, stream);
   }
 
-  /** Ends the streams, and those to come; for a server that is about to stop. */
+  /** Ends all open streams and any opened later. Call this before stopping the server. */
   void stop() {
     stopped = true;
     open.forEach(GatewayStream::stop);
@@ -172,7 +179,10 @@ final class GatewayRoute implements RequestHandler {
     };
   }
 
-  /** Empty if the call is a read, and there is no memory for its response. */
+  /**
+   * Encodes a response in one piece. Returns empty if the call is a read and no memory can be
+   * reserved for the response.
+   */
   private Optional<HttpResponse> whole(
       EtcdApi.Call call, Message message, Optional<AnswerRoom.Place> reserved) {
     JsonBytes json = new JsonBytes(256);

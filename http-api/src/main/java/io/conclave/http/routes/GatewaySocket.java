@@ -45,7 +45,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
   /** Browsers cannot set Authorization, so they offer the subprotocols "Bearer" and the token. */
   private static final Pattern BEARER = Pattern.compile("Bearer *, *([^ ,]+)");
 
-  /** The gateway, as it answers a POST. */
+  /** Handles a message the way the gateway handles the body of a POST. */
   @FunctionalInterface
   interface Gateway {
     /**
@@ -59,7 +59,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
   private final HttpRequest request;
   private final Gateway gateway;
 
-  /** Completed by any thread. */
+  /** The gateway's response. It may be completed by any thread. */
   private final CompletableFuture<Answer> response = new CompletableFuture<>();
 
   private Optional<StreamedCall> streamed = Optional.empty();

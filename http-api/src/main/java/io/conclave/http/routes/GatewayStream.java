@@ -16,9 +16,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.util.ByteString;
 
-/** The answers of a streamed call in JSON, a line for each. */
+/** The HTTP body of a streaming call on the JSON gateway: one line of JSON for each response. */
 final class GatewayStream implements StreamedBody {
-  /** After which a line is offered again that found no room; then twice as long, and so on. */
+  /**
+   * Initial delay before retrying a line for which no memory could be reserved. It doubles with
+   * each retry.
+   */
   private static final int ROOM_MILLIS_MIN = 50;
 
   private static final int ROOM_MILLIS_MAX = 3_200;
@@ -31,7 +34,7 @@ final class GatewayStream implements StreamedBody {
   private final Consumer<GatewayStream> closed;
   private StreamedCall call;
 
-  /** Of the line that is being sent. */
+  /** The reservation for the line that is being sent. */
   private Optional<AnswerRoom.Place> place = Optional.empty();
 
   /** The line that is being sent in pieces. */
@@ -41,13 +44,13 @@ final class GatewayStream implements StreamedBody {
 
   private Optional<Status> end = Optional.empty();
 
-  /** Nobody, until the body is sent. */
+  /** Notifies the connection that there is more to send. Does nothing until sending has begun. */
   private volatile Runnable wakeUp = () -> {};
 
   private volatile boolean stopped;
 
   /**
-   * @param closed is told when it is over
+   * @param closed called when the stream is closed
    */
   GatewayStream(AnswerRoom room, LongResponses longResponses, Consumer<GatewayStream> closed) {
     this.longResponses = longResponses;
@@ -56,8 +59,10 @@ final class GatewayStream implements StreamedBody {
   }
 
   /**
-   * @param begun has all that the client sends
-   * @return how it has failed, if it did so before its first answer
+   * Attaches the call whose responses this stream sends.
+   *
+   * @param begun a call that has already received the client's requests
+   * @return the call's status, if it failed before its first response
    */
   Optional<Status> follow(StreamedCall begun) {
     call = begun;
@@ -72,12 +77,14 @@ final class GatewayStream implements StreamedBody {
     return status.code() != Status.Code.OK;
   }
 
-  /** Any thread: there is something to send. */
+  /** Signals that there is something to send. May be called from any thread. */
   void wakeUp() {
     wakeUp.run();
   }
 
-  /** Any thread: ends the stream, and the client asks another member. */
+  /**
+   * Ends the stream, so that the client retries at another member. May be called from any thread.
+   */
   void stop() {
     stopped = true;
     wakeUp.run();

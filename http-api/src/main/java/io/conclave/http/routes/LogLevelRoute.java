@@ -20,11 +20,11 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.event.Level;
 
-/** {@code PUT /config/local/log} sets the level of the log (spec v2-cluster §11). */
+/** Serves {@code PUT /config/local/log}, which sets the log level (spec v2-cluster §11). */
 final class LogLevelRoute {
   private static final int BODY_BYTES_MAX = 64 << 10;
 
-  /** Reads one JSON value and lets anything follow it. */
+  /** Reads one JSON value and ignores anything after it. */
   private static final ObjectReader JSON =
       new ObjectMapper().reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
@@ -64,7 +64,10 @@ final class LogLevelRoute {
     return Responses.empty(204);
   }
 
-  /** The text of the field {@code Level}, whose name may be in any case; "" if it is missing. */
+  /**
+   * Returns the value of the field {@code Level}, whose name is case-insensitive: "" if the field
+   * is missing, and empty if the body is invalid.
+   */
   private static Optional<String> levelField(Bytes body) {
     try {
       JsonNode json = JSON.readTree(body.unsafeArray());
