@@ -2,17 +2,21 @@ package io.conclave.http.grpc;
 
 import java.util.concurrent.CompletionStage;
 
-/** Whoever answers the calls of a service. */
+/** Handles the calls of a v3 service, whether they arrive over gRPC or the JSON gateway. */
 @FunctionalInterface
 public interface Calls {
-  /** Always completes with a reply. May be called on the thread of a connection. */
+  /**
+   * Handles a unary call. The stage always completes normally, with a reply. May be called on a
+   * connection's event loop.
+   */
   CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from);
 
   /**
-   * Begins one of those that {@linkplain EtcdApi.Call#streams stream}; called on the thread of its
+   * Opens a {@linkplain EtcdApi.Call#streams streaming} call. Called on the event loop of its
    * connection.
    *
-   * @param wakeUp to be run, by any thread, when the call has something after it had nothing
+   * @param wakeUp to be run, from any thread, when the call has something to send after it had
+   *     nothing
    */
   default StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
     throw new IllegalArgumentException(call.path() + " has one answer");

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /** The messages and calls of etcd 3.5's API: one table for gRPC and for the JSON gateway. */
 public final class EtcdApi {
-  /** Each with its values, from 0 on. */
+  /** The enums, one a line: the name, then the values, numbered from 0. */
   private static final String ENUMS =
       """
       SortOrder     NONE ASCEND DESCEND
@@ -266,19 +266,22 @@ public final class EtcdApi {
   private EtcdApi() {}
 
   /**
-   * One call of a service.
+   * One method of a service.
    *
-   * @param path with package and service, as gRPC has it in the request, without the first slash
-   * @param streams any number of messages go both ways; see {@link StreamedCall}
+   * @param path the gRPC request path with package and service, without the leading slash
+   * @param streams whether any number of messages may go in both directions; see {@link
+   *     StreamedCall}
    */
   public record Call(
       String path, String name, MessageType request, MessageType response, boolean streams) {
-    /** Whether it never changes anything, so that it may be refused after it has run. */
+    /**
+     * Whether the call never changes anything, so that it may still be refused after it has run.
+     */
     public boolean isRead() {
       return READS.matcher(name).matches();
     }
 
-    /** Without its package. */
+    /** Returns the name of the service, without its package. */
     public String service() {
       return path.substring(path.lastIndexOf('.') + 1, path.indexOf('/'));
     }
@@ -343,19 +346,19 @@ public final class EtcdApi {
   }
 
   /**
-   * @param path as gRPC has it, without the first slash
+   * @param path the gRPC request path, without the leading slash
    */
   public static Optional<Call> ofGrpc(String path) {
     return Optional.ofNullable(BY_NAME.get(path));
   }
 
-  /** Whether there is any call of a service. */
+  /** Whether the table has any call of the named service. */
   static boolean hasService(String name) {
     return BY_NAME.keySet().stream().anyMatch(known -> known.startsWith(name + "/"));
   }
 
   /**
-   * @param path at the gateway, behind {@code /v3/}
+   * @param path the part of the gateway path after {@code /v3/}
    */
   public static Optional<Call> ofGateway(String path) {
     return Optional.ofNullable(BY_PATH.get(path));

@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What goes back to the client of one call: any number of messages, then a status. A call that
- * fails at once sends nothing else.
+ * Writes the response side of one gRPC call: any number of messages, then a status. A call that
+ * fails immediately sends only the status.
  */
 final class GrpcAnswer {
   static final int PREFIX_BYTES = 5;
@@ -36,13 +36,17 @@ final class GrpcAnswer {
   private static final Http2Headers SUCCESS =
       ReadOnlyHttp2Headers.trailers(false, STATUS, AsciiString.cached("0"));
 
-  /** Of one call, that may wait for its reader before more is made. */
+  /**
+   * Limit on the unsent bytes of one call. Once it is reached, no further messages are produced.
+   */
   private static final int UNSENT_BYTES_MAX = 64 << 10;
 
-  /** What holds a message while it waits: buffers, a promise, its place. */
+  /** Memory overhead of a waiting message: its buffers, a promise and its reservation. */
   static final int HOLDER_BYTES = 512;
 
-  /** So that a client which takes a long message slowly is seen to take it. */
+  /**
+   * Long messages are written in pieces of this size, so that a slow reader's progress is visible.
+   */
   private static final int PIECE_BYTES_MAX = 64 << 10;
 
   private final GrpcServer server;
@@ -60,13 +64,13 @@ final class GrpcAnswer {
   /** The message that is being sent in pieces, or null. */
   private PiecewiseBody bodyOrNull;
 
-  /** The call succeeds when that message is sent. */
+  /** Whether the call ends successfully once {@link #bodyOrNull} has been sent. */
   private boolean endsWithBody;
 
   private final Runnable sendingPiece = this::sendPiece;
 
   /**
-   * @param hasRoomAgain runs, in a turn of its own, when there is room after there was none
+   * @param hasRoomAgain runs, as a separate task, when {@link #hasRoom} becomes true again
    */
   GrpcAnswer(
       GrpcServer server,
@@ -86,20 +90,25 @@ final class GrpcAnswer {
     return begun || ended;
   }
 
-  /** Nothing more can be sent. */
+  /** Whether the response is complete or the stream closed, so that nothing more can be sent. */
   boolean hasEnded() {
     return ended;
   }
 
-  /** False while the client has much to read, or had no room for the last message. */
+  /**
+   * Whether another message may be sent. False while too many bytes are unsent, or the last message
+   * is waiting for the client's flow control window or being sent in pieces.
+   */
   boolean hasRoom() {
     return !queued && bodyOrNull == null && unsentBytes < UNSENT_BYTES_MAX;
   }
 
   /**
-   * @param taken the room that it has already
-   * @param isLast the call succeeds with it
-   * @return false if it takes too much room just now, and is not sent
+   * Sends a message, whole or in pieces.
+   *
+   * @param taken the message's reservation, if it already has one
+   * @param isLast whether the call ends successfully with this message
+   * @return false if the message was not sent because no memory can be reserved for it now
    */
   boolean send(Message message, Optional<AnswerRoom.Place> taken, boolean isLast) {
     if (server.longResponses().needsPieces(message, taken)) {
@@ -176,7 +185,7 @@ final class GrpcAnswer {
     body.begin(() -> context.executor().execute(() -> connection.turns().add(sendingPiece)));
   }
 
-  /** Hands the next piece to Netty when the client has made room for the previous one. */
+  /** Passes the next piece to Netty, once the previous one has been written. */
   private void sendPiece() {
     if (bodyOrNull == null) {
       return;
@@ -215,7 +224,7 @@ final class GrpcAnswer {
     }
   }
 
-  /** Leaves it to Netty to send a message as the client makes room for it. */
+  /** Queues a message in Netty, which sends it as the client's flow control window allows. */
   private ChannelFuture queue(
       Optional<Http2Headers> head, Bytes message, Optional<AnswerRoom.Place> place) {
     head.ifPresent(fields -> write(fields, false));
@@ -238,8 +247,9 @@ final class GrpcAnswer {
   }
 
   /**
-   * Any thread: others need the memory. A client of etcd begins a watch anew after this error, and
-   * nobody takes it for leave to repeat a write.
+   * Resets the stream, as needed when its reservation is evicted. May be called from any thread.
+   * After this error etcd clients restart a watch, and none treats it as permission to repeat a
+   * write.
    */
   private void crowdedOut() {
     context
@@ -258,7 +268,10 @@ final class GrpcAnswer {
   }
 
   /**
-   * @param clientHasEnded else it is told that nobody reads the rest of what it sends
+   * Ends the call with a status.
+   *
+   * @param clientHasEnded whether the client has finished sending; if not, the stream is also
+   *     reset, so that it stops
    */
   void end(Status status, boolean clientHasEnded) {
     if (ended) {
@@ -287,19 +300,22 @@ final class GrpcAnswer {
     }
   }
 
-  /** For what is no gRPC. */
+  /** Refuses a request that is not gRPC, with HTTP status 415. */
   void refuse() {
     ended = true;
     write(new DefaultHttp2Headers().status("415"), true);
   }
 
-  /** The stream has gone, whatever was sent. */
+  /** Releases resources after the stream has closed, whether or not the response was complete. */
   void close() {
     ended = true;
     closeBody();
   }
 
-  /** As gRPC wants it in a header: what is no printable ASCII, and the percent sign, as %XX. */
+  /**
+   * Escapes text for the {@code grpc-message} header: the percent sign and every byte that is not
+   * printable ASCII become %XX.
+   */
   private static String escaped(String text) {
     StringBuilder escaped = new StringBuilder();
     for (byte each : text.getBytes(StandardCharsets.UTF_8)) {

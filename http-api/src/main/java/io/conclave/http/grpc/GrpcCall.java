@@ -21,9 +21,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One call: a message of the client, one of ours, and a status; or any number of both in a {@link
- * StreamedCall}. gRPC puts five bytes before each message: whether it is compressed, and its
- * length.
+ * The server side of one gRPC call, which is one HTTP/2 stream. It assembles the request messages,
+ * passes them to {@link Calls}, and responds through a {@link GrpcAnswer}. A unary call has one
+ * request, one response and a status; a {@link StreamedCall} has any number of requests and
+ * responses. gRPC puts five bytes before each message: a compression flag and the length.
  */
 final class GrpcCall {
   private static final AsciiString POST = AsciiString.cached("POST");
@@ -36,14 +37,20 @@ final class GrpcCall {
   /** Limit on the metadata that a call keeps or repeats: its token and its path. */
   private static final int KEPT_METADATA_BYTES_MAX = 8 << 10;
 
-  /** "true" if the client wants an answer only of a member that knows a leader. */
+  /**
+   * The header that is "true" if the client wants a response only from a member that knows a
+   * leader.
+   */
   private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
 
   private static final Status NO_LEADER = new Status(Code.UNAVAILABLE, "etcdserver: no leader");
   private static final Status DEADLINE_EXCEEDED =
       new Status(Code.DEADLINE_EXCEEDED, "context deadline exceeded");
 
-  /** After which a message is offered again that found no room; then twice as long, and so on. */
+  /**
+   * Initial delay before retrying a message for which no memory could be reserved. It doubles with
+   * each retry.
+   */
   private static final int ROOM_MILLIS_MIN = 50;
 
   private static final int ROOM_MILLIS_MAX = 3_200;
@@ -54,15 +61,18 @@ final class GrpcCall {
   private final GrpcAnswer answer;
   private final Runnable sending = this::takeTurn;
 
-  /** Null if there is none of that name. */
+  /** The method being called, or null if the path names none. */
   private EtcdApi.Call called;
 
   private Credentials from;
 
-  /** Null if the call has one answer. */
+  /** The streaming call, or null if the call is unary or has ended. */
   private StreamedCall streamed;
 
-  /** What the client waits for; done unless it may take long. */
+  /**
+   * The pending {@link LongReply}, which is canceled when the call ends; otherwise a completed
+   * future.
+   */
   private Future<?> awaited = CompletableFuture.completedFuture(null);
 
   private boolean waitsForRoom;
@@ -71,27 +81,32 @@ final class GrpcCall {
   private final byte[] prefix = new byte[GrpcAnswer.PREFIX_BYTES];
   private int prefixBytes;
 
-  /** Of the message, as far as it has come. Another request may take its room. */
+  /**
+   * The part of the request message received so far. It is dropped if its reservation is evicted.
+   */
   private volatile byte[] message = {};
 
   private int messageBytes;
   private int wantedBytes;
   private final TransferRoom.Guest room;
 
-  /** All has come, or nobody wants the rest. */
+  /** Whether further input is ignored, because the request is complete or the call has ended. */
   private boolean taken;
 
-  /** Whoever answers it is at work: he may do so at once. */
+  /** True while the request is being passed to its handler, which may respond synchronously. */
   private boolean calling;
 
   private boolean clientHasEnded;
 
-  /** On the scale of {@link System#nanoTime}; empty without a deadline, or once the timer runs. */
+  /**
+   * The deadline on the scale of {@link System#nanoTime}; empty if there is none, or once the timer
+   * runs.
+   */
   private OptionalLong deadlineNanos = OptionalLong.empty();
 
   private Future<?> deadlineTimer = awaited;
 
-  /** The call has ended, so a write that still waits for a leader is dropped. */
+  /** Set when the call has ended, so that a write that still waits for a leader is dropped. */
   private volatile boolean over;
 
   GrpcCall(
@@ -107,7 +122,9 @@ final class GrpcCall {
   }
 
   /**
-   * @param hasPlace else there are too many
+   * Starts the call from its request headers.
+   *
+   * @param hasPlace false if the server has too many calls in progress; the call is then refused
    */
   void begin(Http2Headers headers, boolean hasPlace) {
     if (!hasPlace) {
@@ -168,7 +185,10 @@ final class GrpcCall {
     return timeoutOrNull == null || deadlineNanos.isPresent();
   }
 
-  /** Most reads are answered at once, and need no timer. */
+  /**
+   * Starts the deadline timer, unless the call has ended. Most reads finish immediately and need
+   * none.
+   */
   private void startDeadlineTimer() {
     if (deadlineNanos.isPresent() && !answer.hasEnded()) {
       long nanos = deadlineNanos.getAsLong() - System.nanoTime();
@@ -234,7 +254,7 @@ final class GrpcCall {
     if (into.length < messageBytes + more) {
       int larger = Math.min(wantedBytes, Math.max(messageBytes + more, 2 * into.length));
       boolean isWhole = messageBytes + more == wantedBytes;
-      // One connection may have thousands that wait for the rest: then all of it counts.
+      // One connection may have thousands of incomplete messages, so these count in full.
       if (!room.hold(isWhole ? larger : TransferRoom.OWN_BYTES + larger, true)) {
         end(Status.TOO_MANY_REQUESTS);
         return;
@@ -311,11 +331,11 @@ final class GrpcCall {
       }
     }
     if (!calling) {
-      connection.flushSoon(context); // else that happens behind all that it has read
+      connection.flushSoon(context); // otherwise the connection flushes after this read
     }
   }
 
-  /** Any thread: the streamed call has something to send. */
+  /** Schedules sending, because the streaming call has a message. May be called from any thread. */
   private void wakeUp() {
     if (!context.executor().inEventLoop()) {
       context.executor().execute(this::wakeUp);
@@ -332,7 +352,9 @@ final class GrpcCall {
     }
   }
 
-  /** Asks the streamed call for all that the client has room for. */
+  /**
+   * Sends messages of the streaming call for as long as it has any and the client can take them.
+   */
   private void sendMore() {
     while (!answer.hasEnded() && answer.hasRoom() && !waitsForRoom) {
       Optional<Message> next = streamed.next();
@@ -377,7 +399,9 @@ final class GrpcCall {
     ended();
   }
 
-  /** Any thread: the member has been without a leader for long. */
+  /**
+   * Ends the call because the member has had no leader for too long. May be called from any thread.
+   */
   void losesLeader() {
     context.executor().execute(() -> endNow(NO_LEADER));
   }
@@ -392,14 +416,14 @@ final class GrpcCall {
     return answer.hasResponded();
   }
 
-  /** The server stops: a call that goes on would keep it waiting. */
+  /** Ends a streaming call when the server stops, since it would otherwise delay the shutdown. */
   void stop() {
     if (streamed != null) {
       fail(Code.UNAVAILABLE, "etcdserver: server stopped");
     }
   }
 
-  /** Whatever became of it, nothing more can be sent. */
+  /** Releases the call's resources, however it ended. Nothing more can be sent. */
   void ended() {
     over = true;
     deadlineTimer.cancel(false);

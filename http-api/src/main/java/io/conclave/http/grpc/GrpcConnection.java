@@ -29,13 +29,13 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One HTTP/2 connection, whose streams are {@link GrpcCall}s. HTTP/2 itself is Netty's. All of it
- * happens on the event loop of the channel.
+ * One HTTP/2 connection, whose streams are {@link GrpcCall}s. Netty implements HTTP/2 itself.
+ * Everything runs on the event loop of the channel.
  */
 final class GrpcConnection extends Http2ConnectionHandler {
   /**
-   * Calls that one client may have in progress; those beyond wait on its side. Some have one for
-   * each watch.
+   * Maximum number of concurrent calls on one connection; further ones wait in the client. Some
+   * clients use one call for each watch.
    */
   private static final int STREAMS_MAX = 10_000;
 
@@ -61,24 +61,27 @@ final class GrpcConnection extends Http2ConnectionHandler {
   private final Http2Connection.PropertyKey calls = connection().newKey();
   private final ShortFrames shortFrames = new ShortFrames(this);
 
-  /** Of its streamed calls. A few bytes can ask for all of the history, and so can each call. */
+  /**
+   * The queue of send tasks of the streaming calls, which limits their share of the event loop. In
+   * each call, a request of a few bytes can ask for the whole history.
+   */
   private Turns turns;
 
-  /** Whether the client has said nothing since it was asked. */
+  /** Whether a keepalive PING was sent and nothing has been received since. */
   private boolean asked;
 
-  /** Bytes of answers that are made and not with the kernel yet. */
+  /** Bytes of responses that are encoded but not yet written to the socket. */
   private long unsentBytes;
 
   private final OpenHeaderBlock headerBlock = new OpenHeaderBlock();
 
-  /** Memory of that block; null while there is none. */
+  /** The reservation for the incomplete header block, or null while there is none. */
   private TransferRoom.Guest headerRoomOrNull;
 
   private long resetsSinceNanos = System.nanoTime();
   private int earlyResets;
 
-  /** As Netty wants it. */
+  /** Configures and creates a connection. Netty requires a builder subclass for this. */
   static final class Builder
       extends AbstractHttp2ConnectionHandlerBuilder<GrpcConnection, Builder> {
     private final GrpcServer server;
@@ -148,7 +151,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
       onHeadersRead(context, stream, headers, padding, end);
     }
 
-    /** Those that come behind the data of a request mean nothing. */
+    /** Starts a call. Headers that follow the data of a request (trailers) are ignored. */
     @Override
     public void onHeadersRead(
         ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean end) {
@@ -163,7 +166,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
       }
     }
 
-    /** What is kept of it takes room of its own, so the client may send on. */
+    /**
+     * Reports all data as consumed, so that the client may keep sending: whatever the call retains
+     * is counted in the budget for requests.
+     */
     @Override
     public int onDataRead(
         ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean end) {
@@ -227,8 +233,8 @@ final class GrpcConnection extends Http2ConnectionHandler {
   }
 
   /**
-   * A client whose calls took long to begin is read again behind the loop's tasks. Else it would
-   * fill their queue faster than they are done, and all others would wait at its end.
+   * If handling a read took long, suspends reading until the event loop's queued tasks have run.
+   * Otherwise this client would fill the task queue faster than it drains, and delay all others.
    */
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
@@ -247,7 +253,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
   }
 
-  /** Netty would ask for the next read even so. */
+  /**
+   * Skips Netty's handler while reading is suspended, because it would request the next read
+   * anyway.
+   */
   @Override
   public void channelReadComplete(ChannelHandlerContext context) throws Exception {
     if (context.channel().config().isAutoRead()) {
@@ -270,7 +279,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
   }
 
-  /** A client that resets its connection is no event. */
+  /** Closes silently on an I/O error: a connection reset by a client is not worth reporting. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
     if (cause instanceof IOException) {
@@ -280,7 +289,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
   }
 
-  /** Calls that go on end now, the others when they are answered. */
+  /** Ends streaming calls immediately, and lets unary calls finish. */
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise closed) throws Exception {
     connection()
@@ -294,12 +303,17 @@ final class GrpcConnection extends Http2ConnectionHandler {
     super.close(context, closed);
   }
 
-  /** What is written in one turn goes to the socket together. */
+  /**
+   * Returns the connection's task queue. Everything written in one run of it is flushed together.
+   */
   Turns turns() {
     return turns;
   }
 
-  /** Answers that are ready together share a write, as long as they need no room for that. */
+  /**
+   * Flushes now, or defers the flush so that responses that are ready together share one write. It
+   * defers only while they are too small to need a reservation.
+   */
   void flushSoon(ChannelHandlerContext context) {
     if (connection().numActiveStreams() <= 1 || unsentBytes > AnswerRoom.SMALL_BYTES / 2) {
       flush(context);
@@ -312,7 +326,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     return shortFrames;
   }
 
-  /** Ends a call without waiting for the client to read what was sent, or the end. */
+  /** Resets a stream, without waiting for the client to read the pending data or the reset. */
   void reset(ChannelHandlerContext context, int id, Http2Error error) {
     Http2Stream stream = connection().stream(id);
     if (stream != null) {
@@ -323,8 +337,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
   }
 
   /**
-   * @param bytes more that are made; negative when they are sent
-   * @return of all
+   * Adjusts the count of unsent response bytes.
+   *
+   * @param bytes positive for newly encoded bytes, negative for bytes that have been sent
+   * @return the new total for this connection
    */
   long unsent(long bytes) {
     unsentBytes += bytes;

@@ -19,14 +19,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * Speaks gRPC over HTTP/2, and only that: whoever can speak HTTP/1.1 is to use it for everything
- * else.
+ * Serves gRPC on HTTP/2 connections, and holds the limits and budgets that they share. It serves
+ * nothing else: all other requests must use HTTP/1.1.
  */
 public final class GrpcServer implements OtherProtocol {
-  /** Calls in progress, of all clients: each takes memory, whatever it does. */
+  /** Maximum number of calls in progress, over all clients. Even an idle call uses memory. */
   private static final int CALLS_MAX = 100_000;
 
-  /** After which streams that need a leader end: etcd waits for three election timeouts. */
+  /**
+   * Time without a leader after which streams that require one are ended. etcd waits for three
+   * election timeouts.
+   */
   private static final int SECONDS_WITHOUT_LEADER = 3;
 
   private final AtomicInteger inProgress = new AtomicInteger();
@@ -41,17 +44,19 @@ public final class GrpcServer implements OtherProtocol {
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   /**
-   * @param requestBytesMax of a message
-   * @param idleTimeout after which a silent client is asked whether it lives; after another one it
-   *     counts as dead
-   * @param stopGrace how long calls may take when the server stops
+   * The limits of a gRPC server.
+   *
+   * @param requestBytesMax maximum size of a request message
+   * @param idleTimeout time after which a silent client is pinged; after a second such period its
+   *     connection is closed
+   * @param stopGrace time that calls get to finish when the server stops
    */
   public record Limits(int requestBytesMax, Duration idleTimeout, Duration stopGrace) {}
 
   /**
-   * @param requests where messages take room while they come
-   * @param answers where they do until they are sent
-   * @param hasLeader whether this member knows one
+   * @param requests the budget for request messages while they are received
+   * @param answers the budget for responses until they are sent
+   * @param hasLeader whether this member knows a leader
    */
   public GrpcServer(
       Calls calls,
@@ -86,7 +91,7 @@ public final class GrpcServer implements OtherProtocol {
     return open.size();
   }
 
-  /** Clients are told to go before their connections are closed. */
+  /** Sends GOAWAY to all clients, then closes their connections. */
   @Override
   public CompletionStage<Void> stop() {
     CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -94,7 +99,10 @@ public final class GrpcServer implements OtherProtocol {
     return closed;
   }
 
-  /** False if there are too many; it {@linkplain #callEnds ends} all the same. */
+  /**
+   * Counts a new call, and returns false if there are too many. {@link #callEnds} must follow in
+   * either case.
+   */
   boolean callBegins() {
     return inProgress.incrementAndGet() <= CALLS_MAX;
   }
@@ -108,12 +116,18 @@ public final class GrpcServer implements OtherProtocol {
     return hasLeader.getAsBoolean();
   }
 
-  /** Its client goes to another member when this one is cut off. */
+  /**
+   * Registers a stream to be ended when this member has no leader, so that its client moves to
+   * another member.
+   */
   void needsLeader(GrpcCall stream) {
     needLeader.add(stream);
   }
 
-  /** To be called every second. */
+  /**
+   * Ends the streams that require a leader if there has been none for too long. Must be called
+   * every second.
+   */
   public void sweep() {
     secondsWithoutLeader = hasLeader() ? 0 : secondsWithoutLeader + 1;
     if (secondsWithoutLeader >= SECONDS_WITHOUT_LEADER) {

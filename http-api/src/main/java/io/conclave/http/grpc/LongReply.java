@@ -4,17 +4,17 @@ import io.conclave.http.grpc.Status.Code;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What becomes of a call that may take as long as its client waits. It has a thread of its own,
- * which is interrupted when this is cancelled, because the client has gone.
+ * The future reply of a call that may run for as long as its client waits. The work runs on its own
+ * virtual thread, which is interrupted when this future is canceled because the client has gone.
  */
 public final class LongReply extends CompletableFuture<Reply> {
-  /** What the thread does. */
+  /** The blocking work that computes the response. */
   @FunctionalInterface
   public interface Work {
     Message run() throws Refused, InterruptedException;
   }
 
-  /** The call fails. */
+  /** Thrown to fail the call with a status. */
   public static final class Refused extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -32,10 +32,10 @@ public final class LongResponses {
   private final Map<PiecewiseBody, Source> open = new ConcurrentHashMap<>();
 
   /**
-   * The tree that was current when a response began.
+   * The size of the tree that was current when a response began.
    *
-   * @param releasedBytes of its change history
-   * @param bytes of its keys and its history: the most that the response can keep alive
+   * @param releasedBytes the bytes that its change history had released so far
+   * @param bytes the size of its keys and its history: the most that the response can keep alive
    */
   private record Source(long releasedBytes, long bytes) {
     private static Source of(KeySpace tree) {

@@ -1,6 +1,6 @@
 package io.conclave.http.grpc;
 
-/** A message that can't be read; the reason is for the client. */
+/** Thrown when a request message cannot be parsed. The reason is sent to the client. */
 public final class MalformedMessage extends Exception {
   private static final long serialVersionUID = 1;
 

@@ -8,21 +8,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A message of a {@link MessageType}: mutable while it is made, by one thread. What is not set
- * reads as 0, false or empty. Names that the type does not have are bugs, and throw.
+ * A protobuf message of a {@link MessageType}, with fields accessed by name. It is mutable while
+ * one thread builds it. Unset fields read as 0, false or empty. A field name that the type does not
+ * have is a bug, and throws.
  */
 public final class Message {
   private final MessageType type;
 
-  /** Of each field a Long, Bytes or Message, or a list of them; null if it is not set. */
+  /**
+   * The value of each field: a Long, Bytes or Message, or a list of them; null if it is not set.
+   */
   private final Object[] values;
 
-  /** See {@link Protobuf}; -1 until it is known. */
+  /** The encoded size, cached by {@link Protobuf}; -1 until it is computed. */
   long encodedBytes = -1;
 
   private boolean lazy;
 
-  /** All of it, if it was asked for; null else. */
+  /** The encoding cached by {@link #encode}, or null. */
   Bytes encoded;
 
   Message(MessageType type) {
@@ -51,7 +54,10 @@ public final class Message {
     return Protobuf.size(this);
   }
 
-  /** Encodes it once for all who are sent it; it must not change any more. */
+  /**
+   * Caches the encoding, for a message that is sent to many clients. The message must not change
+   * any more.
+   */
   public void encode() {
     encoded = Protobuf.encode(this);
   }
@@ -101,7 +107,7 @@ public final class Message {
     return this;
   }
 
-  /** As it was read: one more of a repeated field, or what replaces the one before. */
+  /** Stores a parsed value: appends it to a repeated field, or replaces the value of any other. */
   void read(Field field, Object value) {
     if (field.inOneof()) {
       type.fields().stream().filter(Field::inOneof).forEach(this::clear);

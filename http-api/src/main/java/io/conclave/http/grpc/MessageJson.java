@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Messages as etcd's gateway has them in JSON: names as in the table, numbers of 64 bits as text,
- * bytes in base64, and nothing that is empty. Unknown names are skipped.
+ * Parses messages from the JSON form of etcd's gateway: field names as in {@link EtcdApi}, 64-bit
+ * numbers as strings, bytes in base64, and empty fields omitted. Unknown fields are skipped.
  */
 public final class MessageJson {
   private static final JsonFactory JSON = new JsonFactory();
@@ -27,7 +27,7 @@ public final class MessageJson {
     return read(type, text, 1).stream().findFirst().orElseGet(() -> new Message(type));
   }
 
-  /** Those of a stream, one behind the other. */
+  /** Reads all of the concatenated messages of a streaming call. */
   public static List<Message> readAll(MessageType type, Bytes text) throws MalformedMessage {
     return read(type, text, Integer.MAX_VALUE);
   }

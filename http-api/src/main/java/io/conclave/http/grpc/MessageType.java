@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The fields of one kind of message, as its {@code .proto} file numbers and names them. It serves
- * both forms, {@link Protobuf} and {@link MessageJson}.
+ * The schema of one message type: its fields, with the numbers and names of its {@code .proto}
+ * file. It is used for both encodings, {@link Protobuf} and {@link MessageJson}.
  */
 public final class MessageType {
   private final String name;
@@ -17,24 +17,26 @@ public final class MessageType {
   private final Map<String, Field> byName = new HashMap<>();
   private final Field[] byNumber;
 
-  /** What a field holds. */
+  /** The kind of value that a field holds. */
   public enum Kind {
     BYTES,
     STRING,
     BOOL,
     INT64,
     UINT64,
-    /** In JSON a number, while those of 64 bits are text. */
+    /** Written as a number in JSON, whereas 64-bit integers are strings. */
     UINT32,
     ENUM,
     MESSAGE
   }
 
   /**
-   * @param type of an enum or a message, as the table names it
-   * @param values of an enum, in order; empty for others
+   * One field of a message type.
+   *
+   * @param type the name of the field's type in {@link EtcdApi}
+   * @param values the names of an enum's values, in order; empty for other kinds
    * @param inOneof whether reading this field clears the other members of the message's oneof
-   * @param slot where a {@link Message} keeps it
+   * @param slot the index at which a {@link Message} stores the field's value
    */
   public record Field(
       String name,
@@ -65,7 +67,7 @@ public final class MessageType {
     }
   }
 
-  /** JSON may spell {@code sort_order} also {@code sortOrder}. */
+  /** Returns the alternative JSON name of a field: {@code sortOrder} for {@code sort_order}. */
   private static String camelCase(String name) {
     StringBuilder camel = new StringBuilder();
     for (int i = 0; i < name.length(); i++) {
@@ -79,7 +81,7 @@ public final class MessageType {
     return name;
   }
 
-  /** In the order of the table, which is that of JSON. */
+  /** Returns the fields in the order of the table, in which they are also written as JSON. */
   public List<Field> fields() {
     return fields;
   }

@@ -97,7 +97,7 @@ public final class PiecewiseBody implements StreamedBody {
     wakeUp.run();
   }
 
-  /** Why the state is {@code BROKEN}. */
+  /** Returns the reason for the failure if the state is {@code BROKEN}. */
   public Optional<Status> failure() {
     return failure;
   }

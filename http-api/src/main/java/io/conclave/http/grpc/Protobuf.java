@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The binary form of messages. What a type does not know is skipped. */
+/** Encodes and decodes messages in protobuf's binary format. Unknown fields are skipped. */
 public final class Protobuf {
   private static final int VARINT = 0;
   private static final int FIXED64 = 1;
@@ -45,7 +45,7 @@ public final class Protobuf {
     return new Reader(all).readInto(new Message(type), all.length, 0);
   }
 
-  /** Looked up twice for each message, so it is remembered. */
+  /** Returns the encoded size. It is needed twice for each message, so it is cached. */
   static long size(Message message) {
     if (message.encodedBytes < 0) {
       long size = 0;

@@ -1,11 +1,14 @@
 package io.conclave.http.grpc;
 
 /**
- * How much may be in a message that a client sends. An empty one takes two bytes there, and fifty
- * here.
+ * Limits the number of values and the nesting depth of a client's message while it is parsed. An
+ * empty nested message takes two bytes on the wire, but fifty on the heap.
  */
 final class ReadLimits {
-  /** etcd allows 128 operations in a transaction, and a nested one takes one of them. */
+  /**
+   * Maximum nesting depth. etcd allows 128 operations in a transaction, and each nested transaction
+   * counts as one.
+   */
   static final int DEPTH_MAX = 300;
 
   private static final int VALUES_MAX = 50_000;

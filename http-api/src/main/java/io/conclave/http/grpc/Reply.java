@@ -5,11 +5,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** What becomes of a call. */
+/** The outcome of a unary call: a response message or an error status. */
 public sealed interface Reply {
   /**
-   * @param place reserved for the message and {@link LongResponses#SEND_BYTES_MIN} more; released
-   *     when the message is sent
+   * A successful reply.
+   *
+   * @param place the reservation for the message plus {@link LongResponses#SEND_BYTES_MIN}, if it
+   *     needs one; released when the message is sent
    */
   record Done(Message message, Optional<AnswerRoom.Place> place) implements Reply {
     void leave() {

@@ -3,7 +3,7 @@ package io.conclave.http.grpc;
 import io.conclave.http.MemberGateways;
 import io.conclave.raft.MemberView;
 
-/** What every response begins with. */
+/** Builds the {@code ResponseHeader} with which every v3 response begins. */
 public final class ReplyHeader {
   private final MemberGateways gateways;
 
@@ -15,7 +15,7 @@ public final class ReplyHeader {
     return gateways.published().view().get().term();
   }
 
-  /** Of an answer that does not depend on the keys. */
+  /** Returns a header without a revision, for a response that does not depend on the keys. */
   public Message now() {
     MemberView view = gateways.published().view().get();
     return Message.of("ResponseHeader")
@@ -30,7 +30,7 @@ public final class ReplyHeader {
   }
 
   /**
-   * @param revision of the keys that were read, or of the change
+   * @param revision the revision at which the keys were read or changed
    */
   public Message at(long revision) {
     return now().set("revision", revision);

@@ -17,15 +17,15 @@ import io.netty.handler.codec.http2.Http2Stream;
 import java.util.Optional;
 
 /**
- * Writes a short message and the headers around it as one buffer. Netty's encoder would queue them,
- * and make seven buffers with a promise each. Windows, the table of headers and the state of the
- * stream stay Netty's.
+ * Writes a short message and the header frames around it as one buffer. Netty's encoder would queue
+ * them, and create seven buffers with a promise each. Netty still keeps the flow control windows,
+ * the HPACK table and the stream state.
  */
 final class ShortFrames {
-  /** For the heads of three frames, and the headers of a call that succeeds. */
+  /** Space for three frame headers, and for the headers and trailers of a successful call. */
   private static final int AROUND_BYTES = 96;
 
-  /** For a message before which no other waits. */
+  /** The reusable buffer for a message that is the only unsent one on its connection. */
   private static final LoopBuffer ALONE = new LoopBuffer(AnswerRoom.SMALL_BYTES + AROUND_BYTES);
 
   private final GrpcConnection connection;
@@ -39,7 +39,10 @@ final class ShortFrames {
         (Http2HeadersEncoder) connection.encoder().configuration().headersConfiguration();
   }
 
-  /** Whether a message is short, overtakes nothing, and the client has room for it. */
+  /**
+   * Whether a message is short, would overtake no queued data, and fits the client's flow control
+   * windows.
+   */
   boolean fits(Http2Stream stream, Bytes message) {
     int bytes = GrpcAnswer.PREFIX_BYTES + message.length();
     return bytes <= AnswerRoom.SMALL_BYTES
@@ -50,9 +53,9 @@ final class ShortFrames {
   }
 
   /**
-   * @param head if the answer begins with this message
-   * @param message one that {@link #fits}
-   * @param trailers if it ends with it
+   * @param head the response headers, if this is the first message
+   * @param message a message that {@link #fits}
+   * @param trailers the trailers, if this is the last message
    */
   ChannelFuture write(
       ChannelHandlerContext context,
@@ -78,12 +81,12 @@ final class ShortFrames {
       }
     } catch (Http2Exception tooLongForClient) {
       frames.release();
-      context.close(); // the client's table may lack headers that ours has now
+      context.close(); // the client's HPACK table may now differ from ours
       return context.newFailedFuture(tooLongForClient);
     }
     ChannelFuture written = context.write(frames);
     if (trailers.isPresent()) {
-      // Until then it counts among the streams that one client may have.
+      // Until the write completes, the stream counts against the client's limit.
       written.addListener(sent -> connection.closeStreamLocal(stream, written));
     }
     return written;

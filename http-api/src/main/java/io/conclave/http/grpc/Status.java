@@ -2,14 +2,12 @@ package io.conclave.http.grpc;
 
 import java.util.Locale;
 
-/**
- * Why a call has failed: the number that gRPC gives it, and etcd's words. Clients decide by both.
- */
+/** The status with which a call ends: a gRPC code and etcd's error message. Clients act on both. */
 public record Status(Code code, String message) {
   public static final Status TOO_MANY_REQUESTS =
       new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
 
-  /** As clients in Go write it, and etcd where it has no place for a status. */
+  /** Formats the status as Go clients print it, and as etcd does in fields that hold only text. */
   public String inWords() {
     StringBuilder name = new StringBuilder();
     for (String word : code.name().split("_")) {
@@ -18,7 +16,7 @@ public record Status(Code code, String message) {
     return "rpc error: code = %s desc = %s".formatted(name, message);
   }
 
-  /** Those that are used, with the status that etcd's gateway answers with. */
+  /** The gRPC status codes in use, each with the HTTP status that etcd's gateway maps it to. */
   public enum Code {
     OK(0, 200),
     UNKNOWN(2, 500),

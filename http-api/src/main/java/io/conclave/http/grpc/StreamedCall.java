@@ -4,33 +4,39 @@ import io.conclave.http.grpc.Status.Code;
 import java.util.Optional;
 
 /**
- * The server's half of a call in which both sides go on. Nothing of it waits in a queue: it is
- * asked for its next message when the client has taken those before. Used by the thread of the
- * connection alone.
+ * The server side of a streaming call. Responses are pulled, not queued: the connection requests
+ * the next message when the client has read the earlier ones. Used only on the connection's event
+ * loop.
  */
 public interface StreamedCall {
-  /** One more message of the client. */
+  /** Handles the next request message of the client. */
   void receive(Message request);
 
-  /** The client sends nothing more, but still reads. */
+  /** Signals that the client has finished sending. It still reads responses. */
   void clientEnds();
 
-  /** Empty if there is nothing now: then whoever opened the call is woken when there is. */
+  /**
+   * Returns the next response, or empty if there is none now. The call then runs its wake-up
+   * callback when there is one.
+   */
   Optional<Message> next();
 
   /**
-   * The last message could not be sent: {@link #next} gives it again. Called at once, so that what
-   * is long is not kept meanwhile.
+   * Undoes the last {@link #next}, whose message could not be sent and will be returned again.
+   * Called immediately, so that a large message is not retained in the meantime.
    */
   void takeBack();
 
-  /** Asked when there is nothing: how the call has ended; empty if it goes on. */
+  /**
+   * Returns the final status, or empty if the call continues. Called when {@link #next} returns
+   * empty.
+   */
   Optional<Status> end();
 
-  /** Nothing is asked for any more. */
+  /** Releases the call's resources. No further messages are requested. */
   void close();
 
-  /** A call that has ended before it began. */
+  /** Returns a call that fails immediately with the given status. */
   static StreamedCall failed(Code code, String message) {
     Status status = new Status(code, message);
     return new StreamedCall() {

@@ -21,7 +21,9 @@ import io.conclave.raft.core.Bytes;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** The service {@code Election}. */
+/**
+ * The {@code Election} service. Candidates wait in a {@link Line}, and the first one is the leader.
+ */
 public final class ElectionCalls implements Calls {
   private final KeyGateway keys;
   private final Reads reads;

@@ -9,18 +9,21 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 
-/** The call {@code LeaseKeepAlive}: each message renews a lease, and is answered in its turn. */
+/**
+ * One {@code LeaseKeepAlive} stream. Each request renews a lease through {@link Renewals}, and the
+ * responses are sent in request order.
+ */
 final class KeepAlive implements StreamedCall {
   private final Renewals renewals;
   private final ReplyHeader header;
   private final Runnable wakeUp;
 
-  /** All that follows is guarded by this. */
+  /** The responses waiting to be sent. This field and all below are guarded by {@code this}. */
   private final Deque<Renewed> answers = new ArrayDeque<>();
 
   private Renewed last;
 
-  /** Renewals that are asked for, and whose answers the client has not taken. */
+  /** Number of requested renewals whose responses have not been sent yet. */
   private int open;
 
   private boolean woken;
@@ -54,7 +57,7 @@ final class KeepAlive implements StreamedCall {
     }
   }
 
-  /** Any thread. */
+  /** Queues the response for a completed renewal. May be called from any thread. */
   void renewed(long lease, long seconds, long revision) {
     synchronized (this) {
       if (closed) {
@@ -66,7 +69,9 @@ final class KeepAlive implements StreamedCall {
     wake();
   }
 
-  /** Any thread: the client is told, and asks another member. */
+  /**
+   * Fails the stream, so that the client retries at another member. May be called from any thread.
+   */
   void failed(Status why) {
     synchronized (this) {
       failure = Optional.of(why);

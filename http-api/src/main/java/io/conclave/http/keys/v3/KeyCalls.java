@@ -55,7 +55,7 @@ public final class KeyCalls implements Calls {
     this.writes = new Writes(keys, access);
   }
 
-  /** Frees what nobody reads any more; called now and then. */
+  /** Frees the cached old tree if it is no longer read. Called periodically. */
   public void sweep() {
     old.sweep();
   }
@@ -90,7 +90,10 @@ public final class KeyCalls implements Calls {
         : reads.linearizable(from, needed, tree -> run(from, tree, request, operation, true));
   }
 
-  /** A read whose response finds no memory waits, and is then repeated on a newer tree. */
+  /**
+   * Runs an operation. A read whose response cannot reserve memory waits, and is then repeated on a
+   * newer tree.
+   */
   private CompletionStage<Reply> run(
       Credentials from, KeySpace tree, Message request, KeyOperation operation, boolean confirmed) {
     CompletionStage<Reply> first = run(from, tree, operation, confirmed);
@@ -110,7 +113,7 @@ public final class KeyCalls implements Calls {
                         : run(from, now, operation, false)));
   }
 
-  /** As in etcd, if all reads of a transaction are. */
+  /** As in etcd, a transaction is serializable if all its operations are serializable reads. */
   private static boolean isSerializable(Message txn) {
     return isSerializable(txn.messages("success")) && isSerializable(txn.messages("failure"));
   }
@@ -237,7 +240,7 @@ public final class KeyCalls implements Calls {
         : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + room.cause(bytes));
   }
 
-  /** In etcd's words. */
+  /** Converts a rejected operation to etcd's error code and message. */
   public static Reply refused(Outcome.Unfit why) {
     return switch (why) {
       case KEY_NOT_FOUND -> Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: key not found");

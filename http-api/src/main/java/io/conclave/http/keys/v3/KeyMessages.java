@@ -23,7 +23,7 @@ final class KeyMessages {
   }
 
   /**
-   * @param outcome with a resolved result
+   * @param outcome an outcome whose result is already resolved
    */
   static Message of(Outcome.Operated outcome, Message header) {
     return new KeyMessages(outcome).response(outcome.result(), header);

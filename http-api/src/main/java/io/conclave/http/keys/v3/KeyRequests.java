@@ -22,9 +22,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads one request for keys, and refuses what etcd 3.4 refuses, in its words. */
+/**
+ * Validates a KV request and converts it to a {@link KeyOperation}. It refuses what etcd 3.4
+ * refuses, with the same messages.
+ */
 final class KeyRequests {
-  /** Levels of transactions, whatever --max-txn-ops says: members read no deeper than 200. */
+  /**
+   * Maximum nesting of transactions, regardless of --max-txn-ops: members decode at most 200
+   * levels.
+   */
   private static final int DEPTH_MAX = 129;
 
   /**
@@ -42,7 +48,7 @@ final class KeyRequests {
     this.limits = limits;
   }
 
-  /** What can't be asked for. */
+  /** Thrown for an invalid request. */
   static final class Refused extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -218,7 +224,7 @@ final class KeyRequests {
     return key;
   }
 
-  /** What we number as etcd does. */
+  /** Reads an enum field. The constants in {@code all} must be in the order of etcd's numbers. */
   private static <T extends Enum<T>> T one(Message request, String name, T[] all) throws Refused {
     long number = request.number(name);
     if (number < 0 || number >= all.length) {

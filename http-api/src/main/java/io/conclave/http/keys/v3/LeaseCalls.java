@@ -31,11 +31,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
-/** The service {@code Lease}. */
+/** The {@code Lease} service: grants, revokes, renews, inspects and lists leases. */
 public final class LeaseCalls implements Calls {
   private static final long SECONDS_MAX = 9_000_000_000L;
 
-  /** Who may begin a lease may list them. */
+  /** A client that may grant a lease may also list leases. */
   private static final Permission TO_LIST =
       (tree, caller) -> tree.allows(caller, new Command.Grant(0, 0));
 
@@ -49,7 +49,10 @@ public final class LeaseCalls implements Calls {
   private final ReplyHeader header;
   private final Renewals renewals;
 
-  /** One and a half election timeouts, rounded up, as in etcd: a lease must outlive an election. */
+  /**
+   * The minimum TTL: one and a half election timeouts, rounded up, as in etcd. A lease must outlive
+   * an election.
+   */
   private final long secondsMin;
 
   public LeaseCalls(
@@ -64,8 +67,8 @@ public final class LeaseCalls implements Calls {
   }
 
   /**
-   * Anybody may renew a lease, as in etcd: Patroni does not log in again when that is refused, and
-   * would lose its leader with its token.
+   * Opens a {@code LeaseKeepAlive} stream. As in etcd, renewals need no permission: Patroni does
+   * not log in again when one is refused, and would lose its leader when its token expires.
    */
   @Override
   public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
@@ -144,7 +147,10 @@ public final class LeaseCalls implements Calls {
         : answer;
   }
 
-  /** Only the leader knows the renewals and extensions that have not reached the log yet. */
+  /**
+   * Replaces the TTL in a local reply with the leader's. Only the leader knows the renewals and
+   * extensions that have not reached the log yet.
+   */
   private CompletionStage<Reply> withLeadersTime(Reply local) {
     if (!(local instanceof Reply.Done done)
         || done.message().number("TTL") < 0
@@ -165,7 +171,7 @@ public final class LeaseCalls implements Calls {
                 });
   }
 
-  /** As etcd, the one that ends next comes first. */
+  /** Lists all leases. As in etcd, the one that expires next comes first. */
   private Message all(KeySpace tree) {
     List<Lease> all = new ArrayList<>();
     tree.allLeases().forEach(all::add);

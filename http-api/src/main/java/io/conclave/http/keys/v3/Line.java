@@ -33,12 +33,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Clients that stand in line for a lock or to be elected, each by a key with its lease below one
- * name: the one whose key was created first has it. Go's client does the same by itself, so all of
- * them stand in one line.
+ * One client's access to the queue for a lock or an election. Each waiter puts a key with its lease
+ * below the lock's name, and the key with the lowest create revision holds the lock. etcd's Go
+ * client implements the same protocol itself, so both kinds of client share one queue. The methods
+ * block.
  */
 final class Line {
-  /** Of a client that has no lease. */
+  /** TTL of the lease that is granted to a client that supplies none. */
   private static final long LEASE_SECONDS = 60;
 
   private final Reads reads;
@@ -48,8 +49,8 @@ final class Line {
   private final KeyRequests requests;
 
   /**
-   * @param limits of the keys that clients name
-   * @param from the client
+   * @param limits the limits on the keys that the client names
+   * @param from the client's credentials
    */
   Line(
       KeyGateway keys,
@@ -65,13 +66,13 @@ final class Line {
   }
 
   /**
-   * Where a client stands.
+   * A client's entry in the queue.
    *
-   * @param revision at which its key was created
+   * @param revision the create revision of its key, which determines its position
    */
   record Place(Bytes key, long revision, long lease) {}
 
-  /** Joins the line, or finds the place that the lease has in it. */
+  /** Adds an entry to the queue, or returns the one that this lease already has. */
   Place join(Bytes name, long leaseOrNone, Bytes value) throws Refused {
     long lease = leaseOrNone == 0 ? grant() : leaseOrNone;
     Bytes key = name.concat(Bytes.utf8("/" + Long.toString(lease, 16)));
@@ -94,13 +95,16 @@ final class Line {
     return lease;
   }
 
-  /** Puts a key that was created at this revision; tells what there is if it was not. */
+  /**
+   * Puts the key if its create revision is {@code created} (0 for a missing key), and reads it
+   * otherwise.
+   */
   Outcome.Operated putIf(Bytes key, long created, Bytes value, long lease) throws Refused {
     Message put = Message.of("PutRequest").set("key", key).set("value", value).set("lease", lease);
     return operate(new Txn(created(key, created), List.of(read(put)), List.of(get(key))));
   }
 
-  /** Leaves the line, if the key still is the one that was created at this revision. */
+  /** Removes an entry, if its key still has the create revision {@code created}. */
   Outcome.Operated leave(Bytes key, long created) throws Refused {
     Txn leave = new Txn(created(key, created), List.of(deletion(key)), List.of());
     Credentials evenIfGone = new Credentials(from.token(), from.client());
@@ -111,7 +115,7 @@ final class Line {
     return read(Message.of("DeleteRangeRequest").set("key", key));
   }
 
-  /** What clients of keys may not ask for is refused here, too. */
+  /** Converts a request to an operation, with the same validation as the KV service. */
   private KeyOperation read(Message request) throws Refused {
     try {
       return requests.read(request);
@@ -133,7 +137,9 @@ final class Line {
     return (Outcome.Operated) write(from, new Command.Operate(operation));
   }
 
-  /** Not to be interrupted: what became of it has to be known. */
+  /**
+   * Performs a write and waits for it uninterruptibly, because the caller must know the outcome.
+   */
   private Outcome write(Credentials client, Command command) throws Refused {
     CompletableFuture<Outcome> done = new CompletableFuture<>();
     Reply reply =
@@ -153,16 +159,20 @@ final class Line {
     return done.join();
   }
 
-  /** Etcd's servers are clients of themselves here, and lose the code of an error. */
+  /**
+   * Returns an error with the code UNKNOWN. etcd implements these services as a client of itself,
+   * which loses the original code.
+   */
   static Refused refused(String why) {
     return new Refused(new Status(Code.UNKNOWN, why));
   }
 
   /**
-   * Returns when nobody stands before {@code place}. Whoever goes while he waits leaves the line.
+   * Blocks until {@code place} is first in the queue. If the client disconnects while it waits, its
+   * entry is removed.
    */
   void awaitTurn(Bytes name, Place place) throws Refused, InterruptedException {
-    Caller caller = reads.caller(from); // the token may end before his turn
+    Caller caller = reads.caller(from); // the token may expire during the wait
     while (true) {
       // The newest tree holds all keys that were created before this client's.
       KeySpace tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
@@ -192,7 +202,7 @@ final class Line {
     }
   }
 
-  /** Who has it. */
+  /** Returns the key of the current lock holder or leader, if there is one. */
   static Optional<KeyValue> first(KeySpace tree, Bytes name) {
     return find(tree, one(name, Order.ASCEND, Bounds.NONE), 0);
   }
@@ -210,7 +220,7 @@ final class Line {
   }
 
   /**
-   * @param created 0 for any
+   * @param created the required create revision, or 0 for any
    */
   private static Optional<KeyValue> find(KeySpace tree, Range range, long created) {
     KeyResult found = ((Outcome.Operated) tree.read(range)).result();

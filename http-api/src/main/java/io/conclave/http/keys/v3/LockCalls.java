@@ -14,7 +14,7 @@ import io.conclave.http.keys.KeyLimits;
 import io.conclave.raft.core.Bytes;
 import java.util.concurrent.CompletionStage;
 
-/** The service {@code Lock}. */
+/** The {@code Lock} service. Clients wait in a {@link Line}, and the first one holds the lock. */
 public final class LockCalls implements Calls {
   private final KeyGateway keys;
   private final KeyLimits limits;

@@ -11,15 +11,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Done when one of some keys may have changed: a watch, as a client would have it. It tells why
- * that can't be watched, if so. Whoever does not want to know any more cancels it.
+ * A future that completes when any of the given keys may have changed. It uses an ordinary watch
+ * stream, like a client. The result is empty after a change, and holds the status if the stream
+ * fails. Cancel the future to close the watch.
  */
 final class NextChange extends CompletableFuture<Optional<Status>> {
-  /** Used on one event loop alone. */
+  /** The watch stream, which is used on one event loop only. */
   private StreamedCall watch;
 
   /**
-   * @param from the first revision that counts
+   * @param from the first revision whose changes count
    */
   NextChange(WatchCalls watches, Caller caller, List<Bytes> keys, long from) {
     Executor loop = watches.anyLoop();

@@ -6,8 +6,9 @@ import java.util.NavigableSet;
 import java.util.Optional;
 
 /**
- * Makes the trees of older revisions, one at a time: each takes time and memory for all that has
- * changed since. The last one is kept for a while, for whoever reads it page by page.
+ * Reconstructs the trees of older revisions, one request at a time: each costs time and memory in
+ * proportion to the changes since. The last tree is cached briefly, for clients that read it page
+ * by page.
  */
 final class OldTrees {
   private static final long KEPT_NANOS = 10_000_000_000L;
@@ -16,7 +17,7 @@ final class OldTrees {
 
   private volatile Optional<Made> last = Optional.empty();
 
-  /** Empty if one of these revisions is not known any more. */
+  /** Returns the tree at each revision, or empty if any of them is no longer in the history. */
   synchronized Optional<Map<Long, KeySpace>> at(KeySpace newest, NavigableSet<Long> revisions) {
     long oldest = revisions.first();
     Optional<Map<Long, KeySpace>> trees =
@@ -31,7 +32,7 @@ final class OldTrees {
     return trees;
   }
 
-  /** Lets go of what nobody has read for a while; called now and then. */
+  /** Drops the cached tree if it has not been read recently. Called periodically. */
   void sweep() {
     if (last.filter(made -> System.nanoTime() - made.usedNanos > KEPT_NANOS).isPresent()) {
       last = Optional.empty();

@@ -13,8 +13,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Renews leases for all clients of this member. What they ask for while an entry is under way goes
- * together into the next one, so that many thousands a second cost few entries.
+ * Batches the lease renewals of all clients of this member. Renewals requested while a log entry is
+ * in flight share the next entry, so that many thousands a second cost few entries.
  */
 final class Renewals {
   /** More responses than this are sent from a thread of their own, not from the member's. */
@@ -25,13 +25,16 @@ final class Renewals {
           Status.Code.UNAVAILABLE,
           "the lease may be expiring, and the cluster cannot write to its log now; try again");
 
-  /** Of all clients, until they take their answers; each takes some 50 bytes. */
+  /**
+   * Limit on the renewals, over all clients, whose responses have not been sent. Each takes about
+   * 50 bytes.
+   */
   private static final int OPEN_MAX = 500_000;
 
   private final MemberGateways gateways;
   private final AtomicInteger open = new AtomicInteger();
 
-  /** In the order in which they came; guarded by this. */
+  /** Renewals not yet proposed, in order of arrival. Guarded by {@code this}. */
   private List<Renewal> waiting = new ArrayList<>();
 
   private boolean underWay;
@@ -43,10 +46,11 @@ final class Renewals {
   }
 
   /**
-   * Whoever has much open gets less than others: there is always some room left for who comes next.
+   * Queues a renewal. A stream is refused once it has as many outstanding renewals as there are
+   * free slots, so that some capacity always remains for other clients.
    *
-   * @param openBefore of the same client
-   * @return false if there is no room for it
+   * @param openBefore the number of outstanding renewals of the same stream
+   * @return false if the renewal is refused
    */
   boolean renew(long lease, int openBefore, KeepAlive asker) {
     if (openBefore >= OPEN_MAX - open.get()) {
@@ -60,7 +64,10 @@ final class Renewals {
     return true;
   }
 
-  /** Clients have taken so many answers, or have gone; less than none if they could not. */
+  /**
+   * Releases the slots of renewals whose responses were sent or discarded. A negative count takes
+   * slots back, for responses that could not be sent.
+   */
   void leave(int answers) {
     open.addAndGet(-answers);
   }
@@ -77,7 +84,7 @@ final class Renewals {
         .renew(together.stream().map(Renewal::lease).toList(), gateways.deadlineNanos())
         .thenAcceptAsync(
             reply -> {
-              answer(together, reply); // before others are under way, which may overtake it
+              answer(together, reply); // before the next batch starts, which could overtake it
               synchronized (this) {
                 underWay = false;
               }
@@ -86,7 +93,7 @@ final class Renewals {
             thread);
   }
 
-  /** Nothing while others are under way. */
+  /** Removes and returns the next batch, which is empty while another is in flight. */
   private synchronized List<Renewal> takeWaiting() {
     if (underWay || waiting.isEmpty()) {
       return List.of();

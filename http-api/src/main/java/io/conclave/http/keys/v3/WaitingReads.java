@@ -11,29 +11,39 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Reads whose answer found no room, as when hundreds of clients start and list the same keys. They
- * try again one after the other, and hold no tree meanwhile. Any thread.
+ * A queue of reads whose responses could not reserve memory, as when hundreds of clients start and
+ * list the same keys. The reads are retried one at a time, and hold no tree while they wait.
+ * Thread-safe.
  */
 final class WaitingReads {
   private static final int WAITING_MAX = 1_000;
 
-  /** Less than {@code etcdctl} waits, so that its user learns the reason. */
+  /**
+   * Maximum wait. It is shorter than the timeout of {@code etcdctl}, so that the user sees the
+   * reason.
+   */
   private static final Duration WAIT_MAX = Duration.ofSeconds(4);
 
   private static final Executor AFTER_PAUSE =
       CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS);
 
-  /** This very one: a member with too many requests says the same, and they shall not wait. */
+  /**
+   * The reply of a read that could not reserve memory. Compared by identity: an overloaded member
+   * returns the same status, and those reads must not be queued.
+   */
   static final Reply NO_ROOM = new Reply.Failed(Status.TOO_MANY_REQUESTS);
 
   private final Semaphore places = new Semaphore(WAITING_MAX);
 
-  /** Done when all that wait now have their reply. */
+  /** The tail of the queue: completes when all reads queued so far have their reply. */
   private CompletionStage<Void> last = CompletableFuture.completedFuture(null);
 
   /**
-   * @param first try of a read
-   * @param read tries it again: changes nothing, holds little and waits for no other member
+   * Returns the reply of the first attempt, or queues the read if that reply is {@link #NO_ROOM}.
+   *
+   * @param first the first attempt of the read
+   * @param read retries the read; it must change nothing, retain little memory and not wait for
+   *     another member
    */
   CompletionStage<Reply> answer(
       CompletionStage<Reply> first, Supplier<CompletionStage<Reply>> read) {

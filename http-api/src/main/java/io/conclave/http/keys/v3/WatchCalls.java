@@ -36,19 +36,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * The service {@code Watch}. Each event loop finds out for its own connections who wants to know of
- * a change, and wakes them; they go on from the history when their clients read.
+ * The {@code Watch} service. After a change, each event loop finds the affected watches of its own
+ * connections and wakes their streams. A stream then reads its events from the change history as
+ * fast as its client reads.
  */
 public final class WatchCalls {
-  /** Requests that a client may make without reading the answers. */
+  /** Maximum number of requests on one stream whose responses the client has not read. */
   private static final int UNREAD_MAX = 10_000;
 
-  /** As etcd numbers filters. */
+  /** The values of etcd's {@code FilterType}. */
   private static final long NO_PUT = 0;
 
   private static final long NO_DELETE = 1;
 
-  /** And events. */
+  /** The value of etcd's {@code EventType} for a deletion. */
   private static final long DELETE = 1;
 
   private static final Bytes FIRST_KEY = Bytes.adopt(new byte[1]);
@@ -61,8 +62,8 @@ public final class WatchCalls {
   private final List<Loop> loops;
 
   /**
-   * @param loops those that serve connections
-   * @param bytesMax what the watches of all clients may take
+   * @param loops the event loops that serve connections
+   * @param bytesMax the memory budget for the watches of all clients
    * @param progressInterval time between the progress notifications of a quiet watch
    */
   public WatchCalls(
@@ -82,7 +83,7 @@ public final class WatchCalls {
     tree.onChange(() -> this.loops.forEach(Loop::treeChanged));
   }
 
-  /** What one event loop has to do for watches. */
+  /** The watches and streams of one event loop. */
   private final class Loop {
     private final EventLoop thread;
     private final RangeWatches watches = new RangeWatches();
@@ -102,7 +103,10 @@ public final class WatchCalls {
           TimeUnit.MILLISECONDS);
     }
 
-    /** Any thread. However many trees follow each other, it looks once, at the last. */
+    /**
+     * Schedules {@link #advance}. May be called from any thread. Several changes in quick
+     * succession cause one run, with the newest tree.
+     */
     private void treeChanged() {
       if (!streams.isEmpty() && !woken.getAndSet(true)) {
         thread.execute(this::advance);
@@ -119,15 +123,15 @@ public final class WatchCalls {
   }
 
   /**
-   * Begins a stream of watches, on the event loop of its connection.
+   * Opens a watch stream. Must be called on the event loop of its connection.
    *
-   * @param wakeUp as for any {@link StreamedCall}
+   * @param wakeUp run when the {@link StreamedCall} has something to send
    */
   public StreamedCall open(Credentials from, Runnable wakeUp) {
     return open(rights -> access.caller(from, rights), wakeUp);
   }
 
-  /** The same for somebody who is known already. */
+  /** Opens a watch stream for a caller that is already identified. */
   StreamedCall open(Caller caller, Runnable wakeUp) {
     return open(rights -> caller, wakeUp);
   }
@@ -144,7 +148,7 @@ public final class WatchCalls {
         .orElseThrow();
   }
 
-  /** The event loop for watches of the server itself: {@link #open} works there. */
+  /** Returns a random event loop, on which the server can {@link #open} watches of its own. */
   Executor anyLoop() {
     return loops.get(ThreadLocalRandom.current().nextInt(loops.size())).thread;
   }
@@ -154,14 +158,14 @@ public final class WatchCalls {
 
     private final Function<KeySpace, Caller> callerBy;
 
-    /** A user stays the same when the token ends. */
+    /** The client's identity. Once identified, a user stays the same even if the token expires. */
     private Caller caller;
 
     private final Runnable wakeUp;
     private final WatchStream watches;
     private long bytes;
 
-    /** By which its watches were judged last. */
+    /** The users and roles against which the stream's watches were last authorized. */
     private AuthState auth;
 
     private boolean closed;
@@ -234,7 +238,7 @@ public final class WatchCalls {
     private Optional<String> refusal(KeyRange keys) {
       KeySpace rights = loop.currentOrNull;
       if (!(caller instanceof Caller.Known)) {
-        caller = callerBy.apply(rights); // this member may not have known whose token it is
+        caller = callerBy.apply(rights); // this member may not have known the token before
       }
       return reads.refusal(caller, rights, Reads.Permission.toRead(keys)).map(Status::inWords);
     }
@@ -334,8 +338,8 @@ public final class WatchCalls {
   }
 
   /**
-   * Many clients are told the same one after the other, so it is encoded once. Long answers would
-   * take memory for as long as no other takes their place.
+   * A cache of encoded watch responses. Many clients receive the same response in succession, so it
+   * is encoded once. Large responses are not cached, because they would hold memory until replaced.
    */
   private static final class RecentAnswers {
     private static final int PLACES = 64;

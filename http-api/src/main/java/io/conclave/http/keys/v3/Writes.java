@@ -21,7 +21,7 @@ import io.conclave.raft.core.Refusal;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Changes that clients of v3 ask for, and what they are told if one can't be made. */
+/** Authorizes and proposes the writes of v3 clients, and converts failures to gRPC statuses. */
 final class Writes {
   private final KeyGateway keys;
   private final AccessControl access;
@@ -32,10 +32,10 @@ final class Writes {
   }
 
   /**
-   * Has something changed, if the client may do that and there is room. Before it is refused, this
-   * member makes sure that it knows the rights of now.
+   * Proposes a command if the client has permission. Before denying permission, it checks again
+   * after a linearizable read, because this member's users and roles may be stale.
    *
-   * @param answer to what was done
+   * @param answer builds the reply from a successful outcome
    */
   CompletionStage<Reply> write(Credentials from, Command command, Function<Outcome, Reply> answer) {
     KeySpace newest = keys.newest();
@@ -97,7 +97,10 @@ final class Writes {
     return why instanceof Failure.NoRoom || why.equals(new Failure.Refused(Refusal.NO_SPACE));
   }
 
-  /** Clients ask another member then. */
+  /**
+   * Returns the status for a request that this member cannot serve now. Clients then retry at
+   * another member.
+   */
   static Status unavailable(String cause) {
     return cause.equals(MemberAccess.TOO_MANY_REQUESTS)
         ? Status.TOO_MANY_REQUESTS

@@ -14,16 +14,16 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What a branch of a transaction writes: no key may be put twice, or be put and deleted, whichever
- * branches of nested ones are taken. The order of checks is that of etcd 3.4, which also does not
- * look at deletes without an end.
+ * Detects conflicting writes in one branch of a transaction: no key may be put twice, or both put
+ * and deleted, whichever branches of nested transactions are taken. The checks run in the order of
+ * etcd 3.4, which also ignores open-ended delete ranges.
  */
 final class WrittenKeys {
   private static final Bytes NUL = Bytes.adopt(new byte[1]);
 
   private final Set<Bytes> puts = new HashSet<>();
 
-  /** The first key of each range, with the first one behind it; they don't overlap. */
+  /** The deleted ranges, from first key to exclusive end. They do not overlap. */
   private final NavigableMap<Bytes, Bytes> deleted = new TreeMap<>();
 
   private boolean overlaps;
@@ -50,7 +50,10 @@ final class WrittenKeys {
     }
   }
 
-  /** Only one of both is done, so they may write the same. */
+  /**
+   * Adds the branches of a nested transaction. Only one of them runs, so they may write the same
+   * keys.
+   */
   private void add(WrittenKeys success, WrittenKeys failure) {
     overlaps |= success.overlaps || failure.overlaps;
     Set<Bytes> either = new HashSet<>(success.puts);
