@@ -18,27 +18,31 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The tree together with how far of the log it holds; what each kind of entry does to it. Not
- * thread-safe, but the trees that it gives out are immutable.
+ * The key space together with the position of the last log entry applied to it. {@link
+ * KeySpaceActor} applies committed entries through this class. It is not thread-safe, but the trees
+ * that it returns are immutable.
  */
 public final class AppliedTree {
-  /** Enough for a thousand small writes, and little beside the smallest heap. */
+  /**
+   * Limit on the outcomes and events that one call collects: enough for a thousand small writes,
+   * and small compared with the smallest heap.
+   */
   private static final long HELD_BYTES_MAX = 1 << 20;
 
   private KeySpace tree;
   private LogPosition position;
 
   /**
-   * What some entries did.
+   * The result of applying some entries.
    *
-   * @param outcomes one for each entry that was applied
-   * @param events what watchers are told, in order
+   * @param outcomes one outcome for each entry that was applied
+   * @param events the events to send to watchers, in order
    * @param omitsEvents see {@link KeySpaceBatch.Applied#omitsEvents}
    */
   public record Applied(List<Outcome> outcomes, List<LiveEvent> events, boolean omitsEvents) {}
 
   /**
-   * @param position of the last entry in {@code tree}
+   * @param position the position of the last entry applied to {@code tree}
    */
   public AppliedTree(KeySpace tree, LogPosition position) {
     this.tree = tree;
@@ -46,14 +50,16 @@ public final class AppliedTree {
   }
 
   /**
-   * Applies the first of these entries, which continue the log; throws if they don't. It stops
-   * where outcomes and events begin to fill the memory, which a few bytes in the log can do: a
-   * refresh tells a whole value, an expiry a thousand keys. A start applies thousands of them in a
-   * row. Pass on what this tells, then call again with the rest.
+   * Applies a prefix of {@code entries}, and throws if they do not continue the log. It stops once
+   * the outcomes and events take too much memory. A few bytes of log can cause that: a refresh
+   * returns a whole value, an expiry reports a thousand keys, and a starting member applies
+   * thousands of such entries in a row. The caller should deliver the result and then call again
+   * with the remaining entries.
    *
-   * @return what at least one entry did
-   * @throws MalformedData if a command can't be read
-   * @throws LaterVersion if the next one may be unknown here, because the others all know more
+   * @return the result of at least one entry
+   * @throws MalformedData if a command can't be decoded
+   * @throws LaterVersion if the cluster's command version is now newer than this program's, so that
+   *     the next command may be unreadable
    */
   public Applied apply(List<LogEntry> entries) {
     KeySpaceBatch batch = tree.batch();
@@ -89,7 +95,7 @@ public final class AppliedTree {
     };
   }
 
-  /** An installed snapshot takes the place of everything before. */
+  /** Replaces the tree and position with those of an installed snapshot, which must be newer. */
   public void replace(KeySpace installed, LogPosition at) {
     require(at.index() > position.index(), "%s replaced by a snapshot at %s", position, at);
     tree = installed;

@@ -15,8 +15,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The binary form of users and roles, inside commands and snapshots. Kinds are never renumbered,
- * only added, with a new version of {@link CommandCodec}.
+ * Encodes and decodes users, roles and their changes, as part of commands and snapshots. Kinds are
+ * never renumbered; adding one requires a new {@link CommandCodec} version.
  */
 final class AuthCodec {
   private static final int PUT_USER = 1;
@@ -29,12 +29,12 @@ final class AuthCodec {
   private static final int DROP_ROLE = 8;
   private static final int ENABLE = 9;
 
-  /** It brought what v2 asks for. */
+  /** The command version that introduced the changes of the v2 auth API. */
   private static final int FIRST_VERSION = 2;
 
   private AuthCodec() {}
 
-  /** Of commands, which brought this kind of change. */
+  /** Returns the command version that introduced this kind of change. */
   static int version(AuthChange change) {
     return switch (change) {
       case AuthChange.PutUser user -> FIRST_VERSION;

@@ -21,24 +21,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The binary form of a {@link Command}: made once by the member that received the request, the same
- * in the log, on the wire and in the journal, read only when applied.
+ * Encodes and decodes a {@link Command}. The member that received the request encodes it once. The
+ * same bytes are used in the log, on the wire and in the journal, and are decoded when the entry is
+ * applied.
  *
- * <p>Version, kind, then the parts in the order of the record; truth values and the presence of
- * optional parts share one byte of flags. Kinds and flags are never renumbered, only added. What
- * can't be read throws {@link MalformedData}.
+ * <p>The layout is version, kind, then the record's components in order. Booleans and the presence
+ * of optional components share one byte of flags. Kinds and flags are never renumbered, only added.
+ * Unreadable input throws {@link MalformedData}.
  *
- * <p><b>To add a kind or flag</b>, raise {@link #VERSION} and write that number in front of such
- * commands, and only of them. Members tell each other which version they read, and propose a
- * command only when all can read it ({@link #refusal}). So an upgrade, member by member, never
- * brings a member a command that it does not know. What a released program has written is read for
- * ever, and means what it meant then.
+ * <p><b>To add a kind or flag</b>, raise {@link #VERSION} and write that number in front of the
+ * commands that use it, and only those. Members publish which version they can read, and propose a
+ * command only when all can read it ({@link #refusal}). So a rolling upgrade never gives a member a
+ * command that it does not know. Everything that a released program has written must stay readable
+ * and keep its meaning.
  */
 public final class CommandCodec {
-  /** The latest version that is read: the one that brought the newest kind or flag. */
+  /** The latest command version that this program reads. It introduced the newest kind or flag. */
   public static final int VERSION = 6;
 
-  /** It brought all kinds but those that name another one. */
+  /** The version of all kinds for which {@link #encode} names no later one. */
   private static final int FIRST_VERSION = 1;
 
   private static final int SET = 1;
@@ -50,7 +51,7 @@ public final class CommandCodec {
   private static final int COMPARE_AND_DELETE = 7;
   private static final int SYNC = 8;
 
-  /** {@link #PUBLISH} as the first release wrote it, whose members told no version. */
+  /** The first release's form of {@link #PUBLISH}, which has no command version. */
   private static final int FIRST_PUBLISH = 9;
 
   private static final int SET_CLUSTER_VERSION = 10;
@@ -72,7 +73,10 @@ public final class CommandCodec {
   private static final int USER = 1 << 2;
   private static final int OWNER = 1 << 3;
 
-  /** So much of the end of a password's hash tells it from another one of the same user. */
+  /**
+   * Number of trailing bytes of a password hash that a command stores: enough to distinguish it
+   * from the same user's other hashes.
+   */
   private static final int HASH_END_BYTES = 8;
 
   private static final int DIR = 1;
@@ -81,7 +85,7 @@ public final class CommandCodec {
   private static final int PREV_VALUE = 1 << 3;
   private static final int RECURSIVE = 1 << 4;
 
-  /** Version, kind, flags, two lengths and two numbers. */
+  /** Upper bound of the bytes for version, kind, flags, two lengths and two numbers. */
   private static final int OVERHEAD_BYTES_MAX = 40;
 
   private CommandCodec() {}
@@ -200,7 +204,7 @@ public final class CommandCodec {
     return command;
   }
 
-  /** Throws {@link LaterVersion} if commands of this version may be in the log. */
+  /** Throws {@link LaterVersion} if this program cannot read commands of {@code version}. */
   static void requireReadable(int version) {
     if (version > VERSION) {
       throw new LaterVersion("commands", version, VERSION);
@@ -208,12 +212,13 @@ public final class CommandCodec {
   }
 
   /**
-   * Why an encoded command can't be proposed, or not yet, for the client; empty if it can.
+   * Returns the message for the client if an encoded command can't be proposed, because it is too
+   * large or not all members can read it yet. Returns empty if it can be proposed.
    *
-   * @param tree the newest that is applied
+   * @param tree the newest applied tree
    */
   public static Optional<String> refusal(Bytes command, KeySpace tree) {
-    if (command.length() > Sizes.COMMAND_MAX) { // no other member would take it
+    if (command.length() > Sizes.COMMAND_MAX) { // no other member would accept it
       return Optional.of("it takes more than %d bytes".formatted(Sizes.COMMAND_MAX));
     }
     int version = versionOf(command);
@@ -222,7 +227,7 @@ public final class CommandCodec {
         : Optional.of(tree.whyNotYet(version));
   }
 
-  /** Whether a command is only too new because a quorum of founders has yet to start. */
+  /** Whether a command is too new only because a quorum of founding members has yet to start. */
   public static boolean awaitsFounders(Bytes command, KeySpace tree) {
     return versionOf(command) > tree.commandVersion() && tree.isFounding(VERSION);
   }
@@ -301,7 +306,7 @@ public final class CommandCodec {
   }
 
   /**
-   * @param version that brought this kind
+   * @param version the command version that introduced this kind
    */
   private static BinaryWriter begin(int version, int kind, int expectedBytes) {
     return new BinaryWriter(OVERHEAD_BYTES_MAX + expectedBytes).writeByte(version).writeByte(kind);
@@ -357,7 +362,7 @@ public final class CommandCodec {
     return (flags & flag) != 0;
   }
 
-  /** What all commands that write a node begin with. */
+  /** The leading fields that all v2 commands that write a node have in common. */
   private record File(int flags, KeyPath key, Bytes value, Ttl ttl) {
     private static File read(BinaryReader in, int possible) {
       int flags = readFlags(in, possible);

@@ -9,22 +9,23 @@ import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Tells the member when the tree wants a {@link io.conclave.keyspace.tree.Command.Sync}; lives on
- * the leader, as long as it leads. While there are no TTLs it tells nothing, so an idle cluster
- * writes nothing (divergence 9). It reads the published tree and so costs the key space no message.
+ * An actor that notifies the Raft member when a {@link io.conclave.keyspace.tree.Command.Sync} is
+ * due. It exists only while this member is the leader. While there are no TTLs it sends nothing, so
+ * an idle cluster writes nothing (divergence 9). It polls the published tree, and so sends no
+ * messages to the key space actor.
  */
 public final class ExpiryScheduler {
   private ExpiryScheduler() {}
 
-  /** To be repeated until the tree shows that it was done. */
+  /** The notification. It is repeated at each check until the tree shows that no Sync is due. */
   public enum SyncDue {
     NOW
   }
 
   /**
-   * @param interval between two looks
-   * @param clusterTime in milliseconds, not later than the stamp of an entry proposed now: else the
-   *     Sync would find nothing due
+   * @param interval the time between two checks
+   * @param clusterTime supplies the cluster time in milliseconds. It must not be later than the
+   *     stamp of an entry proposed now, or the Sync would find nothing due
    */
   public static Behavior<Runnable> create(
       Duration interval,

@@ -15,41 +15,44 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The only writer of the tree: folds batches of committed entries into it, publishes the new root
- * once per batch, or more often if much is to be told, tells the watcher hub, and answers whoever
- * waits for an outcome, in this order.
+ * The actor that applies committed log entries, and the only writer of the tree. For each batch it
+ * publishes the new tree, sends the events to the watcher hub, and passes the outcomes to the
+ * waiting proposers, in this order. A batch with large outcomes or many events is handled in
+ * several such parts.
  *
- * <p>Shares its fate with the Raft member: if anything in here fails, both start again from disk.
+ * <p>It is supervised together with the Raft member: if it fails, both restart from disk.
  */
 public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.Command> {
   private final Published<KeySpace> published;
   private final WatchFeed feed;
   private final AppliedTree applied;
 
-  /** What the key space accepts. */
+  /** The messages that this actor accepts. */
   public sealed interface Command {}
 
   /**
-   * Apply these entries, which continue the log; answered by {@link Applied}.
+   * Applies entries that continue the log. The reply is {@link Applied}.
    *
-   * @param entries committed and durable here, with those who wait for them
+   * @param entries entries that are committed and on this member's disk, each with its waiting
+   *     proposer, if any
    */
   public record Apply(List<Attached<Proposer>> entries, ActorRef<Applied> replyTo)
       implements Command {}
 
   /**
-   * Go on from an installed snapshot; answered by {@link Applied}. Watches are served from its
-   * history, or end if that does not reach back to what they were told last.
+   * Replaces the tree with that of an installed snapshot. The reply is {@link Applied}. Watches
+   * catch up from the snapshot's history, or end if it does not reach back to the last event that
+   * they were sent.
    */
   public record Replace(KeySpace tree, LogPosition position, ActorRef<Applied> replyTo)
       implements Command {}
 
-  /** Stop after everything that was sent before. */
+  /** Stops the actor after it has handled all earlier messages. */
   public enum Stop implements Command {
     NOW
   }
 
-  /** The answer: the published tree has applied exactly up to {@code position}. */
+  /** The reply: {@code tree} contains exactly the entries up to {@code position}. */
   public record Applied(KeySpace tree, LogPosition position) {}
 
   private KeySpaceActor(
@@ -62,19 +65,19 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
     this.applied = new AppliedTree(tree, applied);
     this.published = published;
     this.feed = feed;
-    // Behind a restart the tree may come from a snapshot that was being installed.
+    // After a restart, the tree may come from a snapshot that was being installed.
     goOnFrom(published.get().index());
   }
 
   /**
-   * @param tree to go on from
-   * @param applied position of the last entry in it
-   * @param published where the newest tree is shown; it is never replaced by an older one, which a
-   *     restart from an older snapshot begins with
+   * @param tree the tree to start from
+   * @param applied the position of the last entry applied to {@code tree}
+   * @param published receives the newest tree. It is never set to an older tree, such as the one
+   *     that a restart from an older snapshot begins with
    */
   public static Behavior<Command> create(
       KeySpace tree, LogPosition applied, Published<KeySpace> published, WatchFeed feed) {
-    // A behaviour is kept as long as its actor; the first tree must not be.
+    // The behaviour lives as long as its actor, so it must not keep a reference to the first tree.
     AtomicReference<KeySpace> first = new AtomicReference<>(tree);
     return Behaviors.setup(
         context -> new KeySpaceActor(context, first.getAndSet(null), applied, published, feed));
@@ -118,7 +121,10 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
     return this;
   }
 
-  /** Watches were told up to {@code told}. */
+  /**
+   * Publishes the tree, and sends watches the events after index {@code told} from its history.
+   * Ends the watches if the history does not reach back that far.
+   */
   private void goOnFrom(long told) {
     publish();
     if (Long.compareUnsigned(applied.tree().index(), told) > 0) {

@@ -8,8 +8,8 @@ import io.conclave.settings.SettingsReader;
 /**
  * Settings of the key space; each is explained at its key in {@code reference.conf}.
  *
- * @param history what the store remembers
- * @param limit how much its keys may take
+ * @param history the limits of the event and change histories
+ * @param limit the limit on the heap that keys may use
  */
 public record KeySpaceSettings(HistoryLimits history, TreeLimit limit) {
 

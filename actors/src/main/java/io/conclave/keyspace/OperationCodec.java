@@ -20,7 +20,10 @@ import io.conclave.raft.codec.MalformedData;
 import io.conclave.raft.core.Bytes;
 import java.util.List;
 
-/** The binary form of a {@link KeyOperation} within a command. Kinds and flags are only added. */
+/**
+ * Encodes and decodes the {@link KeyOperation} within a command. Kinds and flags are never
+ * renumbered, only added.
+ */
 final class OperationCodec {
   private static final int RANGE = 1;
   private static final int PUT = 2;
@@ -34,7 +37,10 @@ final class OperationCodec {
   private static final int COUNT_ONLY = 1 << 4;
   private static final int LEASE = 1 << 5;
 
-  /** Deeper ones are not proposed: etcd allows 128 operations, of which a nested one takes one. */
+  /**
+   * Maximum nesting depth of transactions. Deeper ones are never proposed: etcd allows 128
+   * operations, and each nested transaction counts as one.
+   */
   private static final int DEPTH_MAX = 200;
 
   private OperationCodec() {}

@@ -5,19 +5,19 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker;
 
 /**
- * Somebody who waits for what becomes of one command, and is told once; but if his member ends
- * right then, he may hear of a failure behind an outcome.
+ * The callback that receives the result of one proposed command. It is normally called once. If the
+ * member stops at that moment, {@link #failed} may still follow {@link #applied}.
  */
 public interface Proposer {
   /**
-   * The command was applied and the tree that shows it is published. Called on the thread that
-   * applies, so it must only pass the news on.
+   * Reports that the command was applied and the resulting tree is published. It is called on the
+   * apply thread, so it must only hand the outcome on.
    *
-   * @param position of the entry that held the command
+   * @param position the position of the log entry that held the command
    */
   void applied(Outcome outcome, LogPosition position);
 
-  /** It got no outcome. Called on the member's thread. */
+  /** Reports that the proposal ended without an outcome. It is called on the member's thread. */
   void failed(ProposalTracker.Failure why);
 
   /**

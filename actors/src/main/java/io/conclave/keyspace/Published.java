@@ -1,8 +1,8 @@
 package io.conclave.keyspace;
 
 /**
- * A value that one actor replaces and any thread reads: readers see a whole version, without a
- * message.
+ * Holds a value that one actor replaces and any thread may read. Readers always see a complete
+ * version, without sending a message to the actor.
  */
 public final class Published<T> {
   private volatile T value;
@@ -16,15 +16,16 @@ public final class Published<T> {
     return value;
   }
 
-  /** Called by the owning actor only. */
+  /** Replaces the value and runs the listener. Only the owning actor may call this. */
   public void set(T next) {
     value = next;
     changed.run();
   }
 
   /**
-   * @param told runs after each change on the thread of the owner, and must not take long; it takes
-   *     the place of the one before
+   * Sets the listener, replacing the previous one.
+   *
+   * @param told runs on the owner's thread after each change, and must return quickly
    */
   public void onChange(Runnable told) {
     changed = told;

@@ -23,9 +23,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The records inside the blocks of {@link TreeCodec}. */
+/** Encodes and decodes the individual records inside the snapshot blocks of {@link TreeCodec}. */
 final class StoredParts {
-  /** Id, length of the name, count of URLs; a version may follow. */
+  /** Minimum size of a member's attributes: id, name length and URL count. A version may follow. */
   private static final int ATTRIBUTES_BYTES_MIN = 10;
 
   private static final int CREATED = 1;
@@ -63,7 +63,7 @@ final class StoredParts {
   }
 
   /**
-   * @param withVersions false if the first release wrote it
+   * @param withVersions false for the first release's format, which has no command versions
    */
   static StoredHeader readHeader(BinaryReader in, boolean withVersions) {
     long index = in.readNatural();
@@ -121,7 +121,7 @@ final class StoredParts {
         .writeVarint(revisions.modified());
   }
 
-  /** A node with what came with v3. */
+  /** Reads a node of a kind that v3 introduced: a key with revisions, or a loose directory. */
   static StoredNode readNode(BinaryReader in, StoredNode.Kind kind) {
     StoredNode plain = readNode(in, kind == StoredNode.Kind.LOOSE_DIRECTORY);
     Revisions revisions = plain.revisions();
@@ -142,7 +142,7 @@ final class StoredParts {
         0);
   }
 
-  /** A key as it was. */
+  /** Writes the state of a key before or after a change; empty if the key did not exist. */
   static void write(BinaryWriter out, Optional<StoredNode> file) {
     out.writeBoolean(file.isPresent());
     if (file.isPresent()) {
@@ -169,7 +169,7 @@ final class StoredParts {
     return new StoredNode(depth, name, directory, value, created, modified, expires, deadline);
   }
 
-  /** The index is not written: events follow each other without a gap. */
+  /** Writes an event without its index, which the reader derives because events have no gaps. */
   static void write(BinaryWriter out, KeyEvent event) {
     NodeView before = event.prevNodeOrNull();
     out.writeByte(code(event.action()))

@@ -23,31 +23,32 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Streams a whole {@link KeySpace} out as bytes and back in, with no more than a block of it
- * encoded at a time.
+ * Serializes a whole {@link KeySpace} for a snapshot and reads it back. It streams, so at most one
+ * block is encoded at a time.
  *
- * <p>The stream is a row of blocks: four bytes of length, then records, each a byte of kind and its
- * parts. The first is a header that begins with the format version; users and roles, nodes follow
- * depth first, then the history, oldest event first, what v3 is told of it, then an end that counts
- * nodes and events. Kinds are never renumbered, only added. There is no checksum: files and
- * transfers have their own.
+ * <p>The stream is a sequence of blocks. A block is a four-byte length followed by records, and a
+ * record is a kind byte followed by its fields. The first record is a header that begins with the
+ * format version. Then come users and roles, leases, the nodes depth first, the v2 event history
+ * oldest first, the v3 change history, and an end record with the counts of nodes and events. Kinds
+ * are never renumbered, only added. There is no checksum, because files and transfers have their
+ * own.
  *
- * <p>What can't be read, or contradicts itself, throws {@link MalformedData}.
+ * <p>Unreadable or inconsistent input throws {@link MalformedData}.
  */
 public final class TreeCodec {
   /**
-   * The format that is written. A later one may be written only to a cluster whose {@link
-   * KeySpace#commandVersion} says that all members read it, for it is sent to them.
+   * The format version that is written. Snapshots are sent to other members, so a later format may
+   * be written only when {@link KeySpace#commandVersion} shows that all members can read it.
    */
   public static final int VERSION = 2;
 
-  /** What the first release wrote, without versions of commands; read for ever. */
+  /** The first release's format, which has no command versions. It must stay readable. */
   static final int FIRST_VERSION = 1;
 
-  /** A block is closed when it has so many bytes; it is longer only by its last record. */
+  /** Size at which a block is closed. A block exceeds it only by its last record. */
   static final int BLOCK_BYTES = 128 << 10;
 
-  /** Most bytes of one block; a value may make it long. */
+  /** Maximum size of one block, in bytes. A large value can make a block long. */
   static final int BLOCK_BYTES_MAX = 1 << 28;
 
   private static final int HEADER = 1;
@@ -57,29 +58,35 @@ public final class TreeCodec {
   private static final int SILENT_EVENT = 5;
   private static final int END = 6;
 
-  /** Written only if there is something to tell: those who can't read it never meet it. */
+  /**
+   * Users and roles. The record is written only if auth has been used, so members that can't read
+   * it never receive it.
+   */
   private static final int AUTH = 7;
 
-  /** These three as well, and only while {@link Command.Operate} is possible. */
+  /** This kind and the next two occur only once the cluster supports {@link Command.Operate}. */
   private static final int REVISED_FILE = 8;
 
   private static final int LOOSE_DIRECTORY = 9;
   private static final int OWN_KEY = 10;
 
-  /** These as well, and only where there are leases. */
+  /** A lease. This kind and the next occur only if there are leases. */
   private static final int LEASE = 11;
 
   /** The lease of the key whose record follows. */
   private static final int KEY_LEASE = 12;
 
-  /** And these while {@link Command.Compact} is. */
+  /**
+   * This kind and the next three hold the v3 change history. They occur only once the cluster
+   * supports {@link Command.Compact}.
+   */
   private static final int CHANGES_FROM = 13;
 
   private static final int CHANGED = 14;
   private static final int REMOVED = 15;
   private static final int REVISION = 16;
 
-  /** These two only occur after a {@link Command.ExpireLeases}. */
+  /** This kind and the next occur only after a {@link Command.ExpireLeases}. */
   private static final int LEASE_CLOCK = 17;
 
   private static final int LEASE_SCHEDULE = 18;
@@ -89,10 +96,11 @@ public final class TreeCodec {
   private TreeCodec() {}
 
   /**
-   * Writes {@code tree} in the calling thread, while others may go on changing it.
+   * Writes {@code tree} on the calling thread. The tree is immutable, so commands may be applied
+   * meanwhile.
    *
-   * @param chunks is given the bytes in pieces of any length, long values without a copy; what it
-   *     throws ends the writing
+   * @param chunks receives the bytes in pieces of any length; long values are passed without
+   *     copying. An exception from it aborts the writing
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks) {
     Blocks blocks = new Blocks(chunks);
@@ -207,25 +215,25 @@ public final class TreeCodec {
     }
   }
 
-  /** Reads a stream back; the chunks may be cut anywhere. Used by one thread. */
+  /** Rebuilds a key space from a stream, which may be cut into chunks anywhere. Not thread-safe. */
   public static final class Reader {
     private byte[] filling = new byte[LENGTH_BYTES];
     private int filled;
 
-    /** Bytes of the block that is being filled; 0 while its length is. */
+    /** Length of the block that is being read; 0 while the length prefix itself is being read. */
     private int blockLength;
 
     private boolean ended;
     private KeySpaceRestore restore;
     private long nodes;
 
-    /** Of the next key, 0 for none. */
+    /** The lease of the next key, or 0 for none. */
     private long keyLease;
 
     private long index;
     private long events;
 
-    /** The next bytes of the stream. */
+    /** Consumes the next bytes of the stream. */
     public void accept(Bytes chunk) {
       byte[] from = chunk.unsafeArray();
       int at = 0;
@@ -245,7 +253,7 @@ public final class TreeCodec {
       }
     }
 
-    /** The whole key space; throws {@link MalformedData} if the stream ended too early. */
+    /** Returns the key space, or throws {@link MalformedData} if the stream ended too early. */
     public KeySpace finish() {
       if (!ended) {
         throw new MalformedData("a tree without its end");
@@ -257,7 +265,7 @@ public final class TreeCodec {
       }
     }
 
-    /** Grows with what has come, so that a damaged length allocates nothing. */
+    /** Grows the buffer only as bytes arrive, so a corrupt length causes no large allocation. */
     private void makeRoom(int needed, int wanted) {
       if (needed > filling.length) {
         filling = Arrays.copyOf(filling, (int) Math.min(wanted, 2L * needed));
@@ -318,7 +326,10 @@ public final class TreeCodec {
       in.requireEnd();
     }
 
-    /** What comes behind it may be unknown here, if commands in the log are. */
+    /**
+     * Reads the header. A command version that is too new is rejected, because the records after
+     * the header may then be of unknown kinds.
+     */
     private void readHeader(BinaryReader in) {
       int version = in.readByte();
       if (version > VERSION) {

@@ -5,22 +5,23 @@ import io.conclave.keyspace.tree.KeySpace;
 import java.util.Optional;
 
 /**
- * How much of the heap the keys may take at this member. It decides before a command is proposed
- * and never when one is applied: what is in the log is applied by all members alike, whatever their
- * heaps.
+ * The limit on the heap that keys may use on this member. It is checked before a command is
+ * proposed, never when one is applied: all members must apply the log identically, whatever their
+ * heap sizes.
  *
- * @param bytesMax as {@link KeySpace#treeBytes} estimates them
+ * @param bytesMax the maximum of {@link KeySpace#treeBytes}
  */
 public record TreeLimit(long bytesMax) {
   private static final long MIB = 1 << 20;
 
   /**
-   * Whether to propose {@code command}; deletes always pass, and so does what makes a value
-   * shorter.
+   * Checks whether {@code command} may be proposed. Deletes and writes that shorten a value always
+   * pass.
    *
-   * @param tree the newest that is applied
-   * @param pendingBytes of commands that are under way and not in {@code tree} yet
-   * @return empty if it may be proposed, else why not, for the client
+   * @param tree the newest applied tree
+   * @param pendingBytes the size of the commands that are proposed but not yet applied to {@code
+   *     tree}
+   * @return empty if the command may be proposed, otherwise the error message for the client
    */
   public Optional<String> refusal(KeySpace tree, Command command, long pendingBytes) {
     long bytes = tree.treeBytes();

@@ -27,7 +27,7 @@ final class BulkDelete {
   /** Whether a file, in the directory with the given prefix, is deleted. */
   private final BiPredicate<Bytes, FileNode> deletes;
 
-  /** Both halves of a directory. */
+  /** The kept and the deleted part of a directory. */
   record Split(Directory kept, Directory deleted) {}
 
   private BulkDelete(BiPredicate<Bytes, Directory> affects, BiPredicate<Bytes, FileNode> deletes) {

@@ -25,9 +25,9 @@ public final class ChangeHistory {
   private final Retention retention;
 
   /**
-   * The part of the row that is replicated state.
+   * The part of {@link #row} that is replicated state.
    *
-   * @param oldest the place of its oldest changes in the row
+   * @param oldest the position in {@link #row} of the oldest replicated changes
    */
   private record Extent(long oldest, long bytes, long first, long compacted) {
     private Extent without(RevisionChanges dropped) {
@@ -36,9 +36,11 @@ public final class ChangeHistory {
   }
 
   /**
-   * @param first the oldest revision from which on all changes are in the row
+   * The member-local state of the retained changes.
+   *
+   * @param first the oldest revision from which on all changes are in {@link #row}
    * @param releasedBytes see {@link ChangeHistory#releasedBytes}
-   * @param duePlace the changes before this place in the row are released at {@code dueTime}
+   * @param duePlace the changes before this position are released at {@code dueTime}
    */
   private record Retention(long first, long releasedBytes, long duePlace, long dueTime) {}
 
@@ -49,10 +51,11 @@ public final class ChangeHistory {
   }
 
   /**
-   * What is known while members don't keep it: nothing, or all if no key was ever written. So the
-   * first revision of a new cluster can be watched, which scripts do to see everything.
+   * Returns the empty history that is used while members do not record changes yet. It starts after
+   * the current index, or at revision 0 if no key was ever written. So the first revision of a new
+   * cluster can be watched, which scripts do to see everything.
    *
-   * @param history of v2
+   * @param history the v2 event history
    */
   static ChangeHistory notKept(EventHistory history, Directory root) {
     boolean untouched = root.keys() == 0 && history.oldestIndex() <= 1 && history.isSilent();
@@ -61,7 +64,7 @@ public final class ChangeHistory {
 
   static ChangeHistory restored(long first, long compacted, HistoryLimits limits) {
     require(first >= 0 && compacted >= 0, "from %d, compacted to %d", first, compacted);
-    // One very large revision fits into the row beside others, and two of them do not.
+    // One very large revision fits into the log beside others, and two of them do not.
     long weightMax = limits.bytesMax() / 2 + 1;
     return new ChangeHistory(
         RecentRow.startingAfter(
@@ -92,14 +95,14 @@ public final class ChangeHistory {
   }
 
   /**
-   * The total size of the replaced and deleted keys that this history has let go of. The difference
-   * between two trees bounds what the older one keeps from being garbage collected.
+   * Returns the total size of the replaced and deleted keys that this history has released. The
+   * difference between two trees bounds what the older one keeps from being garbage collected.
    */
   public long releasedBytes() {
     return retention.releasedBytes;
   }
 
-  /** How many revisions are remembered. */
+  /** Returns the number of revisions in the history, not counting retained ones. */
   public int size() {
     return (int) (row.newest() - extent.oldest + 1);
   }
@@ -119,7 +122,7 @@ public final class ChangeHistory {
     long low = row.oldest();
     long high = row.newest() + 1;
     if (high - low > 2 && row.at(high - 2).revision() < revision) {
-      low = high - 1; // watches that keep up ask for the newest, or for what follows it
+      low = high - 1; // fast path: up-to-date watches request the newest revision or the next
     }
     while (low < high) {
       long middle = (low + high) >>> 1;
@@ -199,7 +202,7 @@ public final class ChangeHistory {
     return new ChangeHistory(changed, changedExtent, left);
   }
 
-  /** Whether the tree of an older revision can be made. */
+  /** Whether the tree of an older revision can be reconstructed. */
   boolean reaches(long revision) {
     return revision >= extent.compacted && revision >= extent.first - 1;
   }
@@ -212,7 +215,7 @@ public final class ChangeHistory {
     }
   }
 
-  /** For a snapshot. */
+  /** Writes the replicated part of the history to {@code to}, for a snapshot. */
   public void tell(StoredChanges to) {
     to.changesFrom(extent.first, extent.compacted);
     for (long place = extent.oldest; place <= row.newest(); place++) {
@@ -220,7 +223,7 @@ public final class ChangeHistory {
     }
   }
 
-  /** True if both reach back as far, and hold the same changes. */
+  /** True if both reach back equally far and hold the same changes. */
   @Override
   public boolean equals(Object other) {
     if (!(other instanceof ChangeHistory that)

@@ -4,11 +4,11 @@ import io.conclave.raft.core.MemberId;
 import java.util.List;
 
 /**
- * A member as {@code /v2/members} shows it: the applied configuration and what the member published
- * about itself.
+ * A member as {@code /v2/members} shows it: its applied configuration and the attributes that it
+ * published.
  *
- * @param name "" for one that was added at run time and has not started yet
- * @param clientUrls empty until it has published them
+ * @param name empty for a member that was added at run time and has not started yet
+ * @param clientUrls empty until the member has published them
  */
 public record ClusterMember(
     MemberId id, String name, List<String> peerUrls, List<String> clientUrls) {

@@ -9,26 +9,26 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What the replicated state knows about the cluster itself.
+ * The part of the replicated state that describes the cluster itself.
  *
- * @param membership the configuration as applied
- * @param published by member, what it told at its latest start; read-only
- * @param version "" until the first decision
- * @param commandVersion the latest version of commands that all members can read, once each has
- *     told, or once the leader has raised it without founders that never started. It never falls:
- *     such commands may be in the log from then on
+ * @param membership the applied configuration
+ * @param published the attributes that each member published at its latest start; read-only
+ * @param version the cluster version; empty until it is first set
+ * @param commandVersion the latest command version that all members can read. It rises when all
+ *     members have published theirs, or when the leader raises it without waiting for founders that
+ *     never started. It never falls, because such commands may be in the log from then on
  */
 public record ClusterState(
     Membership membership,
     NavigableMap<MemberId, Attributes> published,
     String version,
     int commandVersion) {
-  /** In place of a member's version of commands: the first release told none. */
+  /** Placeholder for the command version of a member of the first release, which published none. */
   public static final int FIRST_RELEASE = 0;
 
   static final ClusterState NONE = new ClusterState(Membership.EMPTY, new TreeMap<>(), "", 1);
 
-  /** What a member tells about itself. */
+  /** The attributes that a member publishes about itself. */
   public record Attributes(String name, List<String> clientUrls, int commandVersion) {
     public Attributes {
       clientUrls = List.copyOf(clientUrls);
@@ -44,8 +44,8 @@ public record ClusterState(
   }
 
   /**
-   * Whether a member of the first release may have written what is in the log here. It expired keys
-   * in another order, and what it told its clients stays true.
+   * Whether a member of the first release may have written this part of the log. That release
+   * expired keys in a different order, and what it reported to its clients must stay true.
    */
   boolean isOfFirstRelease() {
     return published.values().stream().anyMatch(told -> told.commandVersion() == FIRST_RELEASE);
@@ -99,7 +99,10 @@ public record ClusterState(
     return new ClusterState(membership, changed, version, commandVersion);
   }
 
-  /** Nobody has told anything yet, but the commands that were possible stay so. */
+  /**
+   * Returns the state for a restored cluster: no member has published anything yet, but the
+   * versions are kept.
+   */
   ClusterState restoredFor(Membership founders) {
     return new ClusterState(founders, new TreeMap<>(), version, commandVersion);
   }
@@ -108,7 +111,7 @@ public record ClusterState(
     return new ClusterState(membership, published, changed, commandVersion);
   }
 
-  /** By id. */
+  /** Returns all members, ordered by id. */
   List<ClusterMember> members() {
     return membership.members().values().stream().map(this::shown).toList();
   }

@@ -9,15 +9,15 @@ import io.conclave.raft.core.MemberId;
 import java.util.List;
 
 /**
- * A change of the key space, decided by the request alone; what it does to which tree is told in
- * spec v2-keys §5.
+ * A change to the key space, as stored in a Raft log entry. A command is built from the request
+ * alone, without reading the tree. The effects of the v2 commands are specified in spec v2-keys §5.
  */
 public sealed interface Command {
 
-  /** What a compare-and-swap or compare-and-delete demands of the node; both parts must hold. */
+  /** The condition of a compare-and-swap or compare-and-delete; both parts must hold. */
   record Condition(boolean hasPrevValue, Bytes prevValue, long prevIndex) {
     /**
-     * @param prevIndex unsigned, 0 for none
+     * @param prevIndex the expected modifiedIndex, unsigned; 0 for no condition
      */
     public static Condition index(long prevIndex) {
       return new Condition(false, Bytes.EMPTY, prevIndex);
@@ -40,35 +40,38 @@ public sealed interface Command {
   /**
    * Changes the value or TTL of an existing node.
    *
-   * @param dir the client asked for a directory; on a file that is error 104 (divergence 1)
+   * @param dir whether the client requested a directory; on a file that is error 104 (divergence 1)
    */
   record Update(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh)
       implements Command {}
 
-  /** An update under a condition. */
+  /** Updates a file if {@code condition} holds. */
   record CompareAndSwap(
       KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh, Condition condition)
       implements Command {}
 
   /**
-   * @param recursive implies {@code dir}
+   * Deletes a file or directory.
+   *
+   * @param recursive whether to delete a directory with its content; implies {@code dir}
    */
   record Delete(KeyPath key, boolean dir, boolean recursive) implements Command {}
 
   record CompareAndDelete(KeyPath key, Condition condition) implements Command {}
 
   /**
-   * Expires what is due at the entry's own stamp, at most {@link KeySpace#EXPIRE_MAX} nodes, in
-   * order of their deadline; fewer if their keys are very long. Before {@link
-   * KeySpaceBatch#LEASE_CLOCK_VERSION} it also ends leases, as {@link ExpireLeases} does since.
-   * Proposed by the leader only.
+   * Expires the nodes that are due at the entry's own stamp, in order of their deadlines: at most
+   * {@link KeySpace#EXPIRE_MAX}, and fewer if their keys are very long. Before {@link
+   * KeySpaceBatch#LEASE_CLOCK_VERSION} it also expires leases, which {@link ExpireLeases} does from
+   * then on. Proposed by the leader only.
    */
   record Sync() implements Command {}
 
   /**
-   * A member tells its name, its client URLs and what it can read, at each of its starts.
+   * Publishes a member's name, client URLs and command version. Each member proposes it at every
+   * start.
    *
-   * @param commandVersion the latest version of commands that its program reads
+   * @param commandVersion the latest command version that the member's program can read
    */
   record Publish(MemberId member, String name, List<String> clientUrls, int commandVersion)
       implements Command {
@@ -78,31 +81,31 @@ public sealed interface Command {
   }
 
   /**
-   * What a client asks for, with whom it is: rights may have changed since a member looked at them,
-   * and that member may have been the last to hear of it. So they are looked at where the command
-   * is applied.
+   * A client's command together with the client's identity, so that permissions are checked when
+   * the command is applied. The check by the receiving member is not enough: permissions may have
+   * changed since, or that member's tree may have been stale.
    *
    * @param caller a user, a guest or the owner
-   * @param slash whether one stood behind the key, which makes a difference to rights
-   * @param recursive whether the request said so, likewise
+   * @param slash whether the requested key ended with a slash, which affects permissions
+   * @param recursive whether the request was recursive, which also affects permissions
    */
   record Asked(Caller caller, boolean slash, boolean recursive, Command command)
       implements Command {}
 
-  /** What a client of v3 wants to be done with keys, in one step. */
+  /** Executes a v3 put, delete or transaction atomically. */
   record Operate(KeyOperation operation) implements Command {}
 
   /**
-   * Begins a lease.
+   * Creates a lease.
    *
-   * @param seconds how long it lasts, if nobody renews it
+   * @param seconds the TTL of the lease
    */
   record Grant(long lease, long seconds) implements Command {}
 
   /** Ends a lease, and deletes its keys. */
   record Revoke(long lease) implements Command {}
 
-  /** Renews leases: all that clients have asked for while another one was under way. */
+  /** Renews leases. It batches all renewals that arrived while the previous batch was in flight. */
   record KeepAlive(List<Long> leases) implements Command {
     /** The most leases that members put into one entry: some milliseconds of work to apply. */
     public static final int LEASES_MAX = 10_000;
@@ -118,14 +121,14 @@ public sealed interface Command {
    */
   record ExpireLeases(LeaseClock clock) implements Command {}
 
-  /** Forgets what v3 keys were before a revision; takes no index. */
+  /** Discards the v3 change history before a revision. It takes no store index. */
   record Compact(long revision) implements Command {
     public Compact {
       require(revision >= 0, "compacted to %d", revision);
     }
   }
 
-  /** Changes users, roles or whether they count; no key. */
+  /** Changes users or roles, or enables or disables auth. It changes no key. */
   record ChangeAuth(AuthChange change) implements Command {}
 
   /**

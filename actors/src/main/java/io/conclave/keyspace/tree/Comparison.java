@@ -4,7 +4,7 @@ import io.conclave.raft.core.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The test of a compare-and-swap or compare-and-delete against a file. */
+/** Evaluates the condition of a v2 compare-and-swap or compare-and-delete against a file. */
 final class Comparison {
   private static final Bytes OPEN = Bytes.utf8("[");
   private static final Bytes DIFFERS = Bytes.utf8(" != ");
@@ -14,8 +14,8 @@ final class Comparison {
   private Comparison() {}
 
   /**
-   * The cause of error 101 in etcd's words, in parts that share the values; empty if the condition
-   * holds.
+   * Returns the cause of error 101 in etcd's wording, or an empty list if the condition holds. The
+   * cause is returned in parts so that the values are not copied.
    */
   static List<Bytes> mismatch(Command.Condition condition, Node file) {
     List<Bytes> cause = new ArrayList<>();

@@ -2,12 +2,17 @@ package io.conclave.keyspace.tree;
 
 import io.conclave.raft.core.Stamp;
 
-/** When nodes expire, in milliseconds of cluster time (spec v2-keys §8). */
+/**
+ * Converts between TTLs and deadlines. A deadline is the moment at which a node expires, in
+ * milliseconds of cluster time (spec v2-keys §8).
+ */
 final class Deadline {
-  /** Of a node without a TTL. */
+  /** The deadline of a node without a TTL. */
   static final long NEVER = Long.MAX_VALUE;
 
-  /** Unix time in nanoseconds of the year 2000: an earlier time means none where a node is made. */
+  /**
+   * Start of the year 2000 in Unix nanoseconds. For a new node, an earlier expiration means none.
+   */
   private static final long YEAR_2000_NANOS = 946_684_800_000_000_000L;
 
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -17,8 +22,8 @@ final class Deadline {
   private Deadline() {}
 
   /**
-   * The deadline of a node that is made or replaced. A TTL so large that etcd's 64-bit arithmetic
-   * wraps to a time before the year 2000 makes it permanent.
+   * Returns the deadline of a node that is created or replaced. A TTL so large that etcd's 64-bit
+   * arithmetic wraps to a time before the year 2000 makes the node permanent.
    */
   static long ofNewNode(Ttl ttl, Stamp stamp) {
     boolean wraps =
@@ -29,7 +34,8 @@ final class Deadline {
   }
 
   /**
-   * The deadline of a node that is kept; here a TTL that wraps into the past expires it at once.
+   * Returns the deadline of a node that is updated in place. Here a TTL that wraps into the past
+   * expires the node at once.
    */
   static long ofKeptNode(Ttl ttl, Stamp stamp) {
     return switch (ttl) {
@@ -40,15 +46,15 @@ final class Deadline {
   }
 
   /**
-   * Whole seconds left, rounded up while positive, towards zero when overdue; no more either way
-   * than 64 bits of nanoseconds hold.
+   * Returns the remaining whole seconds, rounded up while positive and towards zero when overdue.
+   * The result is clamped to the range of a 64-bit number of nanoseconds.
    */
   static long secondsLeft(long deadline, long clusterTime) {
     long millis = deadline - clusterTime;
     return Math.clamp(millis / 1000 + (millis % 1000 > 0 ? 1 : 0), -SECONDS_MAX, SECONDS_MAX);
   }
 
-  /** No 64-bit number of nanoseconds overflows, neither the TTL's nor that of the wall clock. */
+  /** Whether both the TTL and the resulting wall-clock time fit into 64 bits of nanoseconds. */
   private static boolean fits(long seconds, Stamp stamp) {
     return seconds >= 0
         && seconds <= SECONDS_MAX - Math.max(0, Math.ceilDiv(stamp.wallTime(), 1000L));

@@ -7,8 +7,9 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * A directory and, through its children, all below it. It keeps a child directory as it is and a
- * small file as its packed array alone, without an object around it.
+ * An immutable directory node, and through its children the whole subtree. A child directory is
+ * stored as an object, and a small file as just its packed array (see {@link FileNode}). Each
+ * directory also keeps totals for its subtree: heap size, number of v3 keys and earliest deadline.
  */
 final class Directory extends Node {
   private static final OrderedMap.Naming<Object> BY_NAME =
@@ -31,27 +32,30 @@ final class Directory extends Node {
 
   private final byte[] name;
 
-  /** When it was made; unlike a file it never counts as modified. */
+  /** The store index at creation. Unlike a file, a directory never counts as modified. */
   private final long index;
 
   private final long deadline;
   private final OrderedMap<Object> children;
 
-  /** Of the children together, with all below them, and their entries in {@link #expiry}. */
+  /** Heap size of the children with their subtrees and their entries in {@link #expiry}. */
   private final long childrenBytes;
 
   private final ExpiryIndex expiry;
 
-  /** The key of v3 at this place: v2 sees the directory alone. */
+  /** The v3 key that has the same path as this directory, or null. v2 sees only the directory. */
   private final FileNode ownOrNull;
 
-  /** Of v3, below this one. */
+  /** Number of v3 keys below this directory, not counting its own key. */
   private final int keys;
 
-  /** Only v3 made it, to put keys below another one or none: it goes with the last of them. */
+  /**
+   * Whether the directory is <em>loose</em>: v3 created it implicitly to hold the keys below its
+   * path, and it is removed with the last of them.
+   */
   private final boolean loose;
 
-  /** Keys below have leases, or had them. */
+  /** Whether a key below has a lease. It may stay true after the last such key is gone. */
   private final boolean leased;
 
   private Directory(
@@ -95,7 +99,7 @@ final class Directory extends Node {
         false);
   }
 
-  /** As v3 makes it. */
+  /** Returns an empty directory that is {@linkplain #isLoose loose}, as v3 creates them. */
   static Directory loose(byte[] name, long index) {
     return empty(name, index, Deadline.NEVER, true);
   }
@@ -104,7 +108,9 @@ final class Directory extends Node {
     return loose;
   }
 
-  /** The same after a write of v2, which expects it to stay. */
+  /**
+   * Returns this directory as one that is not loose, because v2 expects it to stay after a write.
+   */
   Directory kept() {
     return loose ? with(deadline, ownOrNull, false) : this;
   }
@@ -117,7 +123,7 @@ final class Directory extends Node {
     return with(changed, ownOrNull, loose);
   }
 
-  /** With the same children. */
+  /** Returns a copy with the same children and the given attributes. */
   private Directory with(long otherDeadline, FileNode otherOwnOrNull, boolean isLoose) {
     return new Directory(
         name,
@@ -132,7 +138,7 @@ final class Directory extends Node {
         leased);
   }
 
-  /** With other children, whatever these arguments tell of them. */
+  /** Returns a copy with other children and the totals that belong to them. */
   private Directory holding(
       OrderedMap<Object> all,
       long bytes,
@@ -143,17 +149,20 @@ final class Directory extends Node {
         name, index, deadline, all, bytes, deadlines, ownOrNull, keysBelow, loose, holdsLease);
   }
 
-  /** What is left of a directory after v3 has deleted a key in it; null if nothing is. */
+  /**
+   * Returns what replaces this directory after a v3 delete in it. A loose directory without
+   * children is replaced by its own key, or by null if it has none. Any other directory stays.
+   */
   Node settledOrNull() {
     return loose && !hasChildren() ? ownOrNull : this;
   }
 
-  /** How many keys of v3 are below it. */
+  /** Returns the number of v3 keys below this directory, not counting its own key. */
   int keys() {
     return keys;
   }
 
-  /** Whether v3 sees anything of it. */
+  /** Whether there is a v3 key at or below this directory. */
   boolean holdsKeys() {
     return keysOf(this) > 0;
   }
@@ -175,12 +184,12 @@ final class Directory extends Node {
     return !children.isEmpty();
   }
 
-  /** By name. */
+  /** Returns the children, ordered by name. */
   Iterator<Node> children() {
     return nodes(children.iterator());
   }
 
-  /** Those whose names are not less than {@code first}. */
+  /** Returns the children whose names are not less than {@code first}, ordered by name. */
   Iterator<Node> childrenFrom(byte[] first) {
     return nodes(children.iteratorFrom(first));
   }
@@ -200,9 +209,9 @@ final class Directory extends Node {
   }
 
   /**
-   * This directory with {@code child}.
+   * Returns this directory with {@code child} added or replaced.
    *
-   * @param beforeOrNull the one of that name that it replaces
+   * @param beforeOrNull the existing child of that name, or null
    */
   Directory withChild(Node child, Node beforeOrNull, Object owner) {
     byte[] childName = child.name();
@@ -210,7 +219,7 @@ final class Directory extends Node {
         children.with(childName, child.entry(), owner), childName, beforeOrNull, child, owner);
   }
 
-  /** This directory without {@code child}, which is in it. */
+  /** Returns this directory without {@code child}, which must be in it. */
   Directory withoutChild(Node child, Object owner) {
     byte[] childName = child.name();
     return changed(children.without(childName, owner), childName, child, null, owner);
@@ -231,7 +240,7 @@ final class Directory extends Node {
     return holding(changed, bytes, moved, count, holdsLease);
   }
 
-  /** Of the children, all below them, and the key of v3 here. */
+  /** Returns the earliest deadline of all descendants and of this directory's own v3 key. */
   private long earliestBelow() {
     return Math.min(expiry.earliest(), ownDeadline());
   }
@@ -240,7 +249,7 @@ final class Directory extends Node {
     return ownOrNull == null ? Deadline.NEVER : ownOrNull.deadline();
   }
 
-  /** What a child takes here. */
+  /** Returns the heap size of a child, including its entry in the expiry index. */
   private static long bytesOf(Node childOrNull) {
     if (childOrNull == null) {
       return 0;
@@ -250,7 +259,7 @@ final class Directory extends Node {
         : childOrNull.heapBytes() + HeapBytes.ofDeadline(childOrNull.nameLength());
   }
 
-  /** This directory with other children, in order. */
+  /** Returns this directory with {@code all} as its children, which must be sorted by name. */
   Directory withAll(List<Node> all) {
     List<Object> entries = new ArrayList<>(all.size());
     long bytes = 0;
@@ -269,12 +278,12 @@ final class Directory extends Node {
   }
 
   /**
-   * The path of the node below this one, the root, whose deadline comes first, if that is not after
-   * {@code clusterTime}; or null. Of equal ones a directory comes before what is in it. If it is
-   * that of a key that v3 has put others below, the path is that of their directory.
+   * Returns the path of the node with the earliest deadline, or null if no node is due at {@code
+   * clusterTime}. It must be called on the root. For equal deadlines, a directory comes before its
+   * content. If a directory's own v3 key is due, the path of that directory is returned.
    *
-   * @param byPath compare those of equal deadline as whole paths instead of name by name, so that
-   *     {@code /a-b} comes before {@code /a/b}
+   * @param byPath whether to break ties by whole paths instead of name by name, so that {@code
+   *     /a-b} comes before {@code /a/b}
    */
   KeyPath firstDueOrNull(long clusterTime, boolean byPath) {
     long earliest = earliestBelow();
@@ -295,7 +304,7 @@ final class Directory extends Node {
     return KeyPath.of(FlatKey.of(names));
   }
 
-  /** Whether the deadline is that of a node or of the key of v3 at its place, not of one below. */
+  /** Whether {@code deadline} belongs to the node itself or its own v3 key, not to a descendant. */
   private static boolean isDueByItself(Node node, long deadline) {
     return node.deadline() == deadline
         || node instanceof Directory directory && directory.ownDeadline() == deadline;

@@ -9,8 +9,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The latest events of the whole store, one for each index and none left out, for watchers that
- * start in the past. Internal changes and refreshes take their places but concern nobody.
+ * The latest v2 events of the whole store, for watches that start in the past. It is immutable and
+ * has one slot for each store index, without gaps. Internal changes and refreshes occupy
+ * <em>silent</em> slots, which no watcher sees.
  */
 public final class EventHistory {
   private final RecentRow<KeyEvent> events;
@@ -19,7 +20,7 @@ public final class EventHistory {
     this.events = events;
   }
 
-  /** A history that has forgotten everything up to {@code newest}. */
+  /** Returns an empty history whose next event has the index after {@code newest}. */
   static EventHistory startingAfter(long newest, HistoryLimits limits) {
     return new EventHistory(RecentRow.startingAfter(newest, limits, HistoryLimits::bytesOf));
   }
@@ -28,7 +29,7 @@ public final class EventHistory {
     return events.limits();
   }
 
-  /** What the events count together against the limit in bytes. */
+  /** Returns the total size of the events, as counted against the byte limit. */
   public long bytes() {
     return events.bytes();
   }
@@ -42,17 +43,17 @@ public final class EventHistory {
     return events.newest();
   }
 
-  /** Index of the oldest event that is kept; of the next one if none is. */
+  /** Index of the oldest event that is kept, or of the next event if the history is empty. */
   public long oldestIndex() {
     return events.oldest();
   }
 
-  /** The event at {@code index}, which must be kept; empty if it concerns nobody. */
+  /** Returns the event at {@code index}, which must still be kept; empty for a silent slot. */
   public Optional<KeyEvent> eventAt(long index) {
     return Optional.ofNullable(events.at(index));
   }
 
-  /** Whether nothing in it concerns anybody. */
+  /** Whether all slots are silent. */
   boolean isSilent() {
     long index = newestIndex();
     while (index >= oldestIndex() && events.at(index) == null) {
@@ -62,10 +63,10 @@ public final class EventHistory {
   }
 
   /**
-   * All events from {@code first} on that concern anybody, oldest first.
+   * Returns all events from index {@code first} on, oldest first, skipping silent slots.
    *
-   * @param first unsigned
-   * @return empty if the history no longer reaches back so far: see {@link #cleared}
+   * @param first an unsigned store index
+   * @return empty if the history no longer reaches back that far: see {@link #cleared}
    */
   public Optional<Stream<LiveEvent>> from(long first) {
     long newest = newestIndex();
@@ -78,7 +79,7 @@ public final class EventHistory {
                 .map(LiveEvent::ofPast));
   }
 
-  /** Error 401, for those who want to know what happened from {@code first} on. */
+  /** Returns error 401 for a watch from index {@code first}, which the history no longer holds. */
   public V2Error cleared(long first) {
     String cause =
         "the requested history has been cleared [%s/%s]"
@@ -87,9 +88,9 @@ public final class EventHistory {
   }
 
   /**
-   * The history with one more event, at the index after the newest.
+   * Returns the history with one more event, at the index after the newest.
    *
-   * @param visibleOrNull null for what concerns no watcher
+   * @param visibleOrNull the event, or null for a silent slot
    */
   EventHistory append(KeyEvent visibleOrNull) {
     if (visibleOrNull != null) {
@@ -102,12 +103,12 @@ public final class EventHistory {
     return new EventHistory(events.append(visibleOrNull));
   }
 
-  /** The same events within other limits; those forgotten before don't come back. */
+  /** Returns the history with other limits. Events that were already dropped do not come back. */
   EventHistory resized(HistoryLimits changed) {
     return new EventHistory(events.resized(changed));
   }
 
-  /** True if both remember the same events, and as many of them. */
+  /** True if both hold the same events and have the same limit on their number. */
   @Override
   public boolean equals(Object other) {
     return other instanceof EventHistory that && events.equals(that.events);
@@ -118,7 +119,7 @@ public final class EventHistory {
     return events.hashCode();
   }
 
-  /** Of all events that this version keeps from being freed, forgotten ones included. */
+  /** Returns the size of all events that this version references, including dropped ones. */
   long bytesHeld() {
     return events.bytesHeld();
   }

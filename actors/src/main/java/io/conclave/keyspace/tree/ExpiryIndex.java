@@ -7,14 +7,15 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The children of one directory by when something happens to them: each that has a deadline, or
- * holds a node with one, under the earliest of these; those of equal deadline by name. Persistent.
+ * A persistent index of the children of one directory, ordered by deadline and then by name. Each
+ * child that has a deadline, or has a descendant with one, is listed under the earliest of these.
+ * {@link Leases} uses the same index for lease ids.
  *
- * <p>Each directory keeps its own, so a removed directory takes all deadlines in it along, however
- * many they are.
+ * <p>Each directory has its own index, so removing a directory drops all deadlines in it at once,
+ * however many there are.
  *
- * <p>An entry is its own name: eight bytes of deadline, then the child's name. The sign bit is
- * turned so that a deadline before the cluster's beginning sorts first.
+ * <p>An entry is its own sort key: eight bytes of deadline, then the child's name. The sign bit is
+ * flipped so that a deadline before the start of cluster time sorts first.
  */
 final class ExpiryIndex {
   static final ExpiryIndex EMPTY = new ExpiryIndex(OrderedMap.empty(OrderedMap.ITSELF));
@@ -45,16 +46,16 @@ final class ExpiryIndex {
     return earliest;
   }
 
-  /** Who has the earliest deadline; there must be one. */
+  /** Returns the name of the child with the earliest deadline. The index must not be empty. */
   byte[] firstName() {
     return name(entries.iterator().next());
   }
 
   /**
-   * The same, but of equal deadlines the one whose node has the first path: a slash follows the
-   * name of a directory that is on the way only.
+   * Like {@link #firstName}, but breaks ties by the whole path of the due node. A directory that
+   * only contains the due node therefore sorts as if a slash followed its name.
    *
-   * @param isItself whether the deadline is that of the child of this name, not of a node below it
+   * @param isItself tests whether the deadline belongs to the named child and not to a descendant
    */
   byte[] firstNameByPath(Predicate<byte[]> isItself) {
     Iterator<byte[]> all = entries.iterator();
@@ -70,7 +71,10 @@ final class ExpiryIndex {
     return name(first);
   }
 
-  /** The index after the earliest deadline of one child has changed; either may be NEVER. */
+  /**
+   * Returns the index after the earliest deadline of one child has changed from {@code before} to
+   * {@code after}. Either may be {@link Deadline#NEVER}.
+   */
   ExpiryIndex moved(byte[] name, long before, long after, Object owner) {
     OrderedMap<byte[]> changed = entries;
     if (before != Deadline.NEVER) {

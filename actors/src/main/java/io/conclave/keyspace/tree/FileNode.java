@@ -4,24 +4,33 @@ import io.conclave.raft.core.Bytes;
 import java.util.Arrays;
 
 /**
- * A file in one array, since a store is mostly files and objects cost more than what they hold.
- * This class is only a view that is made when somebody looks.
+ * A file (a key with a value), packed into one byte array. A store consists mostly of files, and
+ * separate objects would take more memory than their content. An instance of this class is usually
+ * just a temporary view of the array.
  *
- * <p>Layout: length of the name times two, plus one if a deadline follows; name; modifiedIndex;
- * modifiedIndex minus createdIndex, times two, plus one if revisions follow; the deadline; the
- * revisions; the value up to the end. Numbers are written seven bits a byte, lowest first; the
- * deadline's sign moves to its lowest bit before.
+ * <p>The array holds, in this order:
  *
- * <p>Revisions are there if the indexes don't tell them: the version times four, and for each of
- * the other two that differs a bit there and how far it is behind modifiedIndex. A lease stands
- * before them, behind a zero, which no version is.
+ * <ol>
+ *   <li>the length of the name times two, plus one if there is a deadline;
+ *   <li>the name;
+ *   <li>modifiedIndex;
+ *   <li>modifiedIndex minus createdIndex, times two, plus one if there are revisions;
+ *   <li>the deadline, if any, zigzag-encoded;
+ *   <li>a zero and the lease id, if there is a lease (a version is never zero);
+ *   <li>the revisions, if they differ from the indexes or there is a lease: the version times four,
+ *       plus one flag bit for each of the create and mod revisions that differs from its index,
+ *       then the distance of each flagged revision from modifiedIndex;
+ *   <li>the value, up to the end of the array.
+ * </ol>
  *
- * <p>A value from {@link #SHARED_BYTES_MIN} on is not in there but beside it, and never copied: the
- * command that brought it, this node, the next one after a refresh, events and errors share it.
- * Thousands of them may be under way at one time.
+ * <p>Numbers are varints: seven bits a byte, lowest first.
+ *
+ * <p>A value of {@link #SHARED_BYTES_MIN} bytes or more is kept outside the array and never copied.
+ * It is shared by the command that wrote it, this node, the node's successor after a refresh,
+ * events and errors, thousands of which may be in flight at once.
  */
 final class FileNode extends Node {
-  /** Here two more objects are worth less than a copy for each event. */
+  /** Value size from which two extra objects cost less than a copy for each event. */
   static final int SHARED_BYTES_MIN = 1 << 10;
 
   private static final int NUMBER_BYTES_MAX = 10;
@@ -30,7 +39,7 @@ final class FileNode extends Node {
 
   private final byte[] packed;
 
-  /** Null if the value is in {@link #packed}. */
+  /** The shared value, or null if the value is in {@link #packed}. */
   private final Bytes sharedOrNull;
 
   private FileNode(byte[] packed, Bytes sharedOrNull) {
@@ -49,7 +58,7 @@ final class FileNode extends Node {
   }
 
   /**
-   * @param lease 0 for none
+   * @param lease the id of the key's lease, or 0 for none
    */
   static FileNode of(
       byte[] name,
@@ -88,7 +97,7 @@ final class FileNode extends Node {
     return new FileNode(packed, null);
   }
 
-  /** A view of what {@link #entry} gave. */
+  /** Returns a view of an object that {@link #entry} returned. */
   static FileNode ofEntry(Object entry) {
     return entry instanceof byte[] packed ? new FileNode(packed, null) : (FileNode) entry;
   }
@@ -104,7 +113,7 @@ final class FileNode extends Node {
     return Arrays.copyOfRange(packed, from, from + nameLength());
   }
 
-  /** As {@code Arrays.compareUnsigned(name, ofEntry(entry).name())}. */
+  /** Equivalent to {@code Arrays.compareUnsigned(name, ofEntry(entry).name())}, without copying. */
   static int compareName(byte[] name, Object entry) {
     byte[] packed = entry instanceof byte[] array ? array : ((FileNode) entry).packed;
     if (packed[0] >= 0) {
@@ -174,7 +183,7 @@ final class FileNode extends Node {
     return packed[revisionsOffset] == 0 ? afterNumber(revisionsOffset + 1) : revisionsOffset;
   }
 
-  /** 0 for none. */
+  /** Returns the id of the key's lease, or 0 for none. */
   long lease() {
     if (!hasRevisions()) {
       return 0;

@@ -7,26 +7,29 @@ import java.util.List;
 import java.util.NoSuchElementException;
 
 /**
- * Where a key of v3 has its place in the tree. It may be any bytes: cut at the slashes, with empty
- * names allowed, each key has one place. So what v2 can name is the same key for both.
+ * Maps v3 keys to paths in the tree. A v3 key may be any bytes. Splitting it at its slashes, with
+ * empty names allowed, gives each key exactly one path. So a key that v2 can address is the same
+ * key in both APIs.
  */
 final class FlatKey {
-  /** Holds the keys that don't begin with a slash; no other name contains one. */
+  /**
+   * Name of the top-level directory for keys without a leading slash. No other name has a slash.
+   */
   static final byte[] BARE = {'/'};
 
-  /** In place of the slash in front of a name: {@link #BARE} comes first. */
+  /** A special slash position, which makes {@link Names} return {@link #BARE} first. */
   private static final int BEFORE_BARE = -2;
 
   private static final byte SLASH = '/';
 
   private FlatKey() {}
 
-  /** Of the nodes on the way from the root, the key's own last. */
+  /** Returns the names of the nodes on the path from the root, ending with the key's own node. */
   static Iterator<byte[]> names(Bytes key) {
     return new Names(key.unsafeArray(), key.at(0) == SLASH ? 0 : BEFORE_BARE);
   }
 
-  /** The key with these {@link #names}. */
+  /** Returns the key with these names; the inverse of {@link #names}. */
   static Bytes of(List<byte[]> names) {
     boolean bare = Arrays.equals(names.getFirst(), BARE);
     List<byte[]> written = bare ? names.subList(1, names.size()) : names;
@@ -43,7 +46,7 @@ final class FlatKey {
     return Bytes.adopt(key);
   }
 
-  /** The name of its node. */
+  /** Returns the name of the key's node: the bytes after the last slash. */
   static byte[] name(Bytes key) {
     int from = key.length();
     while (from > 0 && key.at(from - 1) != SLASH) {
@@ -57,7 +60,7 @@ final class FlatKey {
     return node == null ? null : node.fileOrNull();
   }
 
-  /** How v2 names it, or null if it can't. */
+  /** Returns the v2 path of a key, or null if v2 cannot address the key. */
   static KeyPath pathOrNull(Bytes key) {
     if (key.at(0) != SLASH) {
       return null;
@@ -70,7 +73,10 @@ final class FlatKey {
     return KeyPath.of(key);
   }
 
-  /** Requests of v2 are cleaned: no name is empty, a dot or two, or contains a slash. */
+  /**
+   * Whether v2 can address this name. v2 paths are cleaned, so no name in them is empty, a dot, two
+   * dots or a slash.
+   */
   static boolean isOfV2(byte[] name) {
     return switch (name.length) {
       case 0 -> false;
@@ -81,15 +87,15 @@ final class FlatKey {
   }
 
   /**
-   * Goes along a key once, so that looking at all of it costs no more than its length. Each name is
-   * copied when it is asked for.
+   * Iterates over the names of a key in one pass, so the total cost is linear in the key's length.
+   * Each name is copied when it is returned.
    */
   static final class Names implements Iterator<byte[]> {
     private final byte[] key;
     private int slash;
 
     /**
-     * @param slash where it is in front of the first name
+     * @param slash the position of the slash in front of the first name
      */
     Names(byte[] key, int slash) {
       this.key = key;

@@ -13,12 +13,11 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Goes through the keys of a tree as v3 sees them: in the order of their bytes, whatever directory
- * they are in. The way from the root to the first key is looked up, and what lies behind the last
- * is not looked at.
+ * A cursor over a range of v3 keys in byte order, across all directories of a tree. It seeks
+ * directly to the first key and visits nothing after the last.
  *
- * <p>The order of names is not that of keys: what is in the directory {@code b} comes after its
- * neighbours {@code b!} and {@code b-c}, because a slash is greater than these.
+ * <p>The order of names differs from the order of keys: the content of directory {@code b} comes
+ * after its siblings {@code b!} and {@code b-c}, because a slash sorts after these characters.
  */
 final class FlatWalk {
   private static final byte SLASH = '/';
@@ -34,7 +33,7 @@ final class FlatWalk {
   private FileNode file;
   private long counted;
 
-  /** What is left if one key alone is meant. */
+  /** For a single-key range, the file that has not been returned yet; otherwise null. */
   private FileNode oneOrNull;
 
   FlatWalk(Directory root, KeyRange keys) {
@@ -76,24 +75,27 @@ final class FlatWalk {
     }
   }
 
-  /** A directory, some of whose keys may be meant. */
+  /** The state of the walk in one directory that may hold keys of the range. */
   private static final class Level {
     private final Directory directory;
     private final Location locationOrNull;
 
-    /** What all keys in here begin with. */
+    /** The prefix of all keys in this directory. */
     private final byte[] prefix;
 
-    /** The first one meant, without the prefix. */
+    /** The inclusive start of the range, without the prefix. */
     private final byte[] from;
 
-    /** The first one that is not meant any more, likewise; null if all are. */
+    /** The exclusive end of the range, without the prefix; null if it is past this directory. */
     private final byte[] toOrNull;
 
     private final Iterator<Node> children;
     private Node nextOrNull;
 
-    /** Directories whose names have passed and whose keys have not; the first one on top. */
+    /**
+     * Subdirectories whose names have been passed but whose keys are still to come; the next one is
+     * on top.
+     */
     private final Deque<Directory> later = new ArrayDeque<>();
 
     private Level(
@@ -118,7 +120,10 @@ final class FlatWalk {
       return key;
     }
 
-    /** Those that stand before {@code first}, while what is in them may come after it. */
+    /**
+     * Queues the subdirectories whose names sort before {@code first} but whose keys may sort after
+     * it.
+     */
     private void findLater(byte[] first) {
       for (int length = 0; length < first.length; ) {
         Iterator<Node> rest = directory.childrenFrom(copyOf(first, length));
@@ -153,7 +158,7 @@ final class FlatWalk {
       }
     }
 
-    /** A directory that has to be entered before the next child. */
+    /** Removes and returns the subdirectory to enter before the next child, or null if none. */
     private Directory dueOrNull() {
       boolean due =
           !later.isEmpty()
@@ -180,7 +185,7 @@ final class FlatWalk {
   }
 
   /**
-   * Goes into {@code below}, whose keys begin with {@code slashed}, if one of them can be meant.
+   * Enters {@code below}, whose keys begin with {@code slashed}, if it can hold keys of the range.
    */
   private void enter(Level above, Directory below, byte[] slashed) {
     byte[] from = restOrNull(above.from, slashed);
@@ -203,7 +208,7 @@ final class FlatWalk {
     open.push(new Level(below, at, joined(above.prefix, slashed), from, to));
   }
 
-  /** What comes behind {@code prefix}, or null if {@code key} does not begin with it. */
+  /** Returns {@code key} without {@code prefix}, or null if it does not begin with it. */
   private static byte[] restOrNull(byte[] key, byte[] prefix) {
     int common = mismatch(key, prefix);
     return common < 0 || common == prefix.length
@@ -211,7 +216,7 @@ final class FlatWalk {
         : null;
   }
 
-  /** Goes to the next key; false if there is none. */
+  /** Advances to the next key, and returns false if there is none. */
   boolean next() {
     return next(false);
   }
@@ -229,7 +234,10 @@ final class FlatWalk {
     return file;
   }
 
-  /** How many keys are left. Directories know how many are in them. */
+  /**
+   * Counts and consumes the remaining keys. Directories that are entirely in the range are not
+   * visited, because they store their key count.
+   */
   long countRest() {
     while (next(true)) {
       counted++;

@@ -4,12 +4,13 @@ import io.conclave.raft.core.Bytes;
 import java.util.List;
 
 /**
- * How much larger a command would make the keys, at most, but for a few bytes by which the indexes
- * of a node may become longer. What it may put is put into the tree, which is immutable: whether
- * the command will be refused is not asked, because that may change before it is applied.
+ * Estimates how much heap a command would add to the tree, for the memory limit. The result is an
+ * upper bound, except for a few bytes by which a node's indexes may grow. The write is tried on a
+ * scratch version of the immutable tree. Whether the command would be refused is ignored, because
+ * that may change before it is applied.
  */
 final class Growth {
-  /** That of an in-order key is as long. */
+  /** A placeholder with the length of an in-order key's name. */
   private static final Bytes IN_ORDER_NAME = Bytes.utf8("0".repeat(20));
 
   private final KeySpace before;
@@ -20,7 +21,7 @@ final class Growth {
     this.root = before.root();
   }
 
-  /** Bytes, never negative; 0 for what can't add any, whatever it is applied to. */
+  /** Returns the growth in bytes, never negative. It is 0 for commands that can't grow any tree. */
   long of(Command command) {
     return switch (command) {
       case Command.Set(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) ->
@@ -90,7 +91,9 @@ final class Growth {
     return added(tree);
   }
 
-  /** With the indexes that are there, so that a renewal adds nothing. */
+  /**
+   * Builds the file with the indexes of the one that it replaces, so that a refresh adds nothing.
+   */
   private FileNode file(
       byte[] name, Bytes value, long deadline, long lease, FileNode replacedOrNull) {
     long created = replacedOrNull == null ? before.index() + 1 : replacedOrNull.createdIndex();

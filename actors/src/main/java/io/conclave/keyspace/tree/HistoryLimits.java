@@ -3,17 +3,18 @@ package io.conclave.keyspace.tree;
 import static io.conclave.raft.core.Require.require;
 
 /**
- * How much a history remembers: replicated state, and so equal on all members of a cluster.
+ * The limits on the size of a history. Histories are replicated state, so the limits must be equal
+ * on all members of a cluster.
  *
- * @param eventsMax most events, at least 1
- * @param bytesMax most bytes of keys and values with {@value #EVENT_BYTES} for each event; the
- *     newest event is remembered however large it is
+ * @param eventsMax the maximum number of events, at least 1
+ * @param bytesMax the maximum size of keys and values, plus {@value #EVENT_BYTES} bytes for each
+ *     event; the newest event is kept however large it is
  */
 public record HistoryLimits(int eventsMax, long bytesMax) {
-  /** Objects of an event with its two nodes, their arrays' headers included. */
+  /** Fixed heap overhead of an event and its two nodes, including their array headers. */
   public static final int EVENT_BYTES = 256;
 
-  /** The place of an event that concerns nobody. */
+  /** Size of the slot of a silent event, which no watcher sees. */
   private static final int SILENT_EVENT_BYTES = 8;
 
   public HistoryLimits {
@@ -21,12 +22,12 @@ public record HistoryLimits(int eventsMax, long bytesMax) {
     require(bytesMax >= 0, "a history of %d bytes", bytesMax);
   }
 
-  /** For where only the count matters. */
+  /** Returns limits on the number of events only. */
   public static HistoryLimits ofEvents(int eventsMax) {
     return new HistoryLimits(eventsMax, Long.MAX_VALUE);
   }
 
-  /** What an event counts against {@link #bytesMax}, and wherever else one is kept. */
+  /** Returns the size of an event, as counted against {@link #bytesMax} and other memory limits. */
   public static long bytesOf(KeyEvent visibleOrNull) {
     if (visibleOrNull == null) {
       return SILENT_EVENT_BYTES;
@@ -38,7 +39,7 @@ public record HistoryLimits(int eventsMax, long bytesMax) {
         + (before == null ? 0 : before.value().length());
   }
 
-  /** Whether so many events of so many bytes together are within the limits. */
+  /** Whether this number of events with this total size is within the limits. */
   boolean allow(int events, long bytes) {
     return events <= eventsMax && bytes <= bytesMax;
   }

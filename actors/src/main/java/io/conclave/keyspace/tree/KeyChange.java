@@ -5,11 +5,12 @@ import io.conclave.raft.core.Bytes;
 import java.util.Optional;
 
 /**
- * One change of one key, as v3 tells it.
+ * One change of one key, as a v3 watch reports it.
  *
- * @param revision at which it was made
- * @param now empty if the key was deleted
- * @param previous empty if the key was created
+ * @param revision the revision at which the change was made
+ * @param now the key after the change; empty if it was deleted
+ * @param previous the key before the change; empty if it was created, or if previous values were
+ *     not requested
  */
 public record KeyChange(
     Bytes key, long revision, Optional<KeyValue> now, Optional<KeyValue> previous) {

@@ -3,12 +3,13 @@ package io.conclave.keyspace.tree;
 import java.util.Optional;
 
 /**
- * What a write did: the body of its answer and what watchers see.
+ * A v2 event: the body of the response to a v2 request, and for a write also what watchers receive.
  *
  * @param index the store index of the event; for an update of a directory this is not the
- *     modifiedIndex that later gets show
- * @param refresh silent: moves the index, is in the history, and no watcher sees it
- * @param created the key did not exist before, so the answer is 201
+ *     modifiedIndex that later reads show
+ * @param refresh whether only the TTL was refreshed; a refresh takes an index and a slot in the
+ *     history, but no watcher sees it
+ * @param created whether the key did not exist before, so that the response status is 201
  */
 public record KeyEvent(
     Action action,
@@ -18,7 +19,7 @@ public record KeyEvent(
     boolean refresh,
     boolean created) {
 
-  /** As written in the JSON. */
+  /** The {@code action} field of the event's JSON. */
   public enum Action {
     GET("get"),
     SET("set"),
@@ -39,7 +40,7 @@ public record KeyEvent(
       return json;
     }
 
-    /** The node is gone after the event, and so is all below it. */
+    /** Whether the action removes the node and everything below it. */
     public boolean removes() {
       return this == DELETE || this == COMPARE_AND_DELETE || this == EXPIRE;
     }
@@ -49,7 +50,9 @@ public record KeyEvent(
     return Optional.ofNullable(prevNodeOrNull);
   }
 
-  /** What is left of it where there is no room for values: what was done, to which key, when. */
+  /**
+   * Returns the event without its value and previous node, for when there is no memory for them.
+   */
   public KeyEvent inShort() {
     return new KeyEvent(action, node.withoutValue(), null, index, refresh, created);
   }

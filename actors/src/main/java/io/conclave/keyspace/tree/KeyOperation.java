@@ -5,9 +5,12 @@ import static io.conclave.raft.core.Require.require;
 import io.conclave.raft.core.Bytes;
 import java.util.List;
 
-/** What v3 clients ask of keys, alone or within a transaction. */
+/** A v3 request on keys, alone or within a transaction. */
 public sealed interface KeyOperation {
-  /** By what a {@link Range} is sorted; commands hold the numbers, as etcd numbers them. */
+  /**
+   * The field by which a {@link Range} is sorted. Commands store the ordinals of this enum and the
+   * next three, which match etcd's numbers.
+   */
   enum SortTarget {
     KEY,
     VERSION,
@@ -16,14 +19,14 @@ public sealed interface KeyOperation {
     VALUE
   }
 
-  /** As above. */
+  /** The sort order of a {@link Range}. Its ordinals are stored in commands. */
   enum Order {
     NONE,
     ASCEND,
     DESCEND
   }
 
-  /** What a {@link Compare} looks at, as above. */
+  /** The field that a {@link Compare} tests. Its ordinals are stored in commands. */
   enum Target {
     VERSION,
     CREATE,
@@ -32,7 +35,7 @@ public sealed interface KeyOperation {
     LEASE
   }
 
-  /** As above. */
+  /** The operator of a {@link Compare}. Its ordinals are stored in commands. */
   enum Relation {
     EQUAL,
     GREATER,
@@ -40,7 +43,7 @@ public sealed interface KeyOperation {
     NOT_EQUAL
   }
 
-  /** Limits that are 0 are none. */
+  /** Inclusive bounds on a revision; 0 means no bound. */
   record Bounds(long min, long max) {
     public static final Bounds NONE = new Bounds(0, 0);
 
@@ -52,8 +55,8 @@ public sealed interface KeyOperation {
   /**
    * Reads keys with their values.
    *
-   * @param limit at most so many; 0 for all
-   * @param revision an older one at which it reads; 0 for the newest. See {@link PastReads}
+   * @param limit the maximum number of keys to return; 0 for all
+   * @param revision the older revision to read at, or 0 for the newest. See {@link PastReads}
    */
   record Range(
       KeyRange keys,
@@ -78,7 +81,7 @@ public sealed interface KeyOperation {
       this(keys, limit, order, target, keysOnly, countOnly, modified, created, 0);
     }
 
-    /** All of it in the order of keys. */
+    /** Returns a read of all {@code keys} in key order, without limit or filter. */
     public static Range of(KeyRange keys) {
       return new Range(keys, 0, Order.NONE, SortTarget.KEY, false, false, Bounds.NONE, Bounds.NONE);
     }
@@ -96,12 +99,14 @@ public sealed interface KeyOperation {
   }
 
   /**
-   * Writes a key, whatever lies above or below it.
+   * Writes a key, regardless of the keys above or below it in the tree.
    *
-   * @param lease 0 for none
-   * @param keepsValue {@code value} is empty, and the key must exist
-   * @param keepsLease likewise
-   * @param previous tell what was there
+   * @param lease the id of the lease to attach, or 0 for none
+   * @param keepsValue whether to keep the current value; then {@code value} is empty and the key
+   *     must exist
+   * @param keepsLease whether to keep the current lease; then {@code lease} is 0 and the key must
+   *     exist
+   * @param previous whether to return the previous key and value
    */
   record Put(
       Bytes key, Bytes value, long lease, boolean keepsValue, boolean keepsLease, boolean previous)
@@ -110,18 +115,23 @@ public sealed interface KeyOperation {
       require(!key.isEmpty(), "a key without a name");
     }
 
-    /** Without a lease of its own. */
+    /** Creates a put that attaches no new lease. */
     public Put(Bytes key, Bytes value, boolean keepsValue, boolean keepsLease, boolean previous) {
       this(key, value, 0, keepsValue, keepsLease, previous);
     }
   }
 
   /**
-   * @param previous tell what was there
+   * Deletes a range of keys.
+   *
+   * @param previous whether to return the deleted keys and values
    */
   record DeleteRange(KeyRange keys, boolean previous) implements KeyOperation {}
 
-  /** One branch or the other, in one step; all is compared before anything is changed. */
+  /**
+   * Atomically executes {@code success} if all comparisons hold, and {@code failure} otherwise. All
+   * comparisons are evaluated before anything is changed.
+   */
   record Txn(List<Compare> compares, List<KeyOperation> success, List<KeyOperation> failure)
       implements KeyOperation {
     public Txn {
@@ -132,10 +142,10 @@ public sealed interface KeyOperation {
   }
 
   /**
-   * What has to be true of each key that is meant. A key that does not exist has the number 0, and
-   * no value that anything could be true of.
+   * A condition that must hold for every key in {@code keys}. If there is no such key, its numeric
+   * fields count as 0, and every comparison of its value is false.
    *
-   * @param number unless the value is compared
+   * @param number the operand, unless the value is compared
    */
   record Compare(KeyRange keys, Target target, Relation relation, long number, Bytes value) {}
 
@@ -151,7 +161,7 @@ public sealed interface KeyOperation {
     };
   }
 
-  /** Whether it is answered from a tree, without an entry in the log. */
+  /** Whether it only reads, and so can be served from a tree without a log entry. */
   default boolean isRead() {
     return switch (this) {
       case Range range -> true;

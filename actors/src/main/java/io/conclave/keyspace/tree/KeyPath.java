@@ -9,12 +9,13 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * A clean absolute path in the key space: components of raw bytes, none of them empty, {@code .} or
+ * A clean absolute v2 path. Its components are raw bytes, and none of them is empty, {@code .} or
  * {@code ..}; a NUL, a newline or invalid UTF-8 is legal (spec v2-keys §18).
  *
- * <p>Kept as the written form in one array: a path is made for each request, its components are
- * looked at one by one and seldom all of them. Only a walk through a tree makes paths that share
- * the one above ({@link #below}), because a deep tree would need a long array for each level.
+ * <p>A path is normally stored as its written form in one array, because one is created for each
+ * request and its components are read one by one, seldom all of them. Only a tree walk creates
+ * paths that refer to their parent path ({@link #below}), because a deep tree would otherwise need
+ * a long array for each level.
  */
 public final class KeyPath {
   public static final KeyPath ROOT = new KeyPath(new byte[0], 0, null);
@@ -23,7 +24,10 @@ public final class KeyPath {
   private static final byte HIDDEN = '_';
   private static final Bytes WRITTEN_ROOT = Bytes.utf8("/");
 
-  /** A slash in front of each component; the last component alone if there is one above. */
+  /**
+   * The whole path with a slash before each component, or only the last component if {@link
+   * #aboveOrNull} is set.
+   */
   private final byte[] path;
 
   private final KeyPath aboveOrNull;
@@ -74,19 +78,19 @@ public final class KeyPath {
     return length;
   }
 
-  /** From the root down; empty for the root itself. */
+  /** Returns the components from the root down; empty for the root itself. */
   public List<Bytes> components() {
     List<Bytes> components = new ArrayList<>(depth);
     names().forEachRemaining(name -> components.add(Bytes.adopt(name)));
     return List.copyOf(components);
   }
 
-  /** All components, each copied when it is asked for. */
+  /** Iterates over all components, copying each one when it is returned. */
   Iterator<byte[]> names() {
     return namesBelow(ROOT);
   }
 
-  /** Those behind {@code ancestor}. This path must be at or below it. */
+  /** Iterates over the components after {@code ancestor}. This path must be at or below it. */
   Iterator<byte[]> namesBelow(KeyPath ancestor) {
     return new FlatKey.Names(array(), ancestor.length);
   }
@@ -97,12 +101,12 @@ public final class KeyPath {
     return Bytes.adopt(aboveOrNull != null ? path : FlatKey.name(bytes()));
   }
 
-  /** This path and one more component, which must be neither empty nor contain a slash. */
+  /** Returns this path with one more component, which must neither be empty nor contain a slash. */
   public KeyPath child(Bytes name) {
     return new KeyPath(below(name.unsafeArray()).array(), depth + 1, null);
   }
 
-  /** The same as {@link #child}, but it keeps this path instead of a copy of it. */
+  /** Like {@link #child}, but the result refers to this path instead of copying it. */
   KeyPath below(byte[] name) {
     return new KeyPath(name, depth + 1, this);
   }
@@ -138,8 +142,8 @@ public final class KeyPath {
   }
 
   /**
-   * A slash in front of each component, empty for the root; to be read only. Made anew each time if
-   * this path shares the one above.
+   * Returns the path with a slash before each component; empty for the root. The array must not be
+   * modified. It is rebuilt on each call if this path refers to its parent.
    */
   byte[] array() {
     if (aboveOrNull == null) {

@@ -3,14 +3,15 @@ package io.conclave.keyspace.tree;
 import io.conclave.raft.core.Bytes;
 
 /**
- * One key of v3, or all from it on up to another one, in the order of their bytes.
+ * A single v3 key, or a half-open range of keys in byte order.
  *
- * @param end the first key that is not meant; empty for {@code key} alone, a NUL for no end
+ * @param key the first key of the range
+ * @param end the exclusive end; empty for {@code key} alone, or one NUL byte for no upper bound
  */
 public record KeyRange(Bytes key, Bytes end) {
   private static final Bytes NO_END = Bytes.adopt(new byte[1]);
 
-  /** No key is less than a NUL. */
+  /** The range of all keys. It starts at a NUL byte, which is the smallest key. */
   public static final KeyRange ALL = from(NO_END);
 
   public static KeyRange of(Bytes key) {
@@ -32,7 +33,7 @@ public record KeyRange(Bytes key, Bytes end) {
         : key.compareTo(other) <= 0 && (!hasEnd() || other.compareTo(end) < 0);
   }
 
-  /** Whether an end is named. */
+  /** False if the range has no upper bound. It is true for a single key. */
   public boolean hasEnd() {
     return !end.equals(NO_END);
   }

@@ -12,9 +12,9 @@ public sealed interface KeyResult {
   long UNREAD_BYTES = 1 << 20;
 
   /**
-   * A key as v3 shows it.
+   * A key with its value and metadata, as v3 returns it.
    *
-   * @param lease 0 for none
+   * @param lease the id of the key's lease, or 0 for none
    */
   record KeyValue(Bytes key, Bytes value, Revisions revisions, long lease) {
     static KeyValue of(Bytes key, FileNode file) {
@@ -34,7 +34,7 @@ public sealed interface KeyResult {
       return copiedBytes(key.length(), value.length());
     }
 
-    /** Returns the heap that one takes beside the tree, with which it shares a long value. */
+    /** Returns the heap that one key takes in addition to the tree, which shares a long value. */
     static long copiedBytes(int keyLength, int valueLength) {
       return HistoryLimits.EVENT_BYTES
           + keyLength
@@ -43,21 +43,28 @@ public sealed interface KeyResult {
   }
 
   /**
-   * @param keys a {@link LazyList} if there are many
-   * @param more the limit has cut some off
-   * @param count of all keys in the range, whatever the limits are
+   * The result of a range.
+   *
+   * @param keys the returned keys; a {@link LazyList} if there are many
+   * @param more whether the limit cut off further keys
+   * @param count the number of all keys in the range, ignoring limit and filters
    */
   record Found(List<KeyValue> keys, boolean more, long count) implements KeyResult {}
 
+  /** The result of a put, with the previous key if it existed and was requested. */
   record Written(Optional<KeyValue> previous) implements KeyResult {}
 
   /**
-   * @param previous empty unless requested; a {@link LazyList} if there are many
+   * The result of a delete.
+   *
+   * @param previous the deleted keys, empty unless requested; a {@link LazyList} if there are many
    */
   record Deleted(long count, List<KeyValue> previous) implements KeyResult {}
 
   /**
-   * @param results of one branch
+   * The result of a transaction.
+   *
+   * @param results the results of the branch that was executed
    */
   record Decided(boolean succeeded, List<KeyResult> results) implements KeyResult {}
 
@@ -82,7 +89,7 @@ public sealed interface KeyResult {
     return sum(KeyValue::bytes, UNREAD_BYTES);
   }
 
-  /** Returns the heap that it takes beside the tree. */
+  /** Returns the heap that this result takes in addition to the tree. */
   default long copiedBytes() {
     return sum(KeyValue::copiedBytes, 0);
   }

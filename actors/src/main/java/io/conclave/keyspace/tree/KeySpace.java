@@ -18,30 +18,33 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
- * The v2 store as an immutable value: the tree of keys, the store index, the deadlines of TTLs, the
- * event history, the statistics of writes, users and roles, and what is known of the cluster. All
- * of it is replicated state: equal commands with equal stamps make equal key spaces on every
- * member.
+ * The whole store as an immutable value, often called the <em>tree</em>: the v2 and v3 keys, the
+ * store index, TTL deadlines, leases, the histories for watches, write statistics, users and roles,
+ * and the cluster's members and versions. All of it is replicated state: equal commands with equal
+ * stamps produce equal key spaces on every member.
  *
- * <p>Any thread may read any version. Changes go through {@link #apply} one by one, or through a
- * {@link #batch} at less cost.
+ * <p>Any thread may read any version. {@link #apply} applies one command and returns the next
+ * version; a {@link #batch} applies several at less cost.
  *
  * @see "spec v2-keys §5 to §14"
  */
 public final class KeySpace {
-  /** Most nodes that one {@link Command.Sync} expires. */
+  /** Maximum number of nodes that one {@link Command.Sync} expires. */
   public static final int EXPIRE_MAX = 1000;
 
-  /** It stops before that once the keys that it expired have so many bytes together. */
+  /** A {@link Command.Sync} also stops once the expired keys have this total length, in bytes. */
   static final long EXPIRE_BYTES_MAX = 1 << 20;
 
-  /** While there are TTLs, the log tells how late it is at least so often. */
+  /** While there are TTLs, the cluster time is written to the log at least this often. */
   public static final long STAMP_INTERVAL_MILLIS = 5000;
 
-  /** How many events etcd remembers. */
+  /** The number of events in etcd's v2 history. */
   public static final int HISTORY_MAX_DEFAULT = 1000;
 
-  /** Three hours of 10,000 writes a second; twenty of them fit into a number of 32 bits. */
+  /**
+   * The amount by which a restore raises the index: about three hours of 10,000 writes a second.
+   * Twenty such jumps fit into a 32-bit number.
+   */
   public static final long RESTORED_INDEX_JUMP = 100_000_000;
 
   /** The result of a range is copied up to this size, and lazy above it. */
@@ -79,16 +82,16 @@ public final class KeySpace {
   }
 
   /**
-   * What one command did.
+   * The result of applying one command.
    *
-   * @param events what watchers are told, in order
+   * @param events the events to send to watchers, in order
    */
   public record Result(KeySpace after, Outcome outcome, List<LiveEvent> events) {}
 
   /**
-   * The store of a cluster that has not begun: empty, at index 0.
+   * Returns the empty store of a new cluster, at index 0.
    *
-   * @param limits how much is remembered; the same on all members
+   * @param limits the limits of the histories; they must be the same on all members
    */
   public static KeySpace initial(HistoryLimits limits) {
     EventHistory history = EventHistory.startingAfter(0, limits);
@@ -104,14 +107,14 @@ public final class KeySpace {
         AuthState.NONE);
   }
 
-  /** The same with a history of so many events, however large they are. */
+  /** Returns an empty store whose history is limited only by the number of events. */
   public static KeySpace initial(int historyMax) {
     return initial(HistoryLimits.ofEvents(historyMax));
   }
 
   /**
-   * The same key space that remembers so much from now on, for one that comes from a snapshot;
-   * events forgotten before don't come back.
+   * Returns this key space with other history limits, for one that was read from a snapshot. Events
+   * that were already dropped do not come back.
    */
   public KeySpace withHistory(HistoryLimits limits) {
     return limits.equals(history.limits())
@@ -129,9 +132,9 @@ public final class KeySpace {
   }
 
   /**
-   * What a new cluster begins with that is restored from this one. Its index jumps by {@value
-   * #RESTORED_INDEX_JUMP}, above all that clients can have seen since this state was saved, and
-   * nothing before counts as remembered: a watch from an index of the old cluster is told so.
+   * Returns the initial state of a new cluster that is restored from this one. The index jumps by
+   * {@value #RESTORED_INDEX_JUMP}, past any index that clients can have seen since this state was
+   * saved. The histories are cleared, so a watch from an index of the old cluster gets an error.
    */
   public KeySpace restoredFor(Membership founders) {
     long jumped = index + RESTORED_INDEX_JUMP;
@@ -148,21 +151,23 @@ public final class KeySpace {
   }
 
   /**
-   * What a new cluster begins with that takes the place of one that has ended with this state:
-   * nobody can have seen a later index, so all goes on, the history too.
+   * Returns the initial state of a new cluster that replaces one that stopped in exactly this
+   * state. No client can have seen a later index, so the index and the histories are kept.
    */
   public KeySpace continuedFor(Membership founders) {
     ClusterState own = cluster.restoredFor(founders);
     return new KeySpace(index, stamp, root, leases, history, changes, stats, own, auth);
   }
 
-  /** For several commands in a row; this version stays as it is. */
+  /** Starts a batch for applying several commands. This version stays unchanged. */
   public KeySpaceBatch batch() {
     return new KeySpaceBatch(this);
   }
 
   /**
-   * @param stampOfEntry the time by which the command expires nodes and gives them deadlines
+   * Applies one command. This version stays unchanged.
+   *
+   * @param stampOfEntry the log entry's time, from which deadlines are computed and nodes expire
    */
   public Result apply(Command command, Stamp stampOfEntry) {
     KeySpaceBatch batch = batch();
@@ -171,12 +176,13 @@ public final class KeySpace {
   }
 
   /**
-   * Reads one key; a directory lists in byte order of the names.
+   * Reads one v2 key. A directory lists its children in byte order of their names.
    *
-   * @param recursive show the whole subtree of a directory, not only its children
-   * @param hidden list what begins with an underscore, too; a direct read finds it always
-   * @param clusterTime now, for what is left of TTLs; that of the tree counts if it is later.
-   *     Deadlines are shown with the tree's wall offset, as by the write that set them.
+   * @param recursive whether to list the whole subtree of a directory, not only its children
+   * @param hidden whether to also list names that begin with an underscore; a direct read always
+   *     finds them
+   * @param clusterTime the current time, for the remaining TTLs; the tree's time is used if it is
+   *     later. Expirations are shown with the tree's wall offset, as by the write that set them.
    */
   public Lookup get(KeyPath key, boolean recursive, boolean hidden, long clusterTime) {
     Stamp now = new Stamp(Math.max(clusterTime, stamp.clusterTime()), stamp.wallOffset());
@@ -209,7 +215,7 @@ public final class KeySpace {
         : outcome;
   }
 
-  /** Of all keys with their values and revisions as v3 shows them; equal for equal ones. */
+  /** Returns a CRC32C of all v3 keys with their values and revisions. */
   public int keysHash() {
     CRC32C hash = new CRC32C();
     ByteBuffer numbers = ByteBuffer.allocate(4 * Long.BYTES);
@@ -225,7 +231,7 @@ public final class KeySpace {
     return (int) hash.getValue();
   }
 
-  /** The store index: one for each change that ever took effect, of keys or of the cluster. */
+  /** Returns the store index, which rises by one for each change of a key or of the cluster. */
   public long index() {
     return index;
   }
@@ -243,22 +249,23 @@ public final class KeySpace {
     return stamp;
   }
 
-  /** Counters of writes; those of reads are kept elsewhere. */
+  /** Returns the counters of writes. Reads are counted outside the key space. */
   public StoreStats stats() {
     return stats;
   }
 
   /**
-   * What keys, values, TTLs and leases take of the heap, within a few percent; known without
-   * counting. The history has its own limit and is not in here.
+   * Returns the heap size of keys, values, TTLs and leases, accurate to a few percent, in constant
+   * time. The histories have their own limit and are not included.
    */
   public long treeBytes() {
     return root.heapBytes() + leases.heapBytes();
   }
 
   /**
-   * What {@code key} and all below it take of the heap, as in {@link #treeBytes}; 0 if there is
-   * none. Known without counting: it tells whether a read could take long.
+   * Returns the heap size of {@code key} and its subtree, as in {@link #treeBytes}; 0 if it does
+   * not exist. The subtree is not visited, so this is a cheap test of whether a read could take
+   * long.
    */
   public long treeBytes(KeyPath key) {
     Node node = root.descendantOrNull(key.names());
@@ -266,11 +273,11 @@ public final class KeySpace {
   }
 
   /**
-   * What a listing of {@code key} takes of the heap until it is written, estimated by looking at
-   * each node; 0 if it is no directory. Long values and paths take little: it shares them.
+   * Estimates the heap that a listing of {@code key} takes until it is written, by visiting each
+   * node; 0 if the key is not a directory. Long values and paths are shared and so count little.
    *
    * @param recursive as in {@link #get}
-   * @param hidden as there
+   * @param hidden as in {@link #get}
    */
   public long listedBytes(KeyPath key, boolean recursive, boolean hidden) {
     return root.descendantOrNull(key.names()) instanceof Directory directory
@@ -279,39 +286,39 @@ public final class KeySpace {
   }
 
   /**
-   * By how much {@code command} would make {@link #treeBytes} larger, at most and but for a few
-   * bytes of indexes; never negative.
+   * Returns by how much {@code command} would increase {@link #treeBytes}; never negative. It is an
+   * upper bound, except for a few bytes of indexes.
    */
   public long growth(Command command) {
     return new Growth(this).of(command);
   }
 
-  /** The lease of this id. */
   public Optional<Lease> lease(long id) {
     return Optional.ofNullable(leases.findOrNull(id));
   }
 
-  /** All of them, by id; keys know theirs. */
+  /** Returns all leases, ordered by id. */
   public Iterable<Lease> allLeases() {
     return leases;
   }
 
-  /** For watches that start in the past. */
+  /** Returns the v2 event history, for watches that start in the past. */
   public EventHistory history() {
     return history;
   }
 
-  /** For watches and reads of v3. */
+  /** Returns the v3 change history, for watches and for reads at older revisions. */
   public ChangeHistory changes() {
     return changes;
   }
 
   /**
-   * The keys of v3 as they were at older revisions, for {@link #read} alone: all else is as now. It
-   * takes the longer, the more has changed since the oldest one; each shares with the next what is
-   * the same in both. Empty if the history does not reach back so far.
+   * Reconstructs the v3 keys at older revisions. The returned trees are only for {@link #read}:
+   * everything but their keys is current. The time taken grows with the changes since the oldest
+   * revision, and the trees share their unchanged parts. Returns empty if the history does not
+   * reach back that far.
    *
-   * @param revisions none above {@link #index}
+   * @param revisions the revisions to reconstruct, none of them above {@link #index}
    */
   public Optional<Map<Long, KeySpace>> at(NavigableSet<Long> revisions) {
     require(revisions.last() <= index, "revision %d is not there yet", revisions.last());
@@ -331,17 +338,17 @@ public final class KeySpace {
     return Optional.of(trees);
   }
 
-  /** The same of one. */
+  /** Like {@link #at(NavigableSet)}, for a single revision. */
   public Optional<KeySpace> at(long revision) {
     return at(new TreeSet<>(List.of(revision))).map(trees -> trees.get(revision));
   }
 
-  /** Whether the keys of an older revision can be told. */
+  /** Whether the keys at {@code revision} can still be read. */
   public boolean knows(long revision) {
     return revision == revision() || changes.reaches(revision);
   }
 
-  /** The same with the keys of a tree that was made {@linkplain #at of an older revision}. */
+  /** Returns this key space with the keys of a tree {@linkplain #at of an older revision}. */
   public KeySpace withKeysOf(KeySpace old) {
     return withKeys(old.root);
   }
@@ -351,9 +358,9 @@ public final class KeySpace {
   }
 
   /**
-   * Whether the leader has to propose a {@link Command.Sync}: because a TTL has run out, or because
-   * there are some and nothing has told for a while how late it is. Whoever leads next, or starts
-   * again, knows only what the log tells, and lets keys live longer by the rest.
+   * Whether the leader has to propose a {@link Command.Sync}: either a TTL has run out, or there
+   * are TTLs and no entry has recorded the cluster time for a while. A new or restarted leader
+   * knows only the time in the log, so any unrecorded time prolongs the life of keys.
    */
   public boolean wantsSync(long clusterTime) {
     boolean endsLeases = commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION;
@@ -368,7 +375,7 @@ public final class KeySpace {
     return earliest == Deadline.NEVER ? OptionalLong.empty() : OptionalLong.of(earliest);
   }
 
-  /** Gives the deadlines of leases. */
+  /** Returns the clock from which the deadlines of leases are computed. */
   public LeaseClock leaseClock() {
     return leases.clock();
   }
@@ -379,12 +386,12 @@ public final class KeySpace {
     return earliest == Deadline.NEVER ? OptionalLong.empty() : OptionalLong.of(earliest);
   }
 
-  /** The configuration as applied. */
+  /** Returns the applied Raft configuration. */
   public Membership membership() {
     return cluster.membership();
   }
 
-  /** What {@code /v2/members} shows, by id. */
+  /** Returns the members as {@code /v2/members} shows them, ordered by id. */
   public List<ClusterMember> members() {
     return cluster.members();
   }
@@ -419,12 +426,15 @@ public final class KeySpace {
         + "; start, upgrade or remove these members";
   }
 
-  /** Users, roles, and whether they count; no key shows them. */
+  /** Returns the users, the roles and whether auth is enabled. They are not stored as keys. */
   public AuthState auth() {
     return auth;
   }
 
-  /** Whether {@code caller} may have a command of v3 carried out; reads are an operation, too. */
+  /**
+   * Whether {@code caller} may execute a v3 command. To check a read, wrap it in a {@link
+   * Command.Operate}.
+   */
   public boolean allows(Caller caller, Command command) {
     return rights().allow(new Command.Asked(caller, false, false, command));
   }
@@ -439,18 +449,18 @@ public final class KeySpace {
     return new Rights(auth, leases, Rights.STRICT_VERSION);
   }
 
-  /** All nodes but the root, depth first, children by name, for a snapshot. */
+  /** Returns all nodes but the root for a snapshot, depth first, with children ordered by name. */
   public Iterator<StoredNode> storedNodes() {
     return new StoredNodes(root);
   }
 
-  /** Everything but nodes, events, users and roles, for a snapshot. */
+  /** Returns the snapshot header: index, time, history size, statistics and cluster state. */
   public StoredHeader storedHeader() {
     return new StoredHeader(
         index, stamp, history.limits().eventsMax(), history.size(), stats, cluster);
   }
 
-  /** True if both hold the same nodes, events, counters and all else, however they came about. */
+  /** True if both hold the same replicated state, regardless of how it was reached. */
   @Override
   public boolean equals(Object other) {
     if (this == other) {

@@ -13,20 +13,21 @@ import io.conclave.raft.core.Stamp;
 import java.util.List;
 
 /**
- * Several commands on their way from one {@link KeySpace} to the next. What the batch itself made
- * it changes in place, so a batch of many costs less than as many single ones; the key space it
- * came from is never touched. Used by one thread, until {@link #seal}.
+ * Applies several commands to a {@link KeySpace} and produces the next version. Structures that the
+ * batch itself created are changed in place, so a batch costs less than applying its commands one
+ * by one. The original key space is never modified. A batch is used by one thread, until {@link
+ * #seal}.
  */
 public final class KeySpaceBatch {
-  /** Of commands, which brought {@link Command.Asked}. */
+  /** The command version that introduced {@link Command.Asked}. */
   public static final int ASKED_VERSION = 3;
 
-  /** The same, which brought {@link Command.Operate} and the {@link Revisions} of keys. */
+  /** The command version that introduced {@link Command.Operate} and keys' {@link Revisions}. */
   public static final int OPERATE_VERSION = 4;
 
   /**
-   * The same, which brought leases, {@link Command.Compact}, and the {@link ChangeHistory} that all
-   * keep from then on.
+   * The command version that introduced leases and {@link Command.Compact}. From it on, all members
+   * record the {@link ChangeHistory}.
    */
   public static final int LEASE_VERSION = 5;
 
@@ -56,11 +57,12 @@ public final class KeySpaceBatch {
   }
 
   /**
-   * What one command did.
+   * The result of applying one command.
    *
-   * @param events what watchers are told, in order; many for a {@link Command.Sync}, none for a
-   *     refusal, a refresh or an internal change
-   * @param omitsEvents keys were deleted in bulk, without events: all v1 and v2 watches must end
+   * @param events the events to send to watchers, in order; many for a {@link Command.Sync}, none
+   *     for a refusal, a refresh or an internal change
+   * @param omitsEvents whether keys were deleted in bulk, without events; then all v1 and v2
+   *     watches must end
    */
   public record Applied(Outcome outcome, List<LiveEvent> events, boolean omitsEvents) {
     public Applied {
@@ -71,7 +73,7 @@ public final class KeySpaceBatch {
       this(outcome, events, false);
     }
 
-    /** What it keeps from being freed, at most: others may hold the same values. */
+    /** Returns an upper bound of the heap that this result retains; its values may be shared. */
     public long bytes() {
       return switch (outcome) {
         case Outcome.Changed(KeyEvent event) -> HistoryLimits.bytesOf(event);
@@ -99,8 +101,9 @@ public final class KeySpaceBatch {
   }
 
   /**
-   * A command of a client that does not tell whom it is from was proposed when there were no users
-   * yet, or before all members could read {@link Command.Asked}.
+   * Whether a command without a caller may be applied. A client's command has no caller if it was
+   * proposed before auth was enabled, or before all members could read {@link Command.Asked}. Once
+   * both are the case, it gets the permissions of a guest.
    */
   private boolean isForAnybody(Command command) {
     return !auth.isEnabled()
@@ -177,7 +180,7 @@ public final class KeySpaceBatch {
     return writes.index();
   }
 
-  /** The key space after all that was applied; the batch must not be used afterwards. */
+  /** Ends the batch and returns the resulting key space. The batch must not be used afterwards. */
   public KeySpace seal() {
     require(!sealed, "batch is sealed");
     sealed = true;
@@ -196,7 +199,7 @@ public final class KeySpaceBatch {
     return new Applied(outcome, writes.events(), writes.omitsEvents());
   }
 
-  /** Without effect if the member was removed meanwhile. */
+  /** Stores a member's attributes, unless the member has been removed meanwhile. */
   private Outcome publish(Command.Publish publish) {
     if (cluster.membership().member(publish.member()).isPresent()) {
       cluster =

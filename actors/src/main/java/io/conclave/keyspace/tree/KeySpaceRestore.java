@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Builds a {@link KeySpace} from what {@link KeySpace#storedNodes} and its history told, in the
- * same order; what can't be right throws {@link IllegalStateException}. The limit on the bytes of
- * the history is not stored with it: whoever goes on with the key space sets it again.
+ * Rebuilds a {@link KeySpace} from the parts of a snapshot, which must be passed in the order in
+ * which {@link KeySpace#storedNodes} and the histories produced them. Inconsistent input throws
+ * {@link IllegalStateException}. The byte limit of the history is not stored in a snapshot, so the
+ * caller must set it again with {@link KeySpace#withHistory}.
  */
 public final class KeySpaceRestore implements StoredChanges {
   private final StoredHeader header;
@@ -19,7 +20,7 @@ public final class KeySpaceRestore implements StoredChanges {
   private EventHistory history;
   private Optional<ChangeHistory> changes = Optional.empty();
 
-  /** What v2 has removed at once, while its nodes come. */
+  /** The subtree of a bulk removal in the change history, while its nodes are being read. */
   private Optional<TreeRestore> removed = Optional.empty();
 
   private final List<RevisionChanges.Part> parts = new ArrayList<>();
@@ -33,15 +34,15 @@ public final class KeySpaceRestore implements StoredChanges {
             header.index() - header.historySize(), HistoryLimits.ofEvents(header.historyMax()));
   }
 
-  /** Users and roles; not called if there never were any. */
+  /** Sets the users and roles. It is not called if there never were any. */
   public void auth(AuthState stored) {
     auth = stored;
   }
 
   /**
-   * Before all nodes; not called if there are none.
+   * Adds a lease. All leases come before the nodes.
    *
-   * @param deadline milliseconds of cluster time
+   * @param deadline the lease's deadline, in milliseconds of cluster time
    */
   public void lease(long id, long seconds, long deadline) {
     leases = leases.with(Lease.of(id, seconds, deadline), this);
@@ -54,18 +55,18 @@ public final class KeySpaceRestore implements StoredChanges {
     leases = leases.with(lease.scheduled(pausedBefore, checkAt), this);
   }
 
-  /** Not called for {@link LeaseClock#ZERO}. */
+  /** Sets the lease clock. It is not called for {@link LeaseClock#ZERO}. */
   public void leaseClock(LeaseClock clock) {
     leases = leases.with(clock);
   }
 
-  /** The next node, depth first: of the tree, or of what was {@linkplain #removed removed}. */
+  /** Adds the next node, depth first, to the tree or to an open {@linkplain #removed removal}. */
   @Override
   public void node(StoredNode stored) {
     removed.orElse(nodes).node(stored);
   }
 
-  /** The next event, oldest first; empty for one that concerns nobody. */
+  /** Adds the next v2 event, oldest first; empty for a silent one, which no watcher sees. */
   public void event(Optional<KeyEvent> event) {
     history = history.append(event.orElse(null));
   }
@@ -97,7 +98,7 @@ public final class KeySpaceRestore implements StoredChanges {
     parts.clear();
   }
 
-  /** Call once, after all nodes and events. */
+  /** Returns the key space. Call it once, after all nodes and events. */
   public KeySpace finish() {
     require(history.newestIndex() == header.index(), "events end at %d", history.newestIndex());
     Directory root = nodes.finish();

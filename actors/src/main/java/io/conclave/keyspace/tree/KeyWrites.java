@@ -12,14 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What each command does to the keys, with the order of checks of spec v2-keys §5, and what each
- * refusal counts as (spec v2-cluster §8). Belongs to one {@link KeySpaceBatch}.
+ * Applies the writes of one {@link KeySpaceBatch} to keys and leases, and updates the store index,
+ * both histories and the statistics. v2 commands are checked in the order of spec v2-keys §5, and
+ * their refusals are counted as in spec v2-cluster §8.
  */
 final class KeyWrites {
   private final TreeEdit tree;
   private final Object leasesOwner = new Object();
 
-  /** As {@link StoreStats} has them. */
+  /** The write counters, indexed by the ordinal of {@link StoreStats.Counter}. */
   private final long[] counts;
 
   private Leases leases;
@@ -27,7 +28,7 @@ final class KeyWrites {
   private ChangeHistory changes;
   private long index;
 
-  /** Of the command that is being applied. */
+  /** The stamp of the command that is being applied. */
   private Stamp now;
 
   private boolean keepsRevisions;
@@ -36,7 +37,7 @@ final class KeyWrites {
 
   private List<LiveEvent> events = List.of();
 
-  /** Of v3 at {@link #revision}, as far as they were made. */
+  /** The v3 changes made so far at {@link #revision}, which are not in the history yet. */
   private List<RevisionChanges.Part> changed = new ArrayList<>();
 
   private long revision;
@@ -62,7 +63,10 @@ final class KeyWrites {
   }
 
   /**
-   * @param version of what all members can do: what they keep has to be the same everywhere
+   * Prepares for applying the next entry.
+   *
+   * @param version the cluster's command version, which decides what is recorded, because that must
+   *     be the same on all members
    */
   void begin(Stamp stampOfEntry, int version) {
     now = stampOfEntry;
@@ -110,7 +114,7 @@ final class KeyWrites {
     return leases;
   }
 
-  /** What watchers are told of the command since {@link #begin}. */
+  /** Returns the v2 events that the current command has produced since {@link #begin}. */
   List<LiveEvent> events() {
     return events;
   }
@@ -125,7 +129,9 @@ final class KeyWrites {
         index, stamp, tree.root(), leases, history, known, StoreStats.of(counts), cluster, auth);
   }
 
-  /** All that one revision changes is remembered together, whatever indexes it takes. */
+  /**
+   * Records a v3 change. The changes of one revision are grouped, even if they take many indexes.
+   */
   private void change(long at, RevisionChanges.Part part) {
     if (keepsChanges) {
       if (at != revision) {
@@ -221,7 +227,7 @@ final class KeyWrites {
     return changed(Counter.UPDATE_SUCCESS, Action.UPDATE, key, node, before, update.refresh());
   }
 
-  /** Only the TTL changes; the answer shows the new index, later gets the old one. */
+  /** Changes only the TTL. The response shows the new index, but later reads show the old one. */
   private Outcome updateDirectory(Command.Update update, Directory before) {
     Directory after = before.withDeadline(Deadline.ofKeptNode(update.ttl(), now));
     KeyPath key = update.key();
@@ -305,7 +311,9 @@ final class KeyWrites {
   }
 
   /**
-   * @param asFirstRelease by the order and the limit of its members
+   * Removes the nodes whose deadlines have passed, for a {@link Command.Sync}.
+   *
+   * @param asFirstRelease whether to use the first release's order, and like it no byte limit
    */
   Outcome expireDue(boolean asFirstRelease) {
     long bytesMax = asFirstRelease ? Long.MAX_VALUE : KeySpace.EXPIRE_BYTES_MAX;
@@ -396,9 +404,9 @@ final class KeyWrites {
   }
 
   /**
-   * As v3 puts. For v2 it is a set, if it can see the key.
+   * Executes a v3 put. If v2 can see the key, it gets a set event.
    *
-   * @param lease 0 for none
+   * @param lease the id of the lease to attach, or 0 for none
    * @param madeAt the revision of the transaction
    */
   void put(Bytes key, Bytes value, long lease, long madeAt) {
@@ -429,7 +437,7 @@ final class KeyWrites {
     }
   }
 
-  /** As v3 deletes a key, which exists. */
+  /** Executes a v3 delete of one key, which must exist, at revision {@code at}. */
   void remove(Bytes key, long at) {
     removeKey(key, Counter.DELETE_SUCCESS, Action.DELETE, at);
   }
@@ -472,7 +480,7 @@ final class KeyWrites {
     }
   }
 
-  /** Takes what is replaced or removed from its leases, with all below. */
+  /** Detaches a replaced or removed node, and all keys below it, from their leases. */
   private void detach(Bytes key, Node beforeOrNull) {
     if (beforeOrNull != null && beforeOrNull.hasLease()) {
       leases = leases.withoutKeys(key, beforeOrNull, leasesOwner);
@@ -494,7 +502,9 @@ final class KeyWrites {
   }
 
   /**
-   * @param createdIndex if they are not kept
+   * Returns the v3 revisions of a file that a v2 command is about to write.
+   *
+   * @param createdIndex the create revision to use while the cluster does not store revisions yet
    */
   private Revisions revisions(Node beforeOrNull, long createdIndex) {
     return !keepsRevisions
@@ -573,7 +583,7 @@ final class KeyWrites {
     return new Outcome.Changed(event);
   }
 
-  /** A change of what is no key: it takes an index and a place in the history. */
+  /** Records a change that affects no key. It takes an index and a silent slot in the history. */
   void internalChange(Counter counter) {
     count(counter);
     index++;

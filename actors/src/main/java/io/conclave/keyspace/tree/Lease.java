@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What keeps keys of v3 alive: they go together when it ends. An immutable value. */
+/**
+ * An immutable v3 lease: a TTL and the keys attached to it, which are deleted together when the
+ * lease expires or is revoked.
+ */
 public final class Lease {
   /**
    * A lease whose key names take more heap than this, some 40,000 keys, is large: its keys are
@@ -38,12 +41,14 @@ public final class Lease {
     this.keyBytes = keyBytes;
   }
 
-  /** One without keys, which begins where it is {@link #renewed}. */
+  /** Returns a lease without keys. Its TTL starts when it is {@link #renewed}. */
   static Lease of(long id, long seconds) {
     return of(id, seconds, 0);
   }
 
-  /** One without keys that expires at {@code deadline}, and has not been paused or extended. */
+  /**
+   * Returns a lease without keys that expires at {@code deadline} and was not paused or extended.
+   */
   static Lease of(long id, long seconds, long deadline) {
     return new Lease(
         id,
@@ -55,12 +60,12 @@ public final class Lease {
         0);
   }
 
-  /** Not 0, which means none. */
+  /** Returns the id, which is never 0, because 0 means "no lease". */
   public long id() {
     return id;
   }
 
-  /** For how long it was granted, and is with each renewal. */
+  /** Returns the granted TTL in seconds. Each renewal restarts it. */
   public long seconds() {
     return seconds;
   }
@@ -88,7 +93,7 @@ public final class Lease {
     return checkAt;
   }
 
-  /** In the order of their bytes. */
+  /** Returns the attached keys in byte order. */
   public List<Bytes> keys() {
     List<Bytes> all = new ArrayList<>();
     keys.forEach(key -> all.add(Bytes.adopt(key)));
@@ -114,7 +119,7 @@ public final class Lease {
                 Bytes.adopt(keys.last()).concat(Bytes.adopt(new byte[1]))));
   }
 
-  /** True if both are granted and end alike; the tree tells which keys they have. */
+  /** True if both have the same id, TTL and timing. Keys are compared as part of the tree. */
   @Override
   public boolean equals(Object other) {
     return other instanceof Lease that
@@ -148,7 +153,7 @@ public final class Lease {
     return new Lease(id, seconds, renewedAt, paused, nextCheck, keys, keyBytes);
   }
 
-  /** With a key that it does not have. */
+  /** Returns this lease with {@code key}, which must not be attached yet. */
   Lease with(Bytes key, Object owner) {
     byte[] name = key.unsafeArray();
     long bytes = keyBytes + HeapBytes.ofLeasedKey(name.length);
@@ -156,7 +161,7 @@ public final class Lease {
         id, seconds, renewedAt, pausedBefore, checkAt, keys.with(name, name, owner), bytes);
   }
 
-  /** Without a key that it has. */
+  /** Returns this lease without {@code key}, which must be attached. */
   Lease without(Bytes key, Object owner) {
     byte[] name = key.unsafeArray();
     long bytes = keyBytes - HeapBytes.ofLeasedKey(name.length);

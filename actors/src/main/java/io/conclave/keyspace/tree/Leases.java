@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * All leases, by their ids and by when they end. Persistent, like the tree beside which they are:
- * there each key knows its lease, here each lease its keys.
+ * A persistent collection of all leases, indexed by id and by the time of their next expiry check.
+ * It complements the tree: there each key stores its lease id, and here each lease stores its keys.
  */
 final class Leases implements Iterable<Lease> {
   private static final OrderedMap.Naming<Lease> BY_ID =
@@ -54,7 +54,7 @@ final class Leases implements Iterable<Lease> {
     return byId.findOrNull(name(id));
   }
 
-  /** By id. */
+  /** Iterates over the leases in order of their ids. */
   @Override
   public Iterator<Lease> iterator() {
     return byId.iterator();
@@ -81,7 +81,7 @@ final class Leases implements Iterable<Lease> {
     return expiry.earliest() <= clusterTime ? findOrNull(id(expiry.firstName())) : null;
   }
 
-  /** Adds {@code lease}, or puts it in the place of the one with its id. */
+  /** Adds {@code lease}, or replaces the lease with the same id. */
   Leases with(Lease lease, Object owner) {
     byte[] name = name(lease.id());
     Lease before = byId.findOrNull(name);
@@ -106,14 +106,14 @@ final class Leases implements Iterable<Lease> {
             - (beforeOrNull == null ? 0 : beforeOrNull.heapBytes()));
   }
 
-  /** With {@code key}, which the tree holds with a lease, and which is not known here yet. */
+  /** Attaches {@code key}, which must not be attached yet, to an existing lease. */
   Leases withKey(Bytes key, long lease, Object owner) {
     Lease before = findOrNull(lease);
     require(before != null, "a key without its lease");
     return with(before.with(key, owner), owner);
   }
 
-  /** Without the keys of {@code node} and all below it, which the tree holds at {@code key}. */
+  /** Detaches all keys at or below {@code node}, whose path in the tree is {@code key}. */
   Leases withoutKeys(Bytes key, Node node, Object owner) {
     List<byte[]> names = new ArrayList<>();
     FlatKey.names(key).forEachRemaining(names::add);
@@ -130,12 +130,12 @@ final class Leases implements Iterable<Lease> {
     return left[0];
   }
 
-  /** Without all keys of {@code root}, which the tree no longer holds. */
+  /** Detaches all keys of {@code root}, a tree of deleted keys. */
   Leases withoutKeys(Directory root, Object owner) {
     return withoutKeys(root, new ArrayList<>(), owner);
   }
 
-  /** With all keys of {@code root}; none is known here yet. */
+  /** Attaches all keys of {@code root} to their leases. None of them may be attached yet. */
   Leases withKeys(Directory root) {
     Object owner = new Object();
     Leases[] all = {this};
@@ -143,7 +143,7 @@ final class Leases implements Iterable<Lease> {
     return all[0];
   }
 
-  /** True if both hold the same leases; their keys are told by the tree. */
+  /** True if both hold the same leases and clock. Keys are compared as part of the tree. */
   @Override
   public boolean equals(Object other) {
     if (!(other instanceof Leases that)
@@ -167,7 +167,9 @@ final class Leases implements Iterable<Lease> {
   }
 
   /**
-   * @param names on the way to {@code node}
+   * Passes each leased key at or below {@code node} to {@code told}, with its lease id.
+   *
+   * @param names the names on the path from the root to {@code node}
    */
   private static void forEachKey(Node node, List<byte[]> names, BiConsumer<Bytes, Long> told) {
     if (!node.hasLease()) {

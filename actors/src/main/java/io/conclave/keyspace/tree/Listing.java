@@ -7,7 +7,10 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 
-/** Shows a directory with its visible children, to any depth without recursion. */
+/**
+ * Builds the v2 view of a directory with its visible children. It uses an explicit stack, so any
+ * depth is safe.
+ */
 final class Listing {
   private final boolean hidden;
   private final Stamp now;
@@ -29,8 +32,8 @@ final class Listing {
   }
 
   /**
-   * @param recursive the whole subtree; otherwise directories inside are shown without children
-   * @param hidden children count as visible, too
+   * @param recursive whether to list the whole subtree; otherwise subdirectories have no children
+   * @param hidden whether to also list names that begin with an underscore
    */
   static NodeView of(
       Directory directory,
@@ -42,7 +45,7 @@ final class Listing {
     return new Listing(hidden, now, leases).show(new Level(directory, path), recursive);
   }
 
-  /** What {@link #of} takes of the heap, estimated; values that are shared take nothing. */
+  /** Estimates the heap size of the result of {@link #of}, not counting shared values. */
   static long bytes(Directory directory, boolean recursive, boolean hidden) {
     long bytes = 0;
     Deque<Iterator<Node>> open = new ArrayDeque<>();

@@ -1,9 +1,9 @@
 package io.conclave.keyspace.tree;
 
 /**
- * An event at the moment it happens, together with what it took away, so that watchers below a
- * removed directory can be told exactly if their key was there. Meant to be short-lived: it holds
- * the removed subtree.
+ * A v2 event together with the subtree that it removed, if any. With the subtree, a watcher below a
+ * removed directory is notified only if its key existed. Instances should be short-lived, because
+ * they retain that subtree.
  */
 public final class LiveEvent {
   private final KeyEvent event;
@@ -20,12 +20,15 @@ public final class LiveEvent {
     this.past = past;
   }
 
-  /** An event of the history; what it took away is gone, so everything below it may have been. */
+  /**
+   * Wraps an event from the history. Its removed subtree is no longer known, so every key below a
+   * removed directory is assumed to have existed.
+   */
   static LiveEvent ofPast(KeyEvent event) {
     return new LiveEvent(event, null, true);
   }
 
-  /** The same without what it took away, as the history remembers it. */
+  /** Returns this event without the removed subtree, as the history stores it. */
   public LiveEvent asPast() {
     return ofPast(event);
   }
@@ -34,19 +37,19 @@ public final class LiveEvent {
     return event;
   }
 
-  /** What it keeps from being freed, at most: others may hold the same values. */
+  /** Returns an upper bound of the heap that this event retains; its values may be shared. */
   public long bytes() {
     return HistoryLimits.bytesOf(event) + (removedOrNull == null ? 0 : removedOrNull.heapBytes());
   }
 
   /**
-   * True if a watcher on {@code watched} is told of this event, once (the table of spec v2-keys
-   * §13): of those of the watched key itself, of those below it if the watch is recursive and no
-   * component on the way is hidden, or the watch asks for hidden ones, too, and of the removal of a
-   * directory above it. Refreshes concern nobody.
+   * Whether a watcher on {@code watched} receives this event (the table of spec v2-keys §13). It
+   * receives events of the watched key itself, and the removal of a directory above it. A recursive
+   * watcher also receives events below the key, unless a component in between is hidden and {@code
+   * hidden} is false. No watcher receives refreshes.
    *
-   * <p>Live events and the history differ in one point only: a live removal above the watched key
-   * counts if that key existed, in the history it always counts, because the tree of that moment is
+   * <p>Live events and the history differ in one point only. A live removal above the watched key
+   * counts if that key existed. In the history it always counts, because the tree of that moment is
    * gone (divergence 4).
    */
   public boolean concerns(KeyPath watched, boolean recursive, boolean hidden) {
@@ -59,8 +62,8 @@ public final class LiveEvent {
   }
 
   /**
-   * True if {@code path} is or lies below the node that this event removed, and existed, or may
-   * have existed if that can't be known any more.
+   * Whether {@code path} existed at or below the node that this event removed. For an event from
+   * the history, whether it may have existed.
    */
   private boolean tookAway(KeyPath path) {
     if (past) {

@@ -1,12 +1,14 @@
 package io.conclave.keyspace.tree;
 
-/** The answer to a read of one key. */
+/** The result of a v2 read of one key. */
 public sealed interface Lookup {
   /**
-   * @param event its action is {@link KeyEvent.Action#GET}, its index the store's
+   * The key exists.
+   *
+   * @param event an event with the action {@link KeyEvent.Action#GET} and the current store index
    */
   record Found(KeyEvent event) implements Lookup {}
 
-  /** Error 100 or 104. */
+  /** The key does not exist (error 100), or a file is on its path (error 104). */
   record Refused(V2Error error) implements Lookup {}
 }

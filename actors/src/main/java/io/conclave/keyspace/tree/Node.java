@@ -6,13 +6,13 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * A file or a directory of one version of the tree; immutable, and knows its name only. What a
- * directory keeps for it is its {@link #entry}.
+ * An immutable file or directory in one version of the tree. A node stores only its own name, not
+ * its path.
  */
 abstract sealed class Node permits FileNode, Directory {
   private static final byte HIDDEN = '_';
 
-  /** What its directory keeps, see {@link Directory}. */
+  /** Returns the object that the parent {@link Directory} stores for this node. */
   abstract Object entry();
 
   /** The last component of the path; empty for the root. */
@@ -20,26 +20,29 @@ abstract sealed class Node permits FileNode, Directory {
 
   abstract boolean isDirectory();
 
-  /** Empty for a directory. */
+  /** Returns the value of a file; empty for a directory. */
   abstract Bytes value();
 
-  /** The key of v3 at this place, or null if there are only others below it. */
+  /** Returns the v3 key at this path: the file itself, or a directory's own key if it has one. */
   abstract FileNode fileOrNull();
 
-  /** Whether this or a key below has one; of a directory it may be that they only had. */
+  /**
+   * Whether this key or one below it has a lease. For a directory it may stay true after the last
+   * such key is gone.
+   */
   abstract boolean hasLease();
 
   abstract long createdIndex();
 
   abstract long modifiedIndex();
 
-  /** Milliseconds of cluster time, or {@link Deadline#NEVER}. */
+  /** Returns when the node expires, in milliseconds of cluster time, or {@link Deadline#NEVER}. */
   abstract long deadline();
 
-  /** That of this node or of one below it, whichever comes first. */
+  /** Returns the earliest deadline of this node and its descendants. */
   abstract long earliestDeadline();
 
-  /** Estimated, with all below it. */
+  /** Returns the estimated heap size of this node and its descendants. */
   abstract long heapBytes();
 
   abstract int nameLength();
@@ -52,9 +55,9 @@ abstract sealed class Node permits FileNode, Directory {
   }
 
   /**
-   * Whether v2 shows it in the listing of its parent.
+   * Whether v2 shows this node in the listing of its parent.
    *
-   * @param hidden also what begins with an underscore
+   * @param hidden whether names that begin with an underscore are listed
    */
   final boolean isListed(boolean hidden) {
     return switch (firstByte()) {
@@ -65,9 +68,9 @@ abstract sealed class Node permits FileNode, Directory {
   }
 
   /**
-   * The node at the end of a path, or null if there is none.
+   * Returns the node at the end of a path, or null if there is none.
    *
-   * @param names that lead there from this one
+   * @param names the components of the path, relative to this node
    */
   final Node descendantOrNull(Iterator<byte[]> names) {
     Node at = this;
@@ -77,7 +80,10 @@ abstract sealed class Node permits FileNode, Directory {
     return at;
   }
 
-  /** As events and answers of v2 show it, without children. A lease looks like a TTL. */
+  /**
+   * Returns the node as v2 responses and events show it, without children. A lease is shown as a
+   * TTL.
+   */
   final NodeView view(KeyPath key, Stamp now, Leases leases) {
     return view(key, now, leases, List.of());
   }

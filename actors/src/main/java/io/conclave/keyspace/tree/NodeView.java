@@ -4,13 +4,13 @@ import io.conclave.raft.core.Bytes;
 import java.util.List;
 
 /**
- * A node as an answer or an event shows it (spec v2-keys §6). What is absent in the JSON is empty,
- * zero or false here, as told at each part.
+ * A node as a v2 response or event shows it (spec v2-keys §6). Fields that are absent in the JSON
+ * are empty, zero or false here.
  *
- * @param key the full path; the root's is not written
- * @param hasValue {@code value} is written, also when empty
- * @param dir written only if true
- * @param hasExpiration the node has a TTL
+ * @param key the full path; not written for the root
+ * @param hasValue whether {@code value} is written, even if it is empty
+ * @param dir whether the node is a directory; written only if true
+ * @param hasExpiration whether the node has a TTL
  * @param expiration Unix time in milliseconds; meaningless unless {@code hasExpiration}
  * @param ttl remaining whole seconds, rounded up while positive; not written if 0 or without TTL
  * @param nodes visible children of a directory, not written if empty
@@ -32,7 +32,7 @@ public record NodeView(
     nodes = List.copyOf(nodes);
   }
 
-  /** The same as of another index. */
+  /** Returns this view with another modifiedIndex. */
   NodeView modifiedAt(long index) {
     return new NodeView(
         key, hasValue, value, dir, hasExpiration, expiration, ttl, nodes, index, createdIndex);

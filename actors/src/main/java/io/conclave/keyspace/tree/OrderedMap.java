@@ -43,7 +43,7 @@ final class OrderedMap<E> implements Iterable<E> {
 
   private static final Object[] NO_ENTRIES = {null};
 
-  /** Of entries that are nothing but names. */
+  /** The naming for entries that are their own names. */
   static final Naming<byte[]> ITSELF =
       new Naming<>() {
         @Override
@@ -57,7 +57,7 @@ final class OrderedMap<E> implements Iterable<E> {
         }
       };
 
-  /** Where an entry's name is. */
+  /** Extracts and compares the names of entries. */
   interface Naming<E> {
     byte[] name(E entry);
 
@@ -155,7 +155,7 @@ final class OrderedMap<E> implements Iterable<E> {
     return new Walk();
   }
 
-  /** Those whose names are not less than {@code from}. */
+  /** Iterates in order over the entries whose names are not less than {@code from}. */
   Iterator<E> iteratorFrom(byte[] from) {
     return new Walk(from);
   }
@@ -283,7 +283,7 @@ final class OrderedMap<E> implements Iterable<E> {
     return entry(at, at.length - 1);
   }
 
-  /** The position of the entry of that name in a leaf, or minus the one where it belongs. */
+  /** Returns the position of the named entry in a leaf, or the negated insertion position. */
   private int search(Object[] leaf, byte[] name) {
     int low = 1;
     int high = leaf.length - 1;
@@ -314,7 +314,7 @@ final class OrderedMap<E> implements Iterable<E> {
     }
   }
 
-  /** Holds the way from the root to the next leaf. */
+  /** An in-order iterator, which keeps the path from the root to the current leaf. */
   private final class Walk implements Iterator<E> {
     private Object[][] inner = new Object[4][];
     private int[] nextKid = new int[4];

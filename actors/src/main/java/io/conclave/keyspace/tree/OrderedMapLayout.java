@@ -4,11 +4,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The arrays that an {@link OrderedMap} is made of, as told there; nothing here changes one. */
+/**
+ * Helpers for the node arrays of an {@link OrderedMap}, which describes their layout. No method
+ * modifies an array that is passed to it.
+ */
 final class OrderedMapLayout {
   private OrderedMapLayout() {}
 
-  /** Which subtree holds that name, counted from 0: as many separators are not above it. */
+  /**
+   * Returns the 0-based index of the subtree for {@code name}: the number of separators that are
+   * not greater than it.
+   */
   static int childIndex(Object[] inner, byte[] name) {
     int kids = width(inner);
     int low = 0;

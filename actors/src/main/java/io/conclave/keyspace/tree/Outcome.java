@@ -3,27 +3,28 @@ package io.conclave.keyspace.tree;
 import io.conclave.auth.AuthChange;
 import java.util.List;
 
-/** What became of one applied command, told to whoever proposed it. */
+/** The result of one applied command, which is returned to its proposer. */
 public sealed interface Outcome {
-  /** The command took effect and made this event. */
+  /** A v2 write took effect and produced this event. */
   record Changed(KeyEvent event) implements Outcome {}
 
-  /** The store refused; nothing changed but counters. */
+  /** A v2 write was refused; only the statistics changed. */
   record Refused(V2Error error) implements Outcome {}
 
   /**
-   * An internal command (expiry, publication, version, membership) took effect.
+   * A command without a result of its own took effect: an internal one (expiry, publication,
+   * version, membership), or a v3 grant, revocation or compaction.
    *
-   * @param index the store index after it; for a command of v3, the {@link KeySpace#revision}
+   * @param index the store index after it; for a v3 command, the {@link KeySpace#revision}
    */
   record Done(long index) implements Outcome {}
 
   /**
-   * A {@link Command.Operate} was carried out.
+   * A {@link Command.Operate} was executed.
    *
    * @param result may have parts that are still to be {@linkplain KeyResult#resolved resolved}
-   * @param revision of all its changes; the newest one if there are none
-   * @param revisionBefore the newest one before its changes
+   * @param revision the revision of all its changes, or the current revision if it made none
+   * @param revisionBefore the revision before its changes
    */
   record Operated(KeyResult result, long revision, long revisionBefore) implements Outcome {
     public Operated withResult(KeyResult changed) {
@@ -32,9 +33,9 @@ public sealed interface Outcome {
   }
 
   /**
-   * What became of a {@link Command.KeepAlive}.
+   * The result of a {@link Command.KeepAlive}.
    *
-   * @param seconds for how long each lease was renewed; 0 if there is none
+   * @param seconds the TTL of each renewed lease, in the command's order; 0 if it does not exist
    * @param index the {@link KeySpace#revision}
    */
   record Renewed(List<Long> seconds, long index) implements Outcome {
@@ -43,29 +44,29 @@ public sealed interface Outcome {
     }
   }
 
-  /** Why a command of v3 was not carried out; nothing changed. */
+  /** The reason why a v3 command was rejected; nothing changed. */
   enum Unfit implements Outcome {
-    /** A put wants to keep a value that there is not. */
+    /** A put should keep the value or lease of a key that does not exist. */
     KEY_NOT_FOUND,
 
-    /** Its comparisons visit too many keys; before command version 6, any of its parts. */
+    /** The comparisons visit too many keys. Before command version 6, all parts count. */
     TOO_LARGE,
 
     LEASE_NOT_FOUND,
     LEASE_EXISTS,
 
-    /** The lease has as many keys as it may have before command version 6. */
+    /** The lease has reached the limit on its keys that applies before command version 6. */
     LEASE_FULL,
 
-    /** It has been compacted to there, or further. */
+    /** The history is already compacted to the requested revision or beyond. */
     COMPACTED,
 
     FUTURE_REVISION
   }
 
-  /** Whoever asked for it may not do that now; nothing changed. */
+  /** The caller lacked permission when the command was applied; nothing changed. */
   record Forbidden() implements Outcome {}
 
-  /** What became of a {@link Command.ChangeAuth}. */
+  /** The result of a {@link Command.ChangeAuth}. */
   record AuthChanged(AuthChange.Result result) implements Outcome {}
 }

@@ -11,14 +11,14 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
- * What an operation reads at older revisions. The log knows nothing of it: to make an old tree can
- * take long, and not every member may remember the same. So whoever was asked reads it himself, and
- * puts it into the result.
+ * Handles the ranges of a v3 operation that read at older revisions. These reads never enter the
+ * log, because reconstructing an old tree can take long and members may not have the same history.
+ * Instead, the member that received the request reads them itself and inserts them into the result.
  */
 public final class PastReads {
   private PastReads() {}
 
-  /** At which it reads, in either branch of a transaction. */
+  /** Returns the older revisions that an operation reads, in either branch of a transaction. */
   public static NavigableSet<Long> revisions(KeyOperation operation) {
     NavigableSet<Long> revisions = new TreeSet<>();
     collect(operation, revisions);
@@ -34,7 +34,7 @@ public final class PastReads {
     }
   }
 
-  /** The same with something small in their place. */
+  /** Returns the operation with each read at an older revision replaced by a cheap placeholder. */
   public static KeyOperation without(KeyOperation operation) {
     return switch (operation) {
       case Range range when range.revision() > 0 -> Range.of(KeyRange.of(range.keys().key()));
@@ -50,8 +50,9 @@ public final class PastReads {
   /**
    * Reads the older revisions of both branches, which may take long.
    *
-   * @param trees of all {@link #revisions}
-   * @return puts them into the result of the operation {@linkplain #without without} them
+   * @param trees the tree for each of the {@link #revisions}
+   * @return a function that inserts these reads into the result of the operation that {@link
+   *     #without} returned
    */
   public static UnaryOperator<KeyResult> read(KeyOperation operation, Map<Long, KeySpace> trees) {
     if (operation instanceof Range range && range.revision() > 0) {

@@ -7,20 +7,21 @@ import java.util.Objects;
 import java.util.function.ToLongFunction;
 
 /**
- * The latest of numbered values, one for each number and none left out. It is always the longest
- * row of newest ones within the limits, or the newest alone, so that members which got here in
- * different ways remember the same.
+ * An immutable, bounded log of consecutively numbered values, on which both histories are built. An
+ * append keeps the longest suffix that is within the limits, and always the newest value. So
+ * members that reached the same state in different ways hold the same values.
  *
- * <p>An immutable value made of closed chunks and a tail, which an append copies: it is short,
- * however long the row is. It is also closed when it holds a sixteenth of the bytes: forgotten
- * values stay in memory only as long as their chunk, and so never hold more.
+ * <p>The values are stored in closed chunks and a tail. An append copies the tail, which is short
+ * however long the log is. The tail is closed when it is full or holds a sixteenth of the byte
+ * limit. Dropped values stay in memory only as long as their chunk, so they never take more than
+ * that.
  *
- * @param <T> may be null
+ * @param <T> the type of the values, which may be null
  */
 final class RecentRow<T> {
   private static final int CHUNK_VALUES = 64;
 
-  /** Of the bytes, in one chunk. */
+  /** A chunk is closed when it would exceed the byte limit divided by this number. */
   private static final int SHARE = 16;
 
   private final HistoryLimits limits;
@@ -29,13 +30,13 @@ final class RecentRow<T> {
   /** Number of the newest value. */
   private final long newest;
 
-  /** How many values count; chunks and tail may hold a few older ones. */
+  /** Number of values in the log. The chunks and the tail may still hold a few dropped ones. */
   private final int size;
 
-  /** Of the values that count. */
+  /** Total size of the values in the log, not counting dropped ones. */
   private final long bytes;
 
-  /** Oldest first; each holds at least one value that counts. */
+  /** The closed chunks, oldest first. Each holds at least one value that has not been dropped. */
   private final Chunk[] closed;
 
   private final Object[] tail;
@@ -60,14 +61,14 @@ final class RecentRow<T> {
     this.tailBytes = tailBytes;
   }
 
-  /** Values from {@code first} on, one for each number. */
+  /** Consecutive values, of which the oldest has the number {@code first}. */
   private record Chunk(long first, Object[] values) {
     long last() {
       return first + values.length - 1;
     }
   }
 
-  /** A row that has forgotten everything up to {@code newest}. */
+  /** Returns an empty log whose next value has the number after {@code newest}. */
   static <T> RecentRow<T> startingAfter(
       long newest, HistoryLimits limits, ToLongFunction<T> bytesOf) {
     return new RecentRow<>(limits, bytesOf, newest, 0, 0, new Chunk[0], new Object[0], 0);
@@ -77,7 +78,7 @@ final class RecentRow<T> {
     return limits;
   }
 
-  /** What the values count together against the limit in bytes. */
+  /** Returns the total size of the values, as counted against the byte limit. */
   long bytes() {
     return bytes;
   }
@@ -90,13 +91,13 @@ final class RecentRow<T> {
     return newest;
   }
 
-  /** Number of the oldest value that is kept; of the next one if none is. */
+  /** Number of the oldest value that is kept, or of the next value if the log is empty. */
   long oldest() {
     return newest - size + 1;
   }
 
-  /** The value of that number, which must be kept. */
-  @SuppressWarnings("unchecked") // only what was appended is in there
+  /** Returns the value with that number, which must still be in the log. */
+  @SuppressWarnings("unchecked") // the arrays hold only appended values
   T at(long number) {
     require(number >= oldest() && number <= newest, "no value %d is kept", number);
     long fromNewest = newest - number;
@@ -116,7 +117,7 @@ final class RecentRow<T> {
     return (T) closed[low].values[(int) (number - closed[low].first)];
   }
 
-  /** The row with one more value behind the newest. */
+  /** Returns the log with {@code value} appended, and with old values dropped to fit the limits. */
   RecentRow<T> append(T value) {
     long added = bytesOf.applyAsLong(value);
     int kept = size;
@@ -136,7 +137,9 @@ final class RecentRow<T> {
         limits, bytesOf, newest + 1, kept + 1, keptBytes + added, chunks, values, inTail);
   }
 
-  /** The chunks that hold anything from {@code oldest} on, the tail among them if it closes. */
+  /**
+   * Returns the chunks that hold values from {@code oldest} on, including the tail if it closes.
+   */
   private Chunk[] chunksFrom(long oldest, boolean tailCloses) {
     int forgotten = 0;
     while (forgotten < closed.length && closed[forgotten].last() < oldest) {
@@ -154,7 +157,7 @@ final class RecentRow<T> {
     return chunks;
   }
 
-  /** The same values within other limits; those forgotten before don't come back. */
+  /** Returns the log with other limits. Values that were already dropped do not come back. */
   RecentRow<T> resized(HistoryLimits changed) {
     long first = Math.max(oldest(), newest - changed.eventsMax() + 1);
     RecentRow<T> resized = startingAfter(first - 1, changed, bytesOf);
@@ -164,7 +167,10 @@ final class RecentRow<T> {
     return resized;
   }
 
-  /** The same without those before {@code first}, which is kept or the next one. */
+  /**
+   * Returns the log without the values before {@code first}, which must be in the log or the next
+   * number.
+   */
   RecentRow<T> from(long first) {
     long rest = bytes;
     for (long number = oldest(); number < first; number++) {
@@ -175,7 +181,7 @@ final class RecentRow<T> {
     return new RecentRow<>(limits, bytesOf, newest, kept, rest, chunks, tail, tailBytes);
   }
 
-  /** True if both remember the same values, and as many of them. */
+  /** True if both hold the same values under the same numbers, and have the same count limit. */
   @Override
   public boolean equals(Object other) {
     if (!(other instanceof RecentRow<?> that)
@@ -197,8 +203,8 @@ final class RecentRow<T> {
     return Objects.hash(limits.eventsMax(), newest, size);
   }
 
-  /** Of all values that this version keeps from being freed, forgotten ones included. */
-  @SuppressWarnings("unchecked") // as above
+  /** Returns the size of all values that this version references, including dropped ones. */
+  @SuppressWarnings("unchecked") // the arrays hold only appended values
   long bytesHeld() {
     long held = 0;
     for (Chunk chunk : closed) {

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** All that v3 keys went through at one revision; watchers are told of it together. */
+/**
+ * All changes of v3 keys at one revision: one element of the {@link ChangeHistory}. Watchers
+ * receive them together.
+ */
 public final class RevisionChanges {
   private final long revision;
   private final List<Part> parts;
@@ -19,23 +22,26 @@ public final class RevisionChanges {
     this.bytes = parts.stream().mapToLong(Part::bytes).sum();
   }
 
-  /** What is remembered: nodes that the tree has or had, and no copies. */
+  /**
+   * One step of a revision. It refers to current or former nodes of the tree, and copies nothing.
+   */
   sealed interface Part {
     long bytes();
 
-    /** The size of what it has replaced or deleted. */
+    /** Returns the size of the nodes that this part replaced or deleted. */
     long replacedBytes();
   }
 
+  /** A put or delete of one key. */
   static final class Changed implements Part {
     private final Bytes key;
 
-    /** As a directory keeps it: a view for each would double the collector's work. */
+    /** The file as a directory stores it. A view for each would double the GC's work. */
     private final Object after;
 
     private final Object before;
 
-    /** At least one of both is there. */
+    /** At least one of the two files must not be null. */
     Changed(Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
       this.key = key;
       this.after = afterOrNull == null ? null : afterOrNull.entry();
@@ -67,7 +73,7 @@ public final class RevisionChanges {
   /**
    * Any number of keys that were deleted in one step: a v2 directory, or a {@link BulkDelete}.
    *
-   * @param root of a tree with nothing else in it
+   * @param root the root of a tree that holds only the deleted keys
    */
   record Removed(Directory root) implements Part {
     static Removed of(KeyPath path, Directory directory) {
@@ -104,7 +110,7 @@ public final class RevisionChanges {
     return replaced;
   }
 
-  /** What it counts against the limit of the history. */
+  /** Returns the size of these changes, as counted against the history's byte limit. */
   public long bytes() {
     return bytes;
   }
@@ -174,14 +180,14 @@ public final class RevisionChanges {
     return (int) count;
   }
 
-  /** How many there are; known without counting. */
+  /** Returns the number of changed keys, without visiting those that were deleted in bulk. */
   public long keys() {
     return parts.stream()
         .mapToLong(part -> part instanceof Removed(Directory root) ? root.keys() : 1)
         .sum();
   }
 
-  /** The names alone, which costs less. */
+  /** Passes each changed key to {@code told}. This is cheaper than {@link #forEach}. */
   public void forEachKey(Consumer<Bytes> told) {
     for (Part part : parts) {
       switch (part) {
@@ -196,7 +202,7 @@ public final class RevisionChanges {
     }
   }
 
-  /** Brings back what was there before. */
+  /** Reverts these changes in {@code tree}. */
   void undo(TreeEdit tree) {
     for (Part part : parts.reversed()) {
       switch (part) {
@@ -242,7 +248,7 @@ public final class RevisionChanges {
     return told;
   }
 
-  /** True if both tell the same. */
+  /** True if both describe the same changes at the same revision. */
   @Override
   public boolean equals(Object other) {
     return other instanceof RevisionChanges that

@@ -3,9 +3,10 @@ package io.conclave.keyspace.tree;
 import static io.conclave.raft.core.Require.require;
 
 /**
- * What v3 shows of a key in place of its indexes. They differ when a set of v2 has replaced the
- * key, which v2 takes for a new one, and when a transaction has changed it, whose changes take an
- * index each and all count as made at the first.
+ * The v3 create revision, mod revision and version of a key. The revisions differ from the v2
+ * indexes in two cases. A v2 set of an existing key creates a new node for v2, but modifies the key
+ * for v3. And each change of a transaction takes its own index, while all have the first index as
+ * their revision.
  *
  * @param version how often the key was written since it was created
  */
@@ -23,12 +24,12 @@ public record Revisions(long created, long modified, long version) {
     return new Revisions(revision, revision, 1);
   }
 
-  /** After another write at {@code revision}. */
+  /** Returns the revisions after another write at {@code revision}. */
   Revisions next(long revision) {
     return new Revisions(created, revision, version + 1);
   }
 
-  /** Nothing to remember: the indexes tell it all. */
+  /** Whether these revisions can be derived from the indexes, and so need not be stored. */
   boolean areIndexes(long createdIndex, long modifiedIndex) {
     return version == 1 && created == createdIndex && modified == modifiedIndex;
   }

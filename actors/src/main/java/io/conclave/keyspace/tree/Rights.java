@@ -7,10 +7,10 @@ import io.conclave.auth.Scope;
 import io.conclave.raft.core.Bytes;
 
 /**
- * Who may do what with keys, by the users and leases of one moment. What v3 does is judged as etcd
- * 3.4 judges it.
+ * Decides whether a caller may execute a command, given the users, roles and leases of one version
+ * of the key space. v3 commands follow the rules of etcd 3.4.
  *
- * @param commandVersion selects the rules, because a log entry keeps the outcome that it had
+ * @param commandVersion selects the rules, because an old log entry must keep its outcome
  */
 record Rights(AuthState auth, Leases leases, int commandVersion) {
   /** From this command version on, a compaction needs root, and a revocation needs a user. */
@@ -54,7 +54,10 @@ record Rights(AuthState auth, Leases leases, int commandVersion) {
     return AccessRule.allowsKey(auth, asked.caller(), sent, true, asked.recursive());
   }
 
-  /** Both branches of a transaction, whichever is taken: else it would tell what is compared. */
+  /**
+   * Checks an operation. Both branches of a transaction are checked, whichever is taken; otherwise
+   * a refusal would reveal the result of the comparisons.
+   */
   private boolean allow(Caller caller, KeyOperation operation) {
     return switch (operation) {
       case KeyOperation.Range range -> allow(caller, range.keys(), false);
@@ -76,8 +79,8 @@ record Rights(AuthState auth, Leases leases, int commandVersion) {
   }
 
   /**
-   * Whether all keys of a lease may be changed. Who gives it another one needs that, too: else
-   * others could no longer end it.
+   * Whether {@code caller} may write all keys of a lease. Attaching another key requires this too;
+   * otherwise other users could no longer revoke the lease.
    */
   private boolean allowChange(Caller caller, long id) {
     return allowKeysOfLease(caller, id, true);

@@ -21,7 +21,7 @@ final class SortedKeys implements Iterator<KeyValue> {
   private static final int PASSES_MAX = 16;
   private static final int PORTION_MIN = 32 << 10;
 
-  /** A candidate, its slot in the list, and its share of the sort's own array. */
+  /** Heap size of a candidate, its slot in the list, and its share of the sort's own array. */
   private static final int CANDIDATE_BYTES = 40;
 
   private final Directory root;

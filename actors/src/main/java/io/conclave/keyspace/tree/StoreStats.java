@@ -5,14 +5,14 @@ import static io.conclave.raft.core.Require.require;
 import java.util.Arrays;
 
 /**
- * How often which kind of write took effect or was refused, since the cluster began; part of the
- * replicated state. Which refusal counts where follows the oddities of spec v2-cluster §8. Reads
- * are counted by each member for itself, outside the tree.
+ * Immutable counters of successful and refused writes by kind, since the cluster began; part of the
+ * replicated state. Refusals are counted with the oddities of spec v2-cluster §8. Each member
+ * counts its reads itself, outside the tree.
  */
 public final class StoreStats {
   /**
-   * What is counted, in the order of {@code /v2/stats/store}. Snapshots hold the numbers in this
-   * order: never renumber, only add at the end.
+   * The counters, in the order of {@code /v2/stats/store}. Snapshots store them in this order:
+   * never renumber, only add at the end.
    */
   public enum Counter {
     SETS_SUCCESS("setsSuccess"),

@@ -3,15 +3,21 @@ package io.conclave.keyspace.tree;
 import io.conclave.raft.core.Bytes;
 import java.util.Optional;
 
-/** Is told a {@link ChangeHistory}, oldest revision first, on its way into a snapshot or back. */
+/**
+ * A visitor that receives a {@link ChangeHistory}, oldest revision first, when a snapshot is
+ * written or read.
+ */
 public interface StoredChanges {
-  /** Called first. Not at all if nothing is known. */
+  /**
+   * Begins the history; see {@link ChangeHistory#first} and {@link ChangeHistory#compacted}. It is
+   * not called if no history is stored.
+   */
   void changesFrom(long first, long compacted);
 
-  /** A key that was changed; the revision is told after all of its changes. */
+  /** Receives the change of one key. {@link #revision} follows after all changes of a revision. */
   void changed(Bytes key, Optional<StoredNode> after, Optional<StoredNode> before);
 
-  /** The nodes that follow were removed together, until it is called again. */
+  /** Begins or ends a bulk removal. The nodes between two calls were removed together. */
   void removed();
 
   void node(StoredNode node);

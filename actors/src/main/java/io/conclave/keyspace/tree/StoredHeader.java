@@ -5,10 +5,10 @@ import static io.conclave.raft.core.Require.require;
 import io.conclave.raft.core.Stamp;
 
 /**
- * What a snapshot of a key space says besides nodes and events.
+ * The header of a key space snapshot, which precedes the nodes and events.
  *
- * @param historyMax how many events are remembered
- * @param historySize how many there are
+ * @param historyMax the maximum number of events in the v2 history
+ * @param historySize the number of events in the v2 history
  */
 public record StoredHeader(
     long index,

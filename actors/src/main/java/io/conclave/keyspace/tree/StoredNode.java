@@ -5,15 +5,15 @@ import static io.conclave.raft.core.Require.require;
 import io.conclave.raft.core.Bytes;
 
 /**
- * A node on its way into a snapshot or out of it. Nodes are told depth first, children in the order
- * of their names, so that depth and name suffice to place them; the root is not told.
+ * A node as it is written to or read from a snapshot. Nodes are listed depth first, with children
+ * ordered by name, so depth and name suffice to place them. The root is not listed.
  *
  * @param depth number of components of the path, at least 1
  * @param name the last component
  * @param value empty for a directory
  * @param deadline milliseconds of cluster time; 0 unless {@code expires}
- * @param revisions of a directory they mean nothing
- * @param lease 0 for none
+ * @param revisions the v3 revisions; meaningless for a directory
+ * @param lease the id of the key's lease, or 0 for none
  */
 public record StoredNode(
     int depth,
@@ -26,15 +26,18 @@ public record StoredNode(
     long deadline,
     Revisions revisions,
     long lease) {
-  /** What a node is. */
+  /** The type of a stored node. */
   public enum Kind {
     FILE,
     DIRECTORY,
 
-    /** A directory that only v3 made. */
+    /** A directory that v3 created implicitly, and that is removed with its last key. */
     LOOSE_DIRECTORY,
 
-    /** The key of v3 at the place of the directory before it, with its name, as if in it. */
+    /**
+     * The v3 key with the same path as the preceding directory. It is stored as that directory's
+     * first child, under the directory's name.
+     */
     OWN_KEY
   }
 
@@ -48,7 +51,7 @@ public record StoredNode(
     require(!expires || deadline != Deadline.NEVER, "a deadline that is none");
   }
 
-  /** A node as v2 knows it. */
+  /** Creates a plain v2 node, without a lease or separate revisions. */
   public StoredNode(
       int depth,
       Bytes name,
@@ -106,12 +109,12 @@ public record StoredNode(
     return kind == Kind.DIRECTORY || kind == Kind.LOOSE_DIRECTORY;
   }
 
-  /** Whether v2 can name it, if it can name its directory. */
+  /** Whether v2 can address this node, provided that it can address its parent. */
   public boolean isOfV2() {
     return kind != Kind.OWN_KEY && FlatKey.isOfV2(name.unsafeArray());
   }
 
-  /** Whether the indexes tell the revisions. */
+  /** Whether the revisions can be derived from the indexes. */
   public boolean isPlain() {
     return revisions.areIndexes(createdIndex, modifiedIndex);
   }

@@ -5,11 +5,11 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 
-/** Walks a whole tree depth first, holding only the way to the current node. */
+/** Iterates over a whole tree depth first for a snapshot, keeping only the current path. */
 final class StoredNodes implements Iterator<StoredNode> {
   private final Deque<Iterator<Node>> open = new ArrayDeque<>();
 
-  /** The key of v3 at the place of the directory that was told last. */
+  /** The own v3 key of the directory that was returned last; it is returned next. */
   private FileNode ownOrNull;
 
   StoredNodes(Directory root) {

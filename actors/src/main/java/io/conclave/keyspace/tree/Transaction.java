@@ -18,12 +18,12 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * One request of v3 for keys, done in one step. Everything is compared, and refused if it has to
- * be, before anything changes: so a comparison within a nested transaction does not see what the
- * outer one has put, as in etcd.
+ * Executes one v3 {@link KeyOperation} atomically, in two phases. The first evaluates all
+ * comparisons and rejects the operation if necessary; only the second changes keys. So a comparison
+ * in a nested transaction does not see the puts of the outer one, as in etcd.
  *
- * <p>Each change takes an index, because v2 tells them one by one. For v3 all are made at the first
- * of these. A delete of very many keys is a single change.
+ * <p>Each change takes its own index, because v2 reports changes one by one. For v3, all changes
+ * have the first of these indexes as their revision. A delete of very many keys is a single change.
  */
 final class Transaction {
   /** A range within a transaction is copied into the result up to this size. */
@@ -35,7 +35,10 @@ final class Transaction {
    */
   static final long BYTES_MAX = 32 << 20;
 
-  /** Comparisons block the apply loop: they may visit each key this often on average, plus: */
+  /**
+   * Comparisons block the apply loop, so they may visit at most this many keys for each key in the
+   * store, plus {@link #VISITS_EXTRA}.
+   */
   private static final long VISITS_PER_KEY = 4;
 
   private static final long VISITS_EXTRA = 1_000_000;
@@ -44,7 +47,7 @@ final class Transaction {
   private final long revision;
   private final boolean limitsBytes;
 
-  /** Of the transactions in the order in which they are done. */
+  /** For each executed transaction, whether its comparisons held, in execution order. */
   private final Deque<Boolean> decisions = new ArrayDeque<>();
 
   private long scannedBytes;
@@ -52,7 +55,7 @@ final class Transaction {
   private long deletedBytes;
 
   /**
-   * @param limitsBytes refuse what members before command version 6 refuse
+   * @param limitsBytes whether to enforce the size limits that apply before command version 6
    */
   Transaction(KeyWrites writes, boolean limitsBytes) {
     this.writes = writes;

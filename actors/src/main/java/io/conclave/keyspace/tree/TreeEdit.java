@@ -7,7 +7,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** The nodes while a batch changes them. */
+/**
+ * A mutable handle on the tree while a batch changes it. Each change replaces the root; versions
+ * from before the batch stay intact. See {@link OrderedMap} for the role of the owner.
+ */
 final class TreeEdit {
   private Object owner = new Object();
   private Directory root;
@@ -34,7 +37,7 @@ final class TreeEdit {
     return root.descendantOrNull(path.names());
   }
 
-  /** Why there is no node at {@code path}: error 104 if a file is in the way, else 100. */
+  /** Returns the error for a missing node: 104 if a file is on {@code path}, otherwise 100. */
   static V2Error whyMissing(Directory root, KeyPath path, long index) {
     Node at = root;
     int length = 0;
@@ -53,8 +56,8 @@ final class TreeEdit {
   }
 
   /**
-   * Puts {@code node} at {@code path}, replacing what is there. Directories that are missing on the
-   * way are made, permanent and with {@code index}; no file may be on the way.
+   * Puts {@code node} at {@code path}, replacing what is there. Missing parent directories are
+   * created, without a TTL and with {@code index}. No parent may be a file.
    */
   void put(KeyPath path, Node node, long index) {
     change(path.names(), before -> node, index, false);
@@ -66,9 +69,9 @@ final class TreeEdit {
   }
 
   /**
-   * As v3 writes, for which any key may have others below it.
+   * Puts a v3 key. Unlike a v2 file, it may have other keys above and below it.
    *
-   * @param index for directories that are made
+   * @param index the creation index of any missing parent directories
    */
   void putKey(Bytes key, FileNode file, long index) {
     change(
@@ -78,7 +81,7 @@ final class TreeEdit {
         true);
   }
 
-  /** As v3 deletes: what is below the key stays, and directories that nobody needs go. */
+  /** Removes a v3 key. Keys below it stay, and loose directories that become empty are removed. */
   void removeKey(Bytes key) {
     change(
         FlatKey.names(key),
@@ -89,9 +92,10 @@ final class TreeEdit {
   }
 
   /**
-   * Replaces a node, and all above it.
+   * Replaces a node and rebuilds all its ancestors.
    *
-   * @param change gets what is there, or null, and gives what takes its place, likewise
+   * @param change maps the existing node to its replacement; null stands for no node in both
+   * @param ofKey whether this is a v3 change, which creates and removes loose directories
    */
   private void change(
       Iterator<byte[]> path, UnaryOperator<Node> change, long index, boolean ofKey) {

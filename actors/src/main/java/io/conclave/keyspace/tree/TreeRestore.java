@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 
-/** Builds a tree from what {@link StoredNodes} told of it, in the same order. */
+/** Rebuilds a tree from the nodes that {@link StoredNodes} produced, in the same order. */
 final class TreeRestore {
   private final Deque<Level> open = new ArrayDeque<>();
 
@@ -16,14 +16,14 @@ final class TreeRestore {
     push(Directory.EMPTY_ROOT);
   }
 
-  /** A directory whose children are still coming. */
+  /** A directory whose children are still being read. */
   private record Level(Directory directory, List<Node> children) {
     private Directory complete() {
       return directory.withAll(children);
     }
   }
 
-  /** The next node, depth first. */
+  /** Adds the next node, in depth-first order. */
   void node(StoredNode stored) {
     require(stored.depth() <= open.size(), "depth %d after %d", stored.depth(), open.size());
     while (open.size() > stored.depth()) {
@@ -54,7 +54,7 @@ final class TreeRestore {
     open.push(new Level(directory, new ArrayList<>()));
   }
 
-  /** The root with all that has come. */
+  /** Returns the root with all nodes that were added. */
   Directory finish() {
     while (open.size() > 1) {
       closeLevel();

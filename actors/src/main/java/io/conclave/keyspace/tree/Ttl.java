@@ -1,6 +1,6 @@
 package io.conclave.keyspace.tree;
 
-/** The time to live that a request asks for (spec v2-keys §8). */
+/** The time to live that a v2 request specifies (spec v2-keys §8). */
 public sealed interface Ttl {
   /** The node becomes, or stays, permanent. */
   Ttl PERMANENT = new Permanent();
@@ -11,8 +11,8 @@ public sealed interface Ttl {
   /**
    * A number of seconds from the moment the leader stamps the entry.
    *
-   * @param unsigned as the client gave it, the bits of an unsigned 64-bit number; how values out of
-   *     range behave is told in spec v2-keys §8
+   * @param unsigned the client's value, as an unsigned 64-bit number; spec v2-keys §8 describes how
+   *     values out of range behave
    */
   record Seconds(long unsigned) implements Ttl {}
 }

@@ -5,11 +5,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A refusal in the words of the v2 API (spec v2-keys §16).
+ * An error of the v2 API (spec v2-keys §16).
  *
- * @param causeParts the cause as raw bytes, because keys and values may stand in it; in parts, so
- *     that it shares a large value with the tree instead of copying it; no bytes for no cause
- * @param index the store index, 0 where the request never reached the store
+ * @param causeParts the cause as raw bytes, because it may contain keys and values. It is kept in
+ *     parts so that a large value is shared with the tree instead of copied. No bytes means no
+ *     cause
+ * @param index the store index, or 0 if the request never reached the store
  */
 public record V2Error(Code code, List<Bytes> causeParts, long index) {
 
@@ -69,17 +70,17 @@ public record V2Error(Code code, List<Bytes> causeParts, long index) {
     return new V2Error(code, Bytes.utf8(cause), index);
   }
 
-  /** The cause in one piece, a copy unless it has one part. */
+  /** Returns the joined cause, which is a copy unless there is only one part. */
   public Bytes cause() {
     return Bytes.join(causeParts);
   }
 
-  /** How long the cause is. */
+  /** Returns the length of the cause, in bytes. */
   public long causeBytes() {
     return causeParts.stream().mapToLong(Bytes::length).sum();
   }
 
-  /** The parts don't matter, only what they say together. */
+  /** Compares the joined causes, regardless of how they are split into parts. */
   @Override
   public boolean equals(Object other) {
     return other instanceof V2Error that

@@ -10,11 +10,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One watch of v3: no queue, but a place in the history to go on from. While it is not {@linkplain
- * #isBehind behind}, its client was told of everything, and it costs nothing.
+ * One v3 watch. It has no event queue, only a cursor into the {@link ChangeHistory}. While it is
+ * not {@linkplain #isBehind behind}, all matching changes have been sent to its client and it needs
+ * no work.
  */
 final class RangeWatch {
-  /** What one answer tells, unless one revision changes more. */
+  /** Size at which a response is closed. A revision is never split, so a response can be larger. */
   private static final long ANSWER_BYTES_MAX = 256 << 10;
 
   /** The changes of a larger revision are not copied, and get a response of their own. */
@@ -23,16 +24,19 @@ final class RangeWatch {
   private final Wish wish;
   private final WatchStream stream;
 
-  /** The first revision that its client was not told of; later ones may not concern it. */
+  /**
+   * The first revision that has not been sent to the client. It is not advanced while no change
+   * matches the watch.
+   */
   private long next;
 
   private boolean behind;
 
-  /** Nothing was sent since its client was last told how far it is. */
+  /** Whether no changes were sent since the last check for a progress notification. */
   private boolean quiet = true;
 
   /**
-   * @param next the first revision that its client wants to be told of
+   * @param next the first revision that the client wants to receive
    */
   RangeWatch(Wish wish, WatchStream stream, long next) {
     this.wish = wish;
@@ -53,9 +57,10 @@ final class RangeWatch {
   }
 
   /**
-   * Something in its range has changed, or may have, at a revision between these two.
+   * Marks the watch as behind, because a key in its range has or may have changed at a revision
+   * from {@code from} to {@code to}, inclusive.
    *
-   * @return false if that is no news to it
+   * @return false if the watch was already behind, or its cursor is past these revisions
    */
   boolean fallBehind(long from, long to) {
     if (behind || to < next) {
@@ -66,17 +71,18 @@ final class RangeWatch {
     return true;
   }
 
+  /** Whether the history has already dropped changes that this watch still has to read. */
   boolean isLost(ChangeHistory changes) {
     return next < changes.firstRetained();
   }
 
   /**
-   * Goes on through the history, and stops where there is enough for an answer: never within a
-   * revision.
+   * Reads from the history and advances the cursor until there is enough for one response. It never
+   * stops within a revision.
    *
-   * @param newest revision of the history
-   * @param revisionsMax to be looked at
-   * @return the changes that the client wants; may be empty, or a {@link LazyList}
+   * @param newest the newest revision of the store
+   * @param revisionsMax the maximum number of revisions to scan
+   * @return the changes that match the watch; may be empty, or a {@link LazyList}
    */
   List<KeyChange> read(ChangeHistory changes, long newest, int revisionsMax) {
     List<KeyChange> found = new ArrayList<>();
@@ -125,26 +131,33 @@ final class RangeWatch {
     return new LazyList<>(count, () -> wish.select(revision));
   }
 
-  /** Its client was not told of what was {@linkplain #read read} from this revision on. */
+  /**
+   * Moves the cursor back to {@code revision}, because the changes that were {@linkplain #read
+   * read} from there on were not sent.
+   */
   void goBackTo(long revision) {
     next = revision;
     behind = true;
   }
 
-  /** Its client was told of everything before that. */
+  /** Returns the cursor: all matching changes before this revision have been sent. */
   long next() {
     return next;
   }
 
   /**
-   * Whether its client can be told to be at {@code newest}. It knows more if it was told by a
-   * member that is ahead of this one, and would take that for a step back.
+   * Whether {@code newest} may be reported to the client as its progress. It may not if the client
+   * already knows a later revision from a member that is ahead of this one, because the revision
+   * would appear to go backwards.
    */
   boolean isAtMost(long newest) {
     return next <= newest + 1;
   }
 
-  /** Whether its client is to be told how far it is; asked once in each interval. */
+  /**
+   * Returns whether a progress notification is due, and starts the next interval. Call it once for
+   * each interval.
+   */
   boolean isNotified(long newest) {
     boolean due = wish.notifies() && quiet && !behind && isAtMost(newest);
     quiet = true;

@@ -14,30 +14,33 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The watches of v3 that one thread serves. With each new tree it finds those that want to know of
- * it, by their keys, and not by a look at every watch.
+ * The index of all v3 watches that one thread serves. For each new tree it looks up the affected
+ * watches by the changed keys, instead of scanning every watch, and wakes their {@link
+ * WatchStream}s.
  */
 public final class RangeWatches {
-  /** Longer ones would only cost more to look up. */
+  /** Maximum length of an indexed prefix. Longer ones would only make lookups more expensive. */
   private static final int PREFIX_BYTES_MAX = 128;
 
-  /** If more keys go at one revision, each watch looks for its own. */
+  /**
+   * If one revision changes more keys than this, all watches are woken and filter it themselves.
+   */
   private static final int KEYS_MAX = 1_000;
 
   private final Map<Bytes, Set<RangeWatch>> byKey = new HashMap<>();
 
-  /** By what all keys of the range begin with. */
+  /** Range watches, by the prefix that all keys of their range share. */
   private final Map<Bytes, Set<RangeWatch>> byPrefix = new HashMap<>();
 
-  /** Of these prefixes, and how many have it. */
+  /** Number of watches in {@link #byPrefix} for each prefix length. */
   private final TreeMap<Integer, Integer> lengths = new TreeMap<>();
 
-  /** As far as {@link #newest}; null while nobody needs it, which may be large. */
+  /** The history up to {@link #newest}. It may be large, so it is null while no stream needs it. */
   private ChangeHistory changes;
 
   private long newest;
 
-  /** Want to know of the next tree, whatever is in it. */
+  /** Streams to wake at the next revision, whichever keys it changes. */
   private final Set<WatchStream> awaiting = new LinkedHashSet<>();
 
   /** Streams that have sent only some fragments of a response. */
@@ -53,14 +56,14 @@ public final class RangeWatches {
     return changes;
   }
 
-  /** Of all revisions; watches that are not behind were told of everything up to there. */
+  /** Returns the newest known revision. Watches that are not behind are up to date with it. */
   long newest() {
     return newest;
   }
 
   /**
-   * Goes on to a newer tree, and wakes the streams whose watches want to know of what has happened.
-   * Also called before a watch begins.
+   * Advances to a newer tree, and wakes the streams that have a watch affected by its changes. It
+   * must also be called before a watch is created.
    */
   public void advance(KeySpace tree) {
     if (tree.revision() < newest) {
@@ -77,7 +80,8 @@ public final class RangeWatches {
     Set<WatchStream> woken = new LinkedHashSet<>(awaiting);
     awaiting.clear();
     if (from < changes.firstRetained() && from <= newest) {
-      allFallBehind(from, changes.firstRetained() - 1, woken); // and are told that it is lost
+      // they are then canceled as compacted
+      allFallBehind(from, changes.firstRetained() - 1, woken);
     }
     for (Optional<RevisionChanges> next = changes.retainedFrom(from);
         next.isPresent();
@@ -136,12 +140,14 @@ public final class RangeWatches {
     }
   }
 
-  /** It has no watches any more. */
+  /** Removes a closed stream from those that wait for the next revision. */
   void forget(WatchStream stream) {
     awaiting.remove(stream);
   }
 
-  /** Lets go of the history, which may be large. To be called when the last stream is closed. */
+  /**
+   * Drops the reference to the history, which may be large. Call it when the last stream closes.
+   */
   public void release() {
     changes = null;
   }
@@ -173,7 +179,10 @@ public final class RangeWatches {
         name, (same, watches) -> watches.remove(watch) && watches.isEmpty() ? null : watches);
   }
 
-  /** That of {@code /a/} to {@code /a0} is {@code /a/}, as clients ask for a directory. */
+  /**
+   * Returns a prefix that all keys of the range share. For {@code /a/} to {@code /a0}, which is how
+   * clients watch a directory, it is {@code /a/}.
+   */
   private static Bytes prefix(KeyRange keys) {
     Bytes from = keys.key();
     Bytes end = keys.end();

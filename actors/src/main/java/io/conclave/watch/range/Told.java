@@ -3,40 +3,40 @@ package io.conclave.watch.range;
 import io.conclave.keyspace.tree.KeyChange;
 import java.util.List;
 
-/** What a client is told on a stream of watches. */
+/** A response that a {@link WatchStream} sends to its client. */
 public sealed interface Told {
-  /** In place of a watch's id: this is about all of the stream. */
+  /** The watch id of a response that applies to the whole stream and not to one watch. */
   long ALL = -1;
 
   /**
-   * A watch begins.
+   * Confirms that a watch was created.
    *
-   * @param revision the newest one; the watch may begin earlier or later
+   * @param revision the store's newest revision; the watch may start earlier or later
    */
   record Created(long id, long revision) implements Told {}
 
-  /** There is none. */
+  /** Reports that a watch was not created. */
   record Refused(long id, long revision, String reason) implements Told {}
 
   /**
-   * All of one or several revisions.
+   * The matching changes of one or more revisions, or a fragment of them.
    *
-   * @param revision the client was told of everything up to there, once it has all parts
-   * @param previous the client wants the values before, too
-   * @param more another part follows
+   * @param revision the revision up to which the client is up to date once it has all fragments
+   * @param previous whether the client requested the previous values
+   * @param more whether another fragment follows
    */
   record Changes(long id, long revision, List<KeyChange> changes, boolean previous, boolean more)
       implements Told {}
 
-  /** The client was told of everything up to {@code revision}. */
+  /** Reports that the client has been sent all matching changes up to {@code revision}. */
   record Progress(long id, long revision) implements Told {}
 
   /**
-   * A watch has ended.
+   * Reports that a watch has ended.
    *
-   * @param compacted the oldest revision from which on another one can begin, if this one was too
-   *     late; else 0
-   * @param reason "" if the client wanted it
+   * @param compacted if the history no longer had the watch's revision, the oldest revision at
+   *     which a new watch can start; otherwise 0
+   * @param reason why the server canceled the watch; empty after a cancel request or a compaction
    */
   record Canceled(long id, long revision, long compacted, String reason) implements Told {}
 }

@@ -16,12 +16,13 @@ import java.util.Queue;
 import java.util.function.Function;
 
 /**
- * The watches of one client, and what it is told next. It is asked when the client has room: who
- * reads slowly goes on from the history, and is only lost if that is. Nothing is kept for him but
- * the rest of an answer of which he has taken a part.
+ * The v3 watches on one client stream, and the source of that stream's responses. The transport
+ * pulls responses with {@link #next} when it can send. A slow client therefore continues from the
+ * history, and loses its watch only if the history has dropped the changes that it needs. No
+ * changes are buffered, except for the remaining fragments of a partly sent response.
  */
 public final class WatchStream {
-  /** To be looked at before others have their turn. */
+  /** Number of revisions that one {@link #next} scans before it yields to other work. */
   private static final int REVISIONS_MAX = 2_000;
 
   /** Limit on one fragment, unless it holds a single change. */
@@ -35,7 +36,7 @@ public final class WatchStream {
   private final Map<Long, RangeWatch> watches = new HashMap<>();
   private final Deque<Told> answers = new ArrayDeque<>();
 
-  /** Those that are behind, in the order in which they have their turns. */
+  /** The watches that are behind, in round-robin order. */
   private final Queue<RangeWatch> behind = new ArrayDeque<>();
 
   /** The remaining fragments of a long response; null if there are none. */
@@ -47,7 +48,7 @@ public final class WatchStream {
   /** A fragment that could not be sent, and comes before the remaining ones. */
   private final Deque<Told> unsent = new ArrayDeque<>(1);
 
-  /** How to tell again what was told last. */
+  /** Undoes the last {@link #next}, so that its response is produced again. */
   private Runnable again = () -> {};
 
   private long nextId;
@@ -55,7 +56,7 @@ public final class WatchStream {
   private long bytes;
 
   /**
-   * @param wakeUp runs when there is something to tell after there was nothing
+   * @param wakeUp runs when the stream may have new responses to send
    */
   public WatchStream(RangeWatches all, Runnable wakeUp) {
     this.all = all;
@@ -63,11 +64,11 @@ public final class WatchStream {
   }
 
   /**
-   * Begins a watch, or tells why not. The newest tree has to be {@linkplain RangeWatches#advance
-   * known}.
+   * Creates a watch, or queues a refusal. The newest tree must have been passed to {@link
+   * RangeWatches#advance} first.
    *
-   * @param wish with the id that the client wants; 0 for any
-   * @param from the first revision that the client wants to be told of; 0 for the next one
+   * @param wish what to watch, with the id that the client chose, or 0 to assign a free one
+   * @param from the first revision that the client wants to receive; 0 for the next one
    */
   public void create(Wish wish, long from) {
     long newest = all.newest();
@@ -104,7 +105,7 @@ public final class WatchStream {
     return nextId++;
   }
 
-  /** Ends a watch; unknown ones are ignored. */
+  /** Cancels a watch; unknown ids are ignored. */
   public void cancel(long id) {
     if (watches.containsKey(id)) {
       end(id, 0, "");
@@ -120,9 +121,9 @@ public final class WatchStream {
   }
 
   /**
-   * Ends watches for which there is a reason.
+   * Cancels each watch for which {@code reason} returns a reason.
    *
-   * @param reason by the keys that a watch is for; empty if it may go on
+   * @param reason maps the keys of a watch to the reason for canceling it, or to empty to keep it
    */
   public void cancelIf(Function<KeyRange, Optional<String>> reason) {
     for (RangeWatch watch : List.copyOf(watches.values())) {
@@ -130,20 +131,23 @@ public final class WatchStream {
     }
   }
 
-  /** Answers to a watch that is not begun. */
+  /** Queues the response that a requested watch was not created. */
   public void refuse(String reason) {
     answers.add(new Told.Refused(Told.ALL, all.newest(), reason));
   }
 
-  /** The client wants to know how far it is. It hears that behind all that it does not know. */
+  /**
+   * Records a progress request. The response is sent after all changes that the client has not
+   * received yet.
+   */
   public void askForProgress() {
     asksForProgress = true;
   }
 
-  /** Called now and then: tells quiet watches how far they are, if their client wants that. */
+  /** Queues progress notifications for idle watches that requested them. Called periodically. */
   public void notifyOfProgress() {
     if (!answers.isEmpty()) {
-      return; // its client does not read
+      return; // the client is not reading its responses
     }
     for (RangeWatch watch : watches.values()) {
       if (watch.isNotified(all.newest())) {
@@ -163,26 +167,27 @@ public final class WatchStream {
     wakeUp.run();
   }
 
-  /** What its watches take of the heap. */
+  /** Returns the estimated heap size of this stream's watches. */
   public long bytes() {
     return bytes;
   }
 
-  /** Answers that wait for a client which asks without reading. */
+  /** Returns the number of queued responses, which grows if a client sends without reading. */
   public int answers() {
     return answers.size();
   }
 
-  /** Whether {@link #next} shall be asked again, though it had nothing. */
+  /** Whether {@link #next} should be called again even though it returned nothing. */
   public boolean isBehind() {
     return !behind.isEmpty();
   }
 
-  /** Goes back behind {@link #next}, whose answer was not sent. To be called at once. */
+  /** Undoes {@link #next} when its response could not be sent. Call it before any other method. */
   public void takeBack() {
     again.run();
   }
 
+  /** Returns the next response to send, or empty if none is ready; see {@link #isBehind()}. */
   public Optional<Told> next() {
     again = () -> {};
     if (unsent.isEmpty() && fragmentsOrNull != null) {
@@ -320,7 +325,7 @@ public final class WatchStream {
         + change.previous().map(before -> before.value().length()).orElse(0);
   }
 
-  /** The client has gone. */
+  /** Removes all watches and pending responses, after the client has disconnected. */
   public void close() {
     asksForProgress = false;
     watches.values().forEach(all::remove);

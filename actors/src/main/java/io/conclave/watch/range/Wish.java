@@ -7,12 +7,12 @@ import io.conclave.keyspace.tree.RevisionChanges;
 import java.util.Iterator;
 
 /**
- * What a client wants to be told.
+ * The specification of a v3 watch: which changes the client wants to receive, and in which form.
  *
- * @param id of the watch within its stream
- * @param previous the values before, too
- * @param fragments long answers shall come in parts
- * @param notifies the client wants to know now and then how far it is
+ * @param id the id of the watch within its stream
+ * @param previous whether events include the previous values
+ * @param fragments whether long responses are split into fragments
+ * @param notifies whether the client wants periodic progress notifications
  */
 public record Wish(
     long id,
