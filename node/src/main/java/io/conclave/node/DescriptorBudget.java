@@ -5,36 +5,44 @@ import io.conclave.node.flags.StartRefused;
 import java.lang.management.ManagementFactory;
 
 /**
- * How many of the file descriptors that the process may have go to connections. What the member
- * opens itself comes first: a journal that can't begin its next segment ends the process.
+ * Divides the process's file descriptors between client and peer connections. The member's own
+ * files come first, because a journal that can't open its next segment ends the process.
  *
- * @param clientDescriptors for connections of clients, one each
- * @param peerConnectionsMax on the peer URLs, {@value #PER_PEER_CONNECTION} each
- * @see <a href="https://github.com/etcd-io/etcd/blob/v2.3.8/etcdmain/etcd.go">etcd 2.3.8 keeps as
- *     many for itself</a>
+ * @param clientDescriptors descriptors for client connections, which take one each
+ * @param peerConnectionsMax maximum number of connections on the peer URLs, which take {@value
+ *     #PER_PEER_CONNECTION} descriptors each
+ * @see <a href="https://github.com/etcd-io/etcd/blob/v2.3.8/etcdmain/etcd.go">etcd 2.3.8 reserves
+ *     the same number</a>
  */
 record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
   /**
-   * A member that serves nobody has about 80: libraries, the JVM's own, listeners, three segments
-   * of the journal with four each. Snapshots and connections that are being refused come and go.
+   * Descriptors reserved for the member itself. An idle member uses about 80: libraries, the JVM's
+   * own, listeners, and three journal segments with four each. Snapshots and connections that are
+   * being refused need more for a while.
    */
   static final int RESERVED = 150;
 
-  /** The accepted one, both ends on loopback, and one that this member opens to the same peer. */
+  /**
+   * Descriptors per peer connection: the accepted socket, both ends on loopback, and the connection
+   * that this member opens to the same peer.
+   */
   private static final int PER_PEER_CONNECTION = 4;
 
   private static final int PEER_CONNECTIONS_MAX = 1024;
 
   private static final int MONITORING_MAX = 1024;
 
-  /** As many as a member takes by default. */
+  /** Maximum number of clients of a proxy, which equals a member's default limit. */
   private static final int PROXIED_MAX = 20_000;
 
-  /** Enough for a cluster of three, and for somebody to look what is wrong. */
+  /**
+   * Minimum number of connections: enough for a cluster of three, and for an operator to diagnose
+   * it.
+   */
   private static final int CONNECTIONS_MIN = 8;
 
   /**
-   * @throws StartRefused if the process may not even have what it opens itself
+   * @throws StartRefused if the limit is too low even for the member's own descriptors
    */
   static void check() throws StartRefused {
     if (limit() < RESERVED) {
@@ -45,18 +53,21 @@ record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
     }
   }
 
-  /** Of this process. */
+  /** Returns the budget for this process's descriptor limit. */
   static DescriptorBudget ofProcess() {
     return of(limit());
   }
 
-  /** Clients that a proxy of this process can have, each with another connection to a member. */
+  /**
+   * Returns how many clients a proxy in this process can serve. Each also needs a connection to a
+   * member.
+   */
   static int ofProxy() {
     return Math.clamp((limit() - RESERVED) / 2, CONNECTIONS_MIN, PROXIED_MAX);
   }
 
   /**
-   * A third of what is left goes to the peers, who never need more than {@value
+   * Divides {@code limit}. A third of the unreserved descriptors goes to the peers, up to {@value
    * #PEER_CONNECTIONS_MAX} connections; the clients get the rest.
    */
   static DescriptorBudget of(long limit) {
@@ -71,7 +82,10 @@ record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
     return Math.clamp(clientDescriptors / 8, 2, MONITORING_MAX);
   }
 
-  /** The JVM has raised it as far as it may; without end where the system tells none. */
+  /**
+   * Returns the descriptor limit, which the JVM has already raised as far as it may. It is
+   * unlimited if the system reports none.
+   */
   static long limit() {
     return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
         ? unix.getMaxFileDescriptorCount()

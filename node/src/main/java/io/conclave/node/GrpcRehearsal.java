@@ -15,11 +15,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The part of the {@link Rehearsal} that speaks gRPC. Without it the first client of v3 has an
- * event loop load classes for half a second.
+ * The gRPC part of the {@link Rehearsal}. Without it, the first v3 client would block an event loop
+ * for half a second of class loading.
  */
 final class GrpcRehearsal {
-  /** A method and its request in each line; the key is "/a". */
+  /** The calls to make: one method and its request per line. The key is "/a". */
   private static final String CALLS =
       """
       Watch/Watch {"create_request":{"key":"Lw==","range_end":"MA==","start_revision":1,"prev_kv":true}}
@@ -41,12 +41,12 @@ final class GrpcRehearsal {
   private static final int END_STREAM = 1;
   private static final int END_HEADERS = 4;
 
-  /** After which a call counts as answered. */
+  /** Time without data after which a call counts as finished. */
   private static final int SILENCE_MILLIS = 150;
 
   private GrpcRehearsal() {}
 
-  /** Makes the calls one after the other. What is answered does not matter. */
+  /** Makes the calls one after the other, and ignores the responses. */
   static void play(URI member) throws IOException, MalformedMessage {
     try (var socket = new Socket(member.getHost(), member.getPort())) {
       socket.setSoTimeout(SILENCE_MILLIS);

@@ -19,16 +19,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds out whether the listen URLs can be listened on, before anything heavy is started. It does
- * not listen itself: a client that came just then would be let in and cut off, and could not know
- * whether its write was done. Somebody may still take a port between the check and the start; then
- * binding it fails with the same text.
+ * Checks that the listen URLs can be bound, before anything expensive is started. It binds but does
+ * not listen: a client that connected just then would be accepted and cut off, and could not know
+ * whether its write was done. Another process may still take a port between the check and the
+ * start; binding it then fails with the same message.
  */
 final class ListenCheck {
   private ListenCheck() {}
 
   /**
-   * Binds all of them, in this order, and lets them go again.
+   * Binds all URLs in the given order, and releases them again.
    *
    * @return their addresses
    * @throws StartRefused naming the first address that can't be bound, and why
@@ -56,7 +56,7 @@ final class ListenCheck {
     return all(settings).stream().anyMatch(url -> url.portNumber().equals(Optional.of(port)));
   }
 
-  /** What a member listens on, the peers' URLs first. */
+  /** Returns all listen URLs of a member, the peer URLs first. */
   static List<MemberUrl> all(NodeSettings settings) {
     return Stream.of(settings.listenPeerUrls(), settings.clientAndMetricsUrls())
         .flatMap(List::stream)
@@ -79,7 +79,7 @@ final class ListenCheck {
     }
   }
 
-  /** Why a server could not bind, though the check had been fine. */
+  /** Describes why a server could not bind although the check had passed. */
   static String problem(Throwable failure) {
     Throwable cause = Causes.unwrapped(failure);
     if (cause instanceof AddressUnavailable) {
@@ -93,7 +93,7 @@ final class ListenCheck {
         : "cannot listen: " + cause.getMessage();
   }
 
-  /** Whether only one of them can be listened on. */
+  /** Whether two addresses conflict, so that only one of them can be listened on. */
   private static boolean exclude(InetSocketAddress one, InetSocketAddress other) {
     boolean everywhere =
         one.getAddress().isAnyLocalAddress() || other.getAddress().isAnyLocalAddress();

@@ -34,22 +34,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All that a member listens on: the client and metrics URLs with HTTP, and the peers' with a {@link
- * PeerPort}.
+ * Opens and closes all listening sockets of a member: HTTP servers on the client and metrics URLs,
+ * and a {@link PeerPort} on the peer URLs.
  */
 final class Listeners {
   private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
-  /** Five for each member, and one more while it connects again. */
+  /**
+   * Maximum number of Artery connections: five for each member, and one more while it reconnects.
+   */
   private static final int ARTERY_CONNECTIONS_MAX = 6 * Membership.MEMBERS_MAX;
 
-  /** Fewer connections than this are worth a warning. */
+  /** A warning is logged if the descriptor limit allows fewer client connections than this. */
   private static final int FEW_CLIENTS = 5000;
 
   private static final Duration FIRST_BYTES = Duration.ofSeconds(10);
   private static final Duration SILENCE = Duration.ofSeconds(10);
 
-  /** Four long frames; otherwise a sixteenth of the heap, which is sixteen of them by default. */
+  /**
+   * Minimum budget for incomplete frames: four large frames. The budget is otherwise a sixteenth of
+   * the heap, which holds sixteen by default.
+   */
   private static final long UNFINISHED_BYTES_MIN = 8 << 20;
 
   private static final String FRAMES = "pekko.remote.artery.advanced.maximum-";
@@ -59,7 +64,10 @@ final class Listeners {
   private final HttpServer peers;
   private final PeerPort peerPort;
 
-  /** Who answers HTTP, what else clients may speak, and who hears what other members say. */
+  /**
+   * The handlers for HTTP on each kind of URL, for the clients' other protocol (gRPC), and for the
+   * peers' messages.
+   */
   record Handlers(
       RequestHandler clients,
       RequestHandler peers,
@@ -76,10 +84,10 @@ final class Listeners {
   }
 
   /**
-   * Listens on all URLs, the peers' first, as etcd does. Artery must be up.
+   * Listens on all URLs, the peer URLs first, as etcd does. Artery must be running.
    *
-   * @return fails with {@link AddressUnavailable} or {@link HttpServer.BindFailed}, and then
-   *     listens on none
+   * @return a stage that fails with {@link AddressUnavailable} or {@link HttpServer.BindFailed}, in
+   *     which case no URL stays open
    */
   static CompletionStage<Listeners> open(
       ActorSystem<?> system,
@@ -100,7 +108,7 @@ final class Listeners {
       return CompletableFuture.failedFuture(changed);
     }
     system.getWhenTerminated().thenRun(certificates::close);
-    if (certificates.peers().isEmpty()) { // others at https are shown one nevertheless
+    if (certificates.peers().isEmpty()) { // the certificate is still presented to https peers
       String side = settings.peerTls().side();
       member.peerTls().ifPresent(tls -> metrics.certificateExpiry.read(side, tls::secondsLeft));
     }
@@ -134,7 +142,7 @@ final class Listeners {
                   .whenCompleteAsync(
                       (clients, failure) -> {
                         if (failure != null) {
-                          port.close(); // which waits for an event loop
+                          port.close(); // blocks on an event loop, so it must not run on one
                           peers.stop();
                           monitoring.thenAccept(HttpServer::stop);
                         }
@@ -148,7 +156,10 @@ final class Listeners {
             });
   }
 
-  /** Of each side that has an {@code https} URL. */
+  /**
+   * The server certificates of the client side and the peer side, each present if that side has an
+   * {@code https} URL.
+   */
   private record Certificates(Optional<ServerTls> clients, Optional<ServerTls> peers) {
     static Certificates open(NodeSettings settings, Metrics metrics) throws UnusableFile {
       return new Certificates(
@@ -189,7 +200,10 @@ final class Listeners {
     return http;
   }
 
-  /** Takes no more requests; ends when those in progress are answered, or took too long. */
+  /**
+   * Stops accepting requests. Completes when those in progress have finished or the grace period is
+   * over.
+   */
   CompletionStage<Void> stopHttp() {
     return clients
         .stop()
@@ -197,7 +211,7 @@ final class Listeners {
         .thenCombine(monitoring.stop(), (_, _) -> null);
   }
 
-  /** Ends what the peers' connections rest on; the last thing that a member does. */
+  /** Closes the peer port and its connections. This is the last step of a member's shutdown. */
   void closePeerPort() {
     peerPort.close();
   }

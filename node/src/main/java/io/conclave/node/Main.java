@@ -28,21 +28,23 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The program. Exit codes: 0 help, version, or removed from the cluster; 1 start refused; 2 misuse
- * of flags; 10 a write of the journal failed; 11 data is damaged; 12 too many restarts inside; 13
- * refused for its identity; 255 a fatal error that Pekko ends the process for. Stopped by a signal,
- * it dies of that, see {@link StopSignals}.
+ * The entry point of the server, which starts a member or a proxy.
+ *
+ * <p>Exit codes: 0 help, version, or removed from the cluster; 1 start refused; 2 misuse of flags;
+ * 10 a journal write failed; 11 data is damaged; 12 too many internal restarts; 13 refused because
+ * of its identity; 255 a fatal error for which Pekko ends the process. When stopped by a signal,
+ * the process dies of that signal; see {@link StopSignals}.
  */
 final class Main {
   private static final int MISUSED = 2;
 
-  /** Of what has been started. */
+  /** Stops the member or proxy that has been started. */
   private static volatile Runnable stop = () -> {};
 
   private Main() {}
 
   public static void main(String[] args) {
-    Locale.setDefault(Locale.ROOT); // others have other digits
+    Locale.setDefault(Locale.ROOT); // other locales format numbers with other digits
     var log = new StartupLog(System.err, InstantSource.system());
     try {
       switch (CommandLine.read(List.of(args), System.getenv(), log)) {
@@ -61,8 +63,8 @@ final class Main {
   }
 
   /**
-   * A member, or a proxy if its data or the flags say so. The JVM goes on until it is stopped or a
-   * part of the member ends it.
+   * Starts a member, or a proxy if the data directory or the flags say so. The JVM keeps running
+   * until it is stopped or a part of the member ends it.
    */
   private static void start(FlagValues values, StartupLog log, List<String> arguments)
       throws StartRefused {
@@ -96,7 +98,10 @@ final class Main {
     }
   }
 
-  /** A proxy in its place if the cluster that a discovery service leads to has no place left. */
+  /**
+   * Starts a member, or falls back to a proxy if the cluster found by discovery is full. Returns
+   * the action that stops it.
+   */
   private static Runnable member(
       FlagValues values, NodeSettings settings, StartupLog log, List<String> arguments)
       throws StartRefused {
@@ -166,9 +171,9 @@ final class Main {
   }
 
   /**
-   * Ends this process with the code that tells a supervisor why. After a failed write nothing more
-   * may be acknowledged, so that the process ends without stopping in order; otherwise the JVM's
-   * shutdown hook stops the member.
+   * Ends the process with an exit code that gives a supervisor the reason. After a failed write
+   * nothing more may be acknowledged, so the process halts at once; otherwise the JVM's shutdown
+   * hook stops the member gracefully.
    */
   private static final class ProcessExit implements NodeGuardian.Exit {
     private static final Logger LOG = LoggerFactory.getLogger(Main.class);
@@ -193,7 +198,10 @@ final class Main {
       end(StartRefused.REFUSED);
     }
 
-    /** On a thread of its own: {@link System#exit} waits for actors that may be its callers. */
+    /**
+     * Exits on a new thread, because {@link System#exit} waits for actors, and the caller may be
+     * one of them.
+     */
     private static void end(int code) {
       Thread.ofPlatform().name("exit").start(() -> System.exit(code));
     }

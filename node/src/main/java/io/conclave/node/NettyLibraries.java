@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Netty's native code for sockets and TLS, which it unpacks before it can load it. Without it all
- * works, but slower.
+ * Chooses where Netty unpacks its native libraries for sockets and TLS, and logs whether they were
+ * loaded. Without them everything works, but more slowly.
  */
 final class NettyLibraries {
   private static final Logger LOG = LoggerFactory.getLogger(NettyLibraries.class);
@@ -19,10 +19,11 @@ final class NettyLibraries {
   private NettyLibraries() {}
 
   /**
-   * To be called before Netty is used: it looks only once.
+   * Chooses the directory for unpacking. Call this before Netty is used, because it reads the
+   * setting only once.
    *
-   * @param dataDirectory takes them if nothing can be executed from the temporary directory, which
-   *     hardened machines mount like that
+   * @param dataDirectory used if the temporary directory does not allow execution, as on hardened
+   *     machines
    */
   static void unpackBeside(Path dataDirectory) {
     if (System.getProperty(PLACE) == null && !executes(System.getProperty("java.io.tmpdir"))) {
@@ -30,7 +31,10 @@ final class NettyLibraries {
     }
   }
 
-  /** The system says so of a file, not of a directory (man page access(2), EACCES). */
+  /**
+   * Whether files in {@code directory} may be executed. This needs a probe file, because the system
+   * reports it only for files (man page access(2), EACCES).
+   */
   private static boolean executes(String directory) {
     try {
       File probe = File.createTempFile("conclave", ".probe", new File(directory));
@@ -42,10 +46,11 @@ final class NettyLibraries {
   }
 
   /**
-   * Logs what serves this process.
+   * Logs which transport and TLS implementation this process uses.
    *
-   * @param tls whether it uses any
-   * @param demandsCertificate whether clients must show one, which is the JDK's to judge
+   * @param tls whether the process uses TLS
+   * @param demandsCertificate whether clients must present a certificate, in which case the JDK's
+   *     TLS is used
    */
   static void tell(boolean tls, boolean demandsCertificate) {
     boolean epoll = Epoll.isAvailable();

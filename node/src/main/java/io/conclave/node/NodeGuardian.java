@@ -52,8 +52,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The root of a member's actors: starts them in order, says when it serves, and stops them in
- * order: leadership goes to another member, requests under way are answered, the Raft subtree ends.
+ * The root actor of a member. It starts the other actors and the listeners, and reports when the
+ * member is ready. It also runs the graceful stop: leadership is transferred, requests in progress
+ * finish, and then the Raft subtree stops.
  */
 final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(NodeGuardian.class);
@@ -70,7 +71,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private final Relocation relocation;
   private volatile List<ClusterMember> notedMembers = List.of();
 
-  /** One after the other: they write the same file. */
+  /** Chains the tasks that use the peer URL file, so that they run one at a time. */
   private CompletableFuture<Void> noting = CompletableFuture.completedFuture(null);
 
   private Optional<Listeners> listeners = Optional.empty();
@@ -80,13 +81,13 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private boolean handedOver;
   private boolean refused;
 
-  /** What the guardian accepts. */
+  /** The messages of the guardian. */
   sealed interface Command {}
 
-  /** Stop all in order; answered when nothing runs any more but what listens to the peers. */
+  /** Stops the member gracefully. The reply is sent when only the peer port is still running. */
   record Stop(ActorRef<Done> replyTo) implements Command {}
 
-  /** Asks for the state that the member publishes. */
+  /** Requests the state that the member publishes. */
   record GetPublications(ActorRef<Publications> replyTo) implements Command {}
 
   private record Bound(Listeners listeners) implements Command {}
@@ -101,20 +102,23 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     RAFT_STOPPED
   }
 
-  /** What ends a member for a reason of its own; whoever runs it decides what that means. */
+  /**
+   * Ends a member for an internal reason. The program that runs the member decides whether the
+   * process ends too.
+   */
   interface Exit extends ExitHandler {
-    /** The start is refused for a reason that was found only while starting. */
+    /** Refuses the start for a reason that was found only while starting. */
     void refuse(String reason);
   }
 
   /**
-   * What a guardian is made with.
+   * The parameters of a guardian.
    *
-   * @param peerTls if it has what members need for it
+   * @param peerTls TLS for peer connections, if the member has usable certificate files
    * @param exit ends the process
-   * @param listening called once, when the journal is read and clients can connect, whether there
-   *     is a quorum or not; on a thread that may block
-   * @param move stops this guardian and begins anew at another address; returns at once
+   * @param listening called once, on a thread that may block, when the journal has been read and
+   *     clients can connect, whether or not there is a quorum
+   * @param move stops this guardian and restarts the member at another address; returns at once
    */
   record Member(
       NodeSettings settings,
@@ -194,7 +198,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     };
   }
 
-  /** The peers' connections end last: Pekko Cluster says goodbye over them. */
+  /** Closes the peer connections last, because Pekko Cluster sends its leave messages over them. */
   @Override
   public Behavior<Command> onSignal(Signal signal) {
     if (signal instanceof PostStop) {
@@ -203,7 +207,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     return this;
   }
 
-  /** As in etcd a member may come back under another name; unlike there it does not go unsaid. */
+  /**
+   * Logs a warning if the member has restarted under another name. etcd allows that too, but
+   * silently.
+   */
   private void tellOfNewName() {
     String name = member.settings().name();
     published.tree().get().members().stream()
@@ -227,8 +234,9 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   }
 
   /**
-   * Any thread: whether the peer there is at http, as the log says, or what was known before it: a
-   * joiner has to answer whoever brings it the log.
+   * Whether the peer at {@code address} uses plain http, according to the log or else to the URLs
+   * known at the start. A joining member needs those to respond to the peer that sends it the log.
+   * May be called from any thread.
    */
   private boolean isPlain(String address) {
     Stream<String> known =
@@ -241,7 +249,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
         .isPresent();
   }
 
-  /** It would only hang, and the reason stand in the logs of the others. */
+  /**
+   * Logs a warning if peers will reject this member's certificate. The member would otherwise just
+   * hang, with the reason only in the peers' logs.
+   */
   private void tellOfRefusal(PeerTls tls) {
     for (MemberUrl url : member.settings().advertisePeerUrls()) {
       Optional<String> reason = url.isHttps() ? tls.refusal(url.host()) : Optional.empty();
@@ -307,10 +318,15 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     return this;
   }
 
-  /** Only a cluster that this member belongs to is noted: a joiner still reads the past. */
+  /**
+   * Saves the members' peer URLs, and checks whether this member must move to a new address. URLs
+   * are saved only once this member is in the membership: until then a joining member is replaying
+   * old entries.
+   */
   private Behavior<Command> onNotePeerUrls() {
     notePeerUrls();
-    if (noting.isDone() && relocation.isDue()) { // it may take longer than until the next time
+    // the previous check may outlast the timer interval
+    if (noting.isDone() && relocation.isDue()) {
       noting = noting.thenRunAsync(() -> relocation.target().ifPresent(member.move()), blocking());
     }
     return this;
@@ -345,12 +361,15 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     }
   }
 
-  /** Meanwhile clients are served: what they write, the next leader takes. */
+  /**
+   * Begins the stop by transferring leadership. Clients are still served meanwhile, and their
+   * writes go to the next leader.
+   */
   private Behavior<Command> onStop(ActorRef<Done> replyTo) {
     if (stopping.isEmpty()) {
       timers.cancelAll();
       notePeerUrls();
-      noting.join(); // the next start goes by them, and nothing is written after the stop
+      noting.join(); // the next start needs these URLs, and nothing may be written after the stop
       stopping = Optional.of(replyTo);
       long deadline = System.nanoTime() + HANDOVER_PATIENCE.toNanos();
       getContext()
@@ -368,8 +387,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   }
 
   /**
-   * Requests in progress may still end, since the member goes on until HTTP is done. A member that
-   * does not know yet whether it listens comes here again when it does.
+   * Stops HTTP. Requests in progress can still finish, since Raft runs until HTTP has stopped. If
+   * the listeners are still being opened, this is called again when that has succeeded or failed.
    */
   private void stopHttp() {
     clientRoutes.endWatches();
@@ -394,7 +413,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     return this;
   }
 
-  /** Called on event loops. */
+  /** Receives the events of the peer port, on its event loops. */
   private record PeerPortEvents(MemberAccess access) implements PeerPort.Events {
     @Override
     public void arteryClosed(InetSocketAddress remote) {

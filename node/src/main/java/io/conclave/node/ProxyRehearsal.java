@@ -14,9 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A proxy, made one by a discovery service, passes requests on to something that answers as a
- * member does. The build runs it to make the AOT cache with which the launcher starts proxies
- * (docs/adr/0005-aot-cache.md); only speed depends on it.
+ * The training run for the AOT cache with which the launcher starts proxies
+ * (docs/adr/0005-aot-cache.md). It starts a proxy through the discovery fallback, and sends
+ * requests through it to a stub member. The build runs it; only speed depends on it.
  */
 final class ProxyRehearsal {
   private static final int ROUNDS = 200;
@@ -25,9 +25,9 @@ final class ProxyRehearsal {
   private ProxyRehearsal() {}
 
   /**
-   * Rehearses.
+   * Runs the training.
    *
-   * @param args a directory for the proxy's file, which goes again
+   * @param args the directory in which a temporary data directory is created and deleted again
    */
   public static void main(String[] args) throws IOException {
     InetAddress here = InetAddress.getLoopbackAddress();

@@ -24,9 +24,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Three members in this JVM go through what members meet in their first seconds: founding, load, a
- * leader that stops, a member that comes back. The build runs it to make the AOT cache with which
- * the launchers start members (JEP 483, 514, 515). Only speed depends on it.
+ * The training run for the AOT cache with which the launchers start members (JEP 483, 514, 515).
+ * Three members in this JVM go through the typical events of a member's first seconds: founding a
+ * cluster, load, a leader that stops, and a member that rejoins. The build runs it; only speed
+ * depends on it.
  */
 final class Rehearsal {
   private static final int MEMBERS = 3;
@@ -50,9 +51,9 @@ final class Rehearsal {
   }
 
   /**
-   * Rehearses.
+   * Runs the training.
    *
-   * @param args a directory for the members' data, which go again
+   * @param args the directory in which temporary data directories are created and deleted again
    */
   public static void main(String[] args) {
     CompletableFuture.delayedExecutor(MINUTES_MAX, TimeUnit.MINUTES).execute(Rehearsal::giveUp);
@@ -71,7 +72,7 @@ final class Rehearsal {
     System.exit(0);
   }
 
-  /** Without a cache, as making one could take as long again. */
+  /** Halts without writing a cache, because writing one could take as long again. */
   private static void giveUp() {
     System.err.println("Members will start slowly, their rehearsal took too long.");
     Runtime.getRuntime().halt(0);
@@ -96,7 +97,7 @@ final class Rehearsal {
     parts.parallelStream().forEach(Part::leave);
   }
 
-  /** All kinds of requests, to all members at once. */
+  /** Sends all kinds of requests to all members concurrently. */
   private void serve() throws IOException, InterruptedException, ExecutionException {
     for (Part part : parts) {
       awaitWrite(part);
@@ -116,7 +117,10 @@ final class Rehearsal {
     }
   }
 
-  /** What {@code etcdctl} asks for besides keys; it waits for a second only. */
+  /**
+   * Sends the requests that {@code etcdctl} makes besides those for keys. It waits only one second
+   * for each.
+   */
   private void administer(String url) throws InterruptedException {
     String auth = url + "/v2/auth/";
     send("GET", url + "/version", "");
@@ -163,7 +167,7 @@ final class Rehearsal {
     }
   }
 
-  /** The body of a success; otherwise empty. */
+  /** Sends a request, and returns the response body on success, otherwise "". */
   private String send(String method, String uri, String form) throws InterruptedException {
     BodyPublisher body = form.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(form);
     HttpRequest request =
@@ -181,7 +185,7 @@ final class Rehearsal {
     }
   }
 
-  /** Members on ports that were free just now. */
+  /** Configures the members, on ports that are currently free. */
   private static List<Part> parts(Path directory) {
     List<String> urls = freeUrls(2 * MEMBERS);
     List<String> cluster = new ArrayList<>();
@@ -211,7 +215,7 @@ final class Rehearsal {
     return Stream.generate(() -> "http://127.0.0.1:" + FreePort.take()).limit(count).toList();
   }
 
-  /** One of the members, which comes and goes. */
+  /** One member of the training cluster, which can be started and stopped repeatedly. */
   private static final class Part {
     private final String name;
     private final String clientUrl;
@@ -228,7 +232,7 @@ final class Rehearsal {
       member = RunningMember.start(flags);
     }
 
-    /** Until its sockets and files are free. */
+    /** Stops the member, and waits until its sockets and files are released. */
     private void leave() {
       member.close();
       member.ended().toCompletableFuture().join();

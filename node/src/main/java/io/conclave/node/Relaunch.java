@@ -11,15 +11,16 @@ import java.util.List;
 import java.util.NoSuchElementException;
 
 /**
- * Begins once more in the same process, through the launcher. Whoever is sent to a discovery
- * service begins with the small JVM of a proxy, which is what it becomes if it comes too late; else
- * it needs that of a member (man page execv(3)).
+ * Replaces this JVM with a member's JVM in the same process, by executing the launcher again (man
+ * page execv(3)). A process that uses a discovery service starts in the small JVM of a proxy,
+ * because it becomes a proxy if the cluster is already full. Otherwise it needs the JVM of a
+ * member.
  */
 final class Relaunch {
-  /** The environment variable in which the launcher names itself. */
+  /** The environment variable that holds the launcher's path. */
   private static final String LAUNCHER = "CONCLAVE_LAUNCHER";
 
-  /** Tells the launcher that all has been asked. */
+  /** The shell command that runs the launcher again, with the role already decided. */
   private static final String AS_MEMBER = "CONCLAVE_ROLE=member exec \"$0\" \"$@\"";
 
   private static final String SHELL = "/bin/sh";
@@ -28,21 +29,21 @@ final class Relaunch {
 
   private Relaunch() {}
 
-  /** Whether this JVM was made small, by deploy/proxy.options. */
+  /** Whether this is the small JVM configured by deploy/proxy.options. */
   static boolean isForProxies() {
     return Boolean.getBoolean("conclave.proxy.jvm");
   }
 
   /**
-   * Does not return.
+   * Executes the launcher for a member. Does not return.
    *
-   * @param arguments of the command line, as before
+   * @param arguments the original command line arguments
    */
   static void asMember(List<String> arguments) throws StartRefused {
     List<String> words = new ArrayList<>(List.of(SHELL, "-c", AS_MEMBER, System.getenv(LAUNCHER)));
     words.addAll(arguments);
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment all = arena.allocate(ADDRESS, words.size() + 1L); // a zero ends them
+      MemorySegment all = arena.allocate(ADDRESS, words.size() + 1L); // null-terminated
       for (int i = 0; i < words.size(); i++) {
         all.setAtIndex(ADDRESS, i, arena.allocateFrom(words.get(i)));
       }
@@ -51,7 +52,7 @@ final class Relaunch {
           (int)
               SupervisorNotice.function("execv", JAVA_INT, ADDRESS, ADDRESS)
                   .invokeExact(arena.allocateFrom(SHELL), all);
-    } catch (Throwable unexpected) { // the C library throws nothing, but such a call is declared so
+    } catch (Throwable unexpected) { // C functions don't throw, but invokeExact declares it
       throw new IllegalStateException(unexpected);
     }
     throw StartRefused.because("%s can't be started", SHELL);

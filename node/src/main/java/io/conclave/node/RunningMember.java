@@ -56,11 +56,17 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A member that runs in this JVM, from its settings to its stop. */
+/**
+ * A member running in this JVM. This class validates the start, owns the data directory and the
+ * actor system, and stops them again. It is also the entry point for programs that embed a member.
+ */
 public final class RunningMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
-  /** For leadership to be handed over before the requests end, and for the journal to end after. */
+  /**
+   * Time added to the stop's grace period, for the leadership transfer before it and for closing
+   * the journal after it.
+   */
   private static final Duration STOP_MARGIN = Duration.ofMillis(700);
 
   private static final Duration TERMINATE_PATIENCE = Duration.ofMillis(200);
@@ -81,7 +87,10 @@ public final class RunningMember implements AutoCloseable {
   private volatile ArteryAddress address;
   private volatile boolean closing;
 
-  /** What ended for another one to take its place. */
+  /**
+   * The actor system that was terminated to move to another address. Its end does not end the
+   * member.
+   */
   private volatile Optional<ActorSystem<?>> left = Optional.empty();
 
   private RunningMember(
@@ -102,17 +111,17 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Starts a member with the flags of the command line, for a program that is more than this
-   * member. Returns before the member is ready to serve. A member that must end, as one that was
-   * removed, ends by itself and says why in the log; {@link #ended} tells.
+   * Starts an embedded member with command line flags. Returns before the member is ready to serve.
+   * A member that must end, for example because it was removed, ends by itself and logs the reason;
+   * {@link #ended} then completes.
    *
-   * @throws StartRefused if the flags or the machine don't allow it
+   * @throws StartRefused if the flags or the machine don't allow the start
    */
   public static RunningMember start(List<String> flags) throws StartRefused {
     return start(flags, SYSTEM_CLOCKS);
   }
 
-  /** The same with other clocks, for tests that decide when TTLs expire. */
+  /** Starts an embedded member with the given clocks, for tests that control when TTLs expire. */
   static RunningMember start(List<String> flags, Clocks clocks) throws StartRefused {
     var log = new StartupLog(System.err, InstantSource.system());
     return switch (CommandLine.read(flags, Map.of(), log)) {
@@ -133,10 +142,10 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Checks all that can be checked cheaply, and touches the disk only after that.
+   * Starts a member. All cheap checks run before anything is written to the disk.
    *
    * @param listening called when clients can connect, on a thread that may block
-   * @throws ClusterIsFull if a discovery service has no place for it
+   * @throws ClusterIsFull if the discovery service reports that the cluster is full
    */
   static RunningMember start(
       FlagValues values,
@@ -158,7 +167,7 @@ public final class RunningMember implements AutoCloseable {
       content = DataDirectory.Content.NOTHING;
     }
     Optional<Restoring> restoring = Restoring.begin(settings, content, log);
-    ListenCheck.check(ListenCheck.all(settings)); // an etcd that is replaced had them until now
+    ListenCheck.check(ListenCheck.all(settings)); // an etcd being replaced held the ports until now
     Optional<Bootstrap> bootstrap =
         content == DataDirectory.Content.NOTHING && restoring.isEmpty()
             ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
@@ -171,7 +180,7 @@ public final class RunningMember implements AutoCloseable {
     LogLevels levels =
         LogLevels.of(values.isOn(Flag.DEBUG), values.text(Flag.LOG_PACKAGE_LEVELS), log);
     if (anew) {
-      // Only now: a cluster that refuses the member must not cost it its data.
+      // Delete only now, so that the data survives if the cluster refuses the member.
       DataDirectory.clear(settings);
       log.warn("-i: the data of the member in " + settings.dataDirectory() + " was deleted");
     }
@@ -205,7 +214,9 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  /** What can't be had, whatever the settings are. */
+  /**
+   * Refuses a proxy's data directory and unsupported flags, which no other setting can make valid.
+   */
   static void refuse(FlagValues values, DataDirectory.Content content) throws StartRefused {
     if (content == DataDirectory.Content.PROXY) {
       throw StartRefused.because(
@@ -217,7 +228,7 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  /** Makes the directory the member's own, if it is not yet. */
+  /** Initializes the data directory for this member, if it is being restored or bootstrapped. */
   private static void settle(
       DataDirectory directory, Optional<Restoring> restoring, Optional<Bootstrap> bootstrap)
       throws StartRefused {
@@ -257,7 +268,10 @@ public final class RunningMember implements AutoCloseable {
         address.toString());
   }
 
-  /** Also for a member at {@code http} whose files are there: others may be at {@code https}. */
+  /**
+   * Loads the peer certificates. A member with {@code http} URLs loads them too if they are given,
+   * because other members may use {@code https}.
+   */
   private static Optional<PeerTls> peerTls(NodeSettings settings, StartupLog log)
       throws StartRefused {
     TlsSettings tls = settings.peerTls();
@@ -277,7 +291,10 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  /** Somebody may take the port that was free a moment ago; then there is another one. */
+  /**
+   * Starts the actor system. Retries with another loopback port if another process takes the one
+   * that was just free.
+   */
   private void begin(ArteryAddress at) throws StartRefused {
     address = at;
     var member =
@@ -315,11 +332,11 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Stops all that runs and begins again on the same data, which takes a second or two. Clients
-   * find nobody meanwhile.
+   * Moves the member to a new peer address by stopping it and restarting it on the same data.
+   * Clients can't connect for a second or two.
    */
   private synchronized void move(ArteryAddress to) {
-    if (closing || to.equals(address)) { // it is asked for each second
+    if (closing || to.equals(address)) { // the guardian requests the move every second
       return;
     }
     LOG.atInfo()
@@ -338,7 +355,7 @@ public final class RunningMember implements AutoCloseable {
     } catch (StartRefused refused) {
       closing = true;
       exit.refuse(refused.getMessage());
-      end(); // no actor system is left whose end would do it
+      end(); // no actor system is left whose termination would call this
     }
   }
 
@@ -352,9 +369,11 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Of the system's choice, but not one that this member itself is about to listen on.
+   * Returns a free loopback port chosen by the system, other than those this member is about to
+   * listen on.
    *
-   * @param own whether it is; each such port is held until another one is found
+   * @param own whether a port is one of the member's own; such a port is held until another one is
+   *     found
    */
   static int freeLoopbackPort(IntPredicate own) throws StartRefused {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -366,10 +385,10 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Stops in order: another member leads, open watches end, requests in progress are answered, the
-   * journal is sealed. What takes longer than {@code conclave.http.stop-grace} and 0.9 seconds is
-   * cut off, which is as safe as {@code kill -9} if the process ends then. If it goes on, the
-   * directory stays locked until all of the member has ended.
+   * Stops the member gracefully: leadership is transferred, open watches end, requests in progress
+   * finish, and the journal is sealed. Whatever takes longer than {@code conclave.http.stop-grace}
+   * plus 0.9 seconds is cut off, which is as safe as {@code kill -9} if the process ends then. If
+   * the process continues, the directory stays locked until the member has ended completely.
    */
   @Override
   public synchronized void close() {
@@ -407,13 +426,16 @@ public final class RunningMember implements AutoCloseable {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
   }
 
-  /** Ends without order, which is as safe as {@code kill -9}. */
+  /** Terminates the member without a graceful stop, which is as safe as {@code kill -9}. */
   void abandon() {
     closing = true;
     system.terminate();
   }
 
-  /** Nothing of ours ends the actor system by itself, so a bug or something of Pekko's has. */
+  /**
+   * Ends the member when its actor system terminates, except during a move. Unless the member is
+   * closing, the cause is a bug or a decision of Pekko.
+   */
   private void onTerminated(ActorSystem<?> terminated) {
     if (left.filter(terminated::equals).isEmpty()) {
       end();
@@ -429,7 +451,10 @@ public final class RunningMember implements AutoCloseable {
     ended.complete(Done.getInstance());
   }
 
-  /** Pekko Cluster says goodbye; what it does not manage in time is as safe as above. */
+  /**
+   * Terminates the actor system, and waits briefly for Pekko Cluster to leave. Cutting that short
+   * is as safe as {@code kill -9}.
+   */
   private void terminate() {
     system.terminate();
     try {
@@ -449,7 +474,7 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  /** The member ends and the surrounding program goes on. */
+  /** Ends an embedded member without ending the program around it. */
   private static final class EmbeddedExit implements NodeGuardian.Exit {
     private final CompletableFuture<RunningMember> member = new CompletableFuture<>();
 

@@ -8,22 +8,24 @@ import java.lang.foreign.MemorySegment;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What asks this process to end. It stops in order and then dies of the signal, as etcd does
- * (pkg/osutil): systemd and scripts take that for a clean end, but an exit code of 143 for a
- * failure. The first process of a container can't die of a signal and ends with 0.
+ * Handles the signals that end this process. The process stops gracefully and then dies of the
+ * signal, as etcd does (pkg/osutil): systemd and scripts treat that as a clean end, but exit code
+ * 143 as a failure. The first process of a container can't die of a signal, and exits with 0.
  */
 final class StopSignals {
-  /** Writes the recordings that the JVM's Flight Recorder was asked for. */
+  /** Name of the thread that writes the Flight Recorder's recordings at shutdown. */
   private static final String RECORDER = "JFR Shutdown Hook";
 
   private static final long RECORDER_SECONDS_MAX = 10;
 
-  /** The number of what came; 0 if nothing did. */
+  /** The number of the received signal, or 0 if none was received. */
   private static volatile int came;
 
   private StopSignals() {}
 
-  /** From now on. A signal that was ignored when the process began stays ignored (nohup). */
+  /**
+   * Installs the handlers. A signal that was ignored when the process began stays ignored (nohup).
+   */
   static void take() {
     Signals.ENDING.forEach((name, number) -> Signals.on(name, () -> stop(number)));
   }
@@ -33,7 +35,10 @@ final class StopSignals {
     System.exit(Signals.STATUS + number);
   }
 
-  /** The last thing that the shutdown does. Returns if no signal was the reason for it. */
+  /**
+   * Kills the process with the received signal, as the last step of the shutdown. Returns if no
+   * signal caused the shutdown.
+   */
   static void dieOfWhatCame() {
     if (came == 0) {
       return;
@@ -53,7 +58,7 @@ final class StopSignals {
     die(came);
   }
 
-  /** As if the process had never taken the signal: its default action is set again. */
+  /** Restores the signal's default action and raises it. */
   private static void die(int number) {
     try {
       MemorySegment before =
@@ -61,7 +66,7 @@ final class StopSignals {
               SupervisorNotice.function("signal", ADDRESS, JAVA_INT, ADDRESS)
                   .invokeExact(number, MemorySegment.NULL);
       int failed = (int) SupervisorNotice.function("raise", JAVA_INT, JAVA_INT).invokeExact(number);
-    } catch (Throwable unexpected) { // the C library throws nothing, but such a call is declared so
+    } catch (Throwable unexpected) { // C functions don't throw, but invokeExact declares it
       throw new IllegalStateException(unexpected);
     }
   }

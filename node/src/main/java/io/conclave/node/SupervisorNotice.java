@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd that the start is over, for units of {@code Type=notify} (man page sd_notify(3)).
- * The message goes to a datagram socket of Unix, which Java's own channels don't have; so this
- * calls the C library, on Linux, where the numbers below hold.
+ * Notifies systemd that the start is complete, for units of {@code Type=notify} (man page
+ * sd_notify(3)). The message goes to a Unix datagram socket, which Java's channels don't support,
+ * so this class calls the C library. The constants below are those of Linux.
  */
 final class SupervisorNotice {
   /** The environment variable that names the socket. */
@@ -32,15 +32,16 @@ final class SupervisorNotice {
   private static final int DATAGRAMS_CLOSED_ON_EXEC = 2 | 1 << 19;
   private static final int NO_WAIT = 0x40;
 
-  /** With the byte that ends it. */
+  /** Maximum length of a socket path, including its terminating zero. */
   private static final int PATH_BYTES_MAX = 108;
 
   private SupervisorNotice() {}
 
   /**
-   * Sends the message, or logs a warning.
+   * Sends the message, or logs a warning if that fails.
    *
-   * @param socket path of the socket, or {@code @} and a name without a file; empty if nobody waits
+   * @param socket the socket's path, or {@code @} followed by an abstract name; empty if no
+   *     supervisor waits
    */
   static void ready(Optional<String> socket) {
     if (socket.isPresent() && !send(socket.get())) {
@@ -89,12 +90,12 @@ final class SupervisorNotice {
                       (int) address.byteSize());
       int closed = (int) function("close", JAVA_INT, JAVA_INT).invokeExact(socket);
       return sent == message.byteSize() && closed == 0;
-    } catch (Throwable unexpected) { // the C library throws nothing, but such a call is declared so
+    } catch (Throwable unexpected) { // C functions don't throw, but invokeExact declares it
       throw new IllegalStateException(unexpected);
     }
   }
 
-  /** One of the C library. */
+  /** Returns a handle for a function of the C library. */
   @SuppressWarnings("restricted") // the JVM is started with access to native code
   static MethodHandle function(String name, MemoryLayout result, MemoryLayout... parameters) {
     Linker linker = Linker.nativeLinker();

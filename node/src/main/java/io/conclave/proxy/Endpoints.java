@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the members serve clients, as the members tell it. They are asked again and again on a
- * thread of its own; what they said last stays true while nobody answers, and their peer URLs are
- * kept in {@code DATA-DIR/proxy/cluster} in the form of etcd 2.3.8, for the next start. Safe for
- * any thread.
+ * The proxy's list of the members' client addresses. A thread of its own refreshes the list from
+ * the members' peer URLs; the last list stays valid while no member responds. The peer URLs are
+ * saved for the next start in {@code DATA-DIR/proxy/cluster}, in the format of etcd 2.3.8.
+ * Thread-safe.
  */
 final class Endpoints implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Endpoints.class);
@@ -37,7 +37,7 @@ final class Endpoints implements AutoCloseable {
   private static final String FILE = "cluster";
   private static final String PEER_URLS = "PeerURLs";
 
-  /** Between two questions, when endpoints are missing or fail. */
+  /** Interval between refreshes while there are no endpoints, or after one has failed. */
   private static final Duration HASTE = Duration.ofSeconds(1);
 
   private final Path file;
@@ -49,11 +49,14 @@ final class Endpoints implements AutoCloseable {
   private final List<String> problems = new ArrayList<>();
   private boolean silent;
 
-  /** In the order in which they are asked; the first one gets everything as long as it answers. */
+  /**
+   * The endpoints in the order in which they are tried. The first gets all requests as long as it
+   * responds.
+   */
   private volatile List<Endpoint> inOrder = List.of();
 
   /**
-   * @param address of the host when its name was last looked up
+   * @param address the host's address at the last name lookup
    */
   record Endpoint(MemberUrl url, InetSocketAddress address) {}
 
@@ -70,9 +73,9 @@ final class Endpoints implements AutoCloseable {
   }
 
   /**
-   * The peer URLs that an earlier start left in the directory.
+   * Reads the peer URLs that an earlier start saved in the directory.
    *
-   * @throws StartRefused if the file is there and can't be used
+   * @throws StartRefused if the file exists but can't be used
    */
   static Optional<List<MemberUrl>> kept(Path directory) throws StartRefused {
     Path file = directory.resolve(FILE);
@@ -95,11 +98,11 @@ final class Endpoints implements AutoCloseable {
   }
 
   /**
-   * Asks once, which takes no longer than {@code timeout} for each peer URL, and goes on asking
-   * until it is closed.
+   * Fetches the members once, which takes at most {@code timeout} for each peer URL, and keeps
+   * refreshing them in the background until closed.
    *
-   * @param directory exists
-   * @param tls the peers'
+   * @param directory an existing directory for the saved peer URLs
+   * @param tls the TLS settings for peer connections
    */
   static Endpoints find(
       Path directory,
@@ -117,7 +120,7 @@ final class Endpoints implements AutoCloseable {
     return inOrder;
   }
 
-  /** It gave no answer: it is asked after all others from now on. */
+  /** Moves a failed endpoint to the end of the order, and triggers an early refresh. */
   synchronized void failed(Endpoint endpoint) {
     List<Endpoint> next = new ArrayList<>(inOrder);
     if (next.remove(endpoint)) {
@@ -144,7 +147,7 @@ final class Endpoints implements AutoCloseable {
         refresh();
       }
     } catch (InterruptedException closed) {
-      // The end of the thread.
+      // Closed: the thread ends.
     }
   }
 
@@ -154,7 +157,7 @@ final class Endpoints implements AutoCloseable {
     if (cluster.isEmpty()) {
       if (!silent) {
         LOG.warn(String.join("; ", problems));
-        silent = true; // once for each time in which nobody answers
+        silent = true; // warn once per outage
       }
       return;
     }
@@ -173,7 +176,10 @@ final class Endpoints implements AutoCloseable {
     }
   }
 
-  /** Who is asked first stays so: a follower may be behind what the same client has read. */
+  /**
+   * Updates the list but keeps the order of known endpoints: after a switch, a follower might be
+   * behind what a client has already read.
+   */
   private synchronized void take(List<Endpoint> found) {
     List<Endpoint> next = new ArrayList<>(inOrder);
     next.retainAll(found);
@@ -221,7 +227,7 @@ final class Endpoints implements AutoCloseable {
     }
   }
 
-  /** As {@code GET /v2/config/local/proxy} shows them. */
+  /** Returns the endpoints' URLs as {@code GET /v2/config/local/proxy} lists them. */
   static List<String> urls(List<Endpoint> endpoints) {
     return endpoints.stream().map(endpoint -> endpoint.url().toString()).distinct().toList();
   }

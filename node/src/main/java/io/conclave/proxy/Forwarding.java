@@ -46,18 +46,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the requests of one client answered: mostly by a member, whose answer is passed on as it
- * comes. Neither bodies nor answers are held; who sends faster than the other side reads has to
- * wait. On the connection's event loop only.
+ * Handles the HTTP requests of one client connection of the proxy. Most are forwarded to a member,
+ * whose response is streamed back as it arrives. Request and response bodies are not buffered
+ * whole: a sender that is faster than its receiver is paused. Used only on the connection's event
+ * loop.
  *
- * <p>A request goes to the next member if the one before can't be reached, or if it broke off
- * before it answered something that may be asked twice. So does a watch that has told nothing yet:
- * clients that know only this proxy would give up.
+ * <p>A request moves on to the next member if the current one can't be reached, or if its
+ * connection broke before the response and the request is safe to repeat. So does a watch that has
+ * delivered no event yet, because clients that know only this proxy would otherwise give up.
  */
 final class Forwarding implements Exchanges, Exchange.BodyReader {
   private static final Logger LOG = LoggerFactory.getLogger(Forwarding.class);
 
-  /** What concerns one connection only (spec v2-cluster §16). */
+  /** The headers that apply to one connection only, and are not forwarded (spec v2-cluster §16). */
   private static final List<CharSequence> HOP_BY_HOP =
       List.of(
           CONNECTION,
@@ -82,12 +83,14 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   private static final String FORWARDED_FOR = "X-Forwarded-For";
 
   /**
-   * Long enough for the beginning of any answer but that of a member whose process stands still;
-   * clients of etcd give up after a second.
+   * Time in which a member begins any response, unless its process is frozen. etcd's clients give
+   * up after one second.
    */
   static final Duration USUAL = Duration.ofMillis(500);
 
-  /** A watch that ends sooner would end at the next member, too. */
+  /**
+   * Minimum age of a watch that is resumed. One that ends sooner would also end at the next member.
+   */
   private static final Duration RESUMED_AFTER = Duration.ofMillis(100);
 
   private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0).asReadOnlyBuffer();
@@ -97,7 +100,10 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   private final MemberConnection.Pool members;
   private final Channel client;
 
-  /** In progress, or the last one; with its body if that is small, or how much is to come. */
+  /**
+   * The head of the current or most recent request. The fields below hold its body, if small, and
+   * its length.
+   */
   private Head request;
 
   private Exchange exchange;
@@ -107,23 +113,23 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   private boolean bodyRead;
   private boolean bodySent;
 
-  /** Since when the proxy has all of it, if {@link #bodyRead}. */
+  /** When the proxy had received the whole request; valid if {@link #bodyRead}. */
   private long askedNanos;
 
   private Deque<Endpoint> untried = new ArrayDeque<>();
   private int tried;
   private Optional<MemberConnection> member = Optional.empty();
 
-  /** What a member answers, once that has begun. */
+  /** The body of the member's response, once that response has begun. */
   private Optional<PassedBody> answer = Optional.empty();
 
   private HttpResponse answered;
   private long answeredNanos;
 
-  /** The client's connection has the answer. */
+  /** Whether the response has been passed to the client's connection. */
   private boolean announced;
 
-  /** What the cluster's index was when the answer began, if it is a watch. */
+  /** For a watch, the store index at the start of its response. */
   private Optional<Long> watchedFrom = Optional.empty();
 
   private boolean informing;
@@ -176,7 +182,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     }
   }
 
-  /** There is a connection to a member. */
+  /** Forwards the request over a connection to a member that has become available. */
   void onMember(MemberConnection connection) {
     if (!client.isActive()) {
       connection.giveBack();
@@ -251,7 +257,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
         FORWARDED_FOR, before.isEmpty() ? address : String.join(", ", before) + ", " + address);
     headers.add(VIA, answers.via());
     if (answers.allows(request)) {
-      headers.remove(ORIGIN); // the member would refuse a page that we let write
+      headers.remove(ORIGIN); // the member might refuse an origin that this proxy allows
     }
     String target = target(request.target());
     if (answer.isPresent()) {
@@ -265,7 +271,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     return new DefaultHttpRequest(HttpVersion.HTTP_1_1, method, target, headers);
   }
 
-  /** Removes what concerned one connection. */
+  /** Removes the hop-by-hop headers, including those named in {@code Connection}. */
   private static void strip(HttpHeaders headers) {
     for (String listed : headers.getAll(CONNECTION)) {
       for (String name : listed.split(",")) {
@@ -277,7 +283,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     HOP_BY_HOP.forEach(headers::remove);
   }
 
-  /** In the form that HTTP has for it: a path of this server, in ASCII. */
+  /** Converts a request target to origin form: a path without scheme and host, escaped to ASCII. */
   private static String target(String uri) {
     String path = ABSOLUTE.matcher(uri).replaceFirst("/");
     if (path.chars().allMatch(c -> c < 0x7f)) {
@@ -312,7 +318,9 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     member.ifPresent(to -> to.channel().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT));
   }
 
-  /** The end of the connection to the member tells it that the body is not whole. */
+  /**
+   * Closes the connection to the member, which signals to it that the request body is incomplete.
+   */
   @Override
   public void broken() {
     leaveMember();
@@ -323,14 +331,14 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     member = Optional.empty();
   }
 
-  /** The member takes more of the body. */
+  /** Resumes reading the request body, because the connection to the member is writable again. */
   void onRoomForBody() {
     if (!bodyRead) {
       exchange.resume();
     }
   }
 
-  /** A part of the member's answer. */
+  /** Handles a part of the member's response. */
   void onAnswer(HttpObject part) {
     if (part.decoderResult().isFailure()) {
       ReferenceCountUtil.release(part);
@@ -342,7 +350,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       if (!informing) {
         onHead(head);
       } else if (!bodyAsked && !bodyRead) {
-        askForBody(); // the member wants it, so the client is told to send it
+        askForBody(); // the member sent 100 Continue, so request the body from the client
       }
     }
     if (part instanceof HttpContent content) {
@@ -358,7 +366,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   }
 
   private void onHead(HttpResponse head) {
-    if (answer.isPresent()) { // it goes on with a watch
+    if (answer.isPresent()) { // a resumed watch, whose client already has the headers
       if (!head.status().equals(HttpResponseStatus.OK)) {
         end(false);
       }
@@ -371,7 +379,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     }
     if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR) {
       endpoints.failed(
-          member.orElseThrow().endpoint()); // such as a full disk: others may do better
+          member.orElseThrow().endpoint()); // a full disk, for example: another member may succeed
     }
     strip(head.headers());
     answered = head;
@@ -396,7 +404,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     flush();
   }
 
-  /** Nothing more comes for now: what is here goes out together. */
+  /** Sends the response parts received so far to the client, at the end of a batch of reads. */
   void flush() {
     if (answer.isPresent() && announced) {
       answer.get().wakeUp();
@@ -406,12 +414,12 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     }
   }
 
-  /** False to let the member wait. */
+  /** Pauses or resumes reading from the member. */
   void readMember(boolean on) {
     member.ifPresent(from -> from.channel().config().setAutoRead(on));
   }
 
-  /** The connection to the member has ended before the end of its answer. */
+  /** Handles a connection to a member that closed before the end of its response. */
   void onBroken(MemberConnection connection) {
     member = Optional.empty();
     if (answer.isPresent() && !connection.isTimedOut()) {
@@ -423,7 +431,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       return;
     }
     if (isSilentWatch() && System.nanoTime() - askedNanos > RESUMED_AFTER.toNanos()) {
-      exchange.cut(); // another member would not tell what has happened meanwhile
+      exchange.cut(); // another member would not report the events missed meanwhile
       return;
     }
     if (connection.isReused()) {
@@ -442,7 +450,9 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     tryNext();
   }
 
-  /** Goes on with a watch that has told nothing; any other answer is cut off. */
+  /**
+   * Resumes a watch that has delivered no event on another member. Any other response is cut off.
+   */
   private void resume(Endpoint broken) {
     long now = System.nanoTime();
     boolean hasLasted = now - answeredNanos > RESUMED_AFTER.toNanos();
@@ -460,7 +470,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     return request.target().contains("wait=") || isSilentWatch();
   }
 
-  /** One that says nothing before its event, not even its index. */
+  /** Whether this is a v1 watch, which sends nothing before its event, not even its index. */
   private boolean isSilentWatch() {
     return request.target().startsWith("/v1/watch");
   }
@@ -481,7 +491,10 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
         .filter(Matcher::matches);
   }
 
-  /** In order if it has told something: clients can't parse an empty answer. */
+  /**
+   * Ends an open watch or stream: cleanly if it has delivered data, otherwise as broken, because
+   * clients can't parse an empty response.
+   */
   void endWatch() {
     if (answer.isPresent() && staysOpen()) {
       leaveMember();
@@ -489,14 +502,15 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     }
   }
 
-  /** Ends an open watch. Any thread. */
+  /** Ends an open watch. May be called from any thread. */
   void stop() {
     client.eventLoop().execute(this::endWatch);
   }
 
   /**
-   * The proxy waits for an answer as long as it takes, and a connection to a process that stands
-   * still looks like any other. A client that has given up knows better.
+   * Handles a client that has closed its connection. The proxy has no response timeout by default,
+   * and a connection to a frozen process looks like any other. So a client that gives up on a late
+   * response marks the member as failed.
    */
   @Override
   public void clientGone() {

@@ -34,7 +34,10 @@ import javax.net.ssl.SSLParameters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A connection to a member; it serves one request after another, of one event loop's clients. */
+/**
+ * An HTTP/1.1 connection from the proxy to a member. It carries one request at a time, and is
+ * reused by the clients of one event loop.
+ */
 final class MemberConnection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(MemberConnection.class);
   private static final int LINE_BYTES_MAX = 4 << 10;
@@ -63,17 +66,19 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     return channel;
   }
 
-  /** Whether it has answered a request before the present one, and may be gone since. */
+  /**
+   * Whether the connection has been in the pool, so that the member may have closed it meanwhile.
+   */
   boolean isReused() {
     return reused;
   }
 
-  /** Whether it has ended because the member said nothing for as long as it may. */
+  /** Whether the connection was closed by the read timeout. */
   boolean isTimedOut() {
     return timedOut;
   }
 
-  /** Its time went on while nobody asked anything. */
+  /** Restarts the read timeout, which kept running while the connection was idle. */
   private void restartReadTimeout() {
     ReadTimeoutHandler timeout = channel.pipeline().get(ReadTimeoutHandler.class);
     if (timeout != null) {
@@ -81,7 +86,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Keeps it for the next request. */
+  /** Returns the connection to the pool, or closes it if it can't be reused. */
   void giveBack() {
     user = null;
     reused = true;
@@ -95,7 +100,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Ends it without another word to whoever used it. */
+  /** Closes the connection without notifying its user. */
   void drop() {
     user = null;
     channel.close();
@@ -143,12 +148,15 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     context.close();
   }
 
-  /** The connections of one event loop; used on its thread only. */
+  /** The pool of member connections of one event loop, used only on its thread. */
   static final class Pool {
-    /** For each endpoint. */
+    /** Maximum number of idle connections to each endpoint. */
     private static final int IDLE_MAX = 128;
 
-    /** Members close theirs after five minutes; a request must not meet that. */
+    /**
+     * Maximum idle time before reuse. Members close idle connections after five minutes, and a
+     * request must not race with that.
+     */
     private static final long IDLE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     private final Proxy.Settings settings;
@@ -157,8 +165,8 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     private final Map<Endpoint, Deque<MemberConnection>> idle = new HashMap<>();
 
     /**
-     * @param connecting with the event loop and its kind of channel
-     * @param tls for members at {@code https}
+     * @param connecting a bootstrap with the event loop and its channel type
+     * @param tls the TLS context for members with {@code https} URLs
      */
     Pool(Proxy.Settings settings, Bootstrap connecting, LiveTls<SSLContext> tls) {
       this.settings = settings;
@@ -166,7 +174,10 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       this.tls = tls;
     }
 
-    /** Leads to {@link Forwarding#onMember} or {@link Forwarding#onNoMember}. */
+    /**
+     * Reuses or opens a connection, then calls {@link Forwarding#onMember} or {@link
+     * Forwarding#onNoMember}.
+     */
     void connect(Endpoint endpoint, Forwarding client) {
       for (var kept = idle(endpoint).poll(); kept != null; kept = idle(endpoint).poll()) {
         if (System.nanoTime() - kept.idleSinceNanos < IDLE_NANOS_MAX) {
@@ -184,10 +195,11 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Connects for another protocol than HTTP/1.1.
+     * Opens an unpooled connection for HTTP/2.
      *
-     * @param reader of what the member sends
-     * @param then gets the connection, which is of use only if this has not failed
+     * @param reader handles what the member sends
+     * @param then receives the channel and the result of connecting; the channel is usable only
+     *     after a success
      * @return the channel that is being connected
      */
     Channel open(Endpoint endpoint, ChannelHandler reader, BiConsumer<Channel, Future<?>> then) {
@@ -206,7 +218,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       return connected.channel();
     }
 
-    /** Zero if there is no limit. */
+    /** Returns the timeout for connecting, or zero if there is none. */
     Duration dialTimeout() {
       return settings.dialTimeout();
     }
@@ -224,7 +236,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
           });
     }
 
-    /** What stands between the socket and {@code connection}. */
+    /** Sets up TLS, the timeouts and the HTTP codec between the socket and {@code connection}. */
     private ChannelInitializer<Channel> pipeline(MemberConnection connection) {
       return new ChannelInitializer<>() {
         @Override

@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What the proxy says without asking a member (spec v2-cluster §16), and what it counts. Safe for
- * any thread.
+ * Builds the responses that the proxy sends without contacting a member (spec v2-cluster §16), adds
+ * CORS headers, and keeps the proxy's metrics. Thread-safe.
  */
 final class OwnAnswers {
   private static final String JSON = "application/json";
@@ -36,7 +36,10 @@ final class OwnAnswers {
   private static final HttpResponseStatus LOOP_DETECTED =
       new HttpResponseStatus(508, "Loop Detected");
 
-  /** Of others there could be any number of metrics. */
+  /**
+   * The methods that get their own metric label. Others share one, which bounds the number of
+   * metrics.
+   */
   private static final Set<String> METHODS =
       Set.of("GET", "HEAD", "PUT", "POST", "DELETE", "OPTIONS");
 
@@ -47,7 +50,7 @@ final class OwnAnswers {
   private final Map<String, LongAdder> counted = new ConcurrentHashMap<>();
 
   /**
-   * @param via this proxy among the {@code Via} headers of a request
+   * @param via the name of this proxy in {@code Via} headers, used to detect loops
    */
   OwnAnswers(
       boolean readOnly, List<String> origins, String via, Supplier<List<Endpoint>> endpoints) {
@@ -61,7 +64,7 @@ final class OwnAnswers {
     return "1.1 " + via;
   }
 
-  /** Empty for what a member has to answer. */
+  /** Returns the proxy's own response to a request, or empty if the request must be forwarded. */
   Optional<Said> to(Head request) {
     count("etcd_proxy_requests_total", request.method(), "");
     boolean isGet = request.method().equals("GET");
@@ -73,7 +76,7 @@ final class OwnAnswers {
     }
     if (request.method().equals("CONNECT")) {
       return Optional.of(
-          methodNotAllowed()); // behind a member's 200 there would be no more answers
+          methodNotAllowed()); // a member's 200 would turn the connection into a tunnel
     }
     String target = request.target();
     if (isGet && target.startsWith("/v3") && WEB_SOCKET.matcher(request.lines()).find()) {
@@ -112,7 +115,7 @@ final class OwnAnswers {
     return answer;
   }
 
-  /** No member gave an answer. */
+  /** Builds the error for a request to which no member responded. */
   Said unanswered(String method, int tried) {
     boolean none = tried == 0;
     count(
@@ -126,7 +129,7 @@ final class OwnAnswers {
             "unable to get response from " + tried + " endpoint(s)");
   }
 
-  /** The connection ends with it. */
+  /** Builds the response to a client beyond the connection limit. It closes the connection. */
   static Said tooMany(int connectionsMax) {
     String text = "too many connections, the limit is " + connectionsMax + "\n";
     Said answer = of(HttpResponseStatus.SERVICE_UNAVAILABLE, TEXT, text);
@@ -146,15 +149,15 @@ final class OwnAnswers {
     return new Said(status, headers, ByteBuffer.wrap(body.getBytes(UTF_8)), Optional.empty());
   }
 
-  /** Whether {@code --cors} lets the page write that has sent this; not if it was none. */
+  /** Whether the request has an {@code Origin} header that {@code --cors} allows. */
   boolean allows(Head request) {
     return request.headers().containsKey(Header.ORIGIN)
         && (origins.contains(ANY) || origins.contains(request.headers().get(Header.ORIGIN)));
   }
 
   /**
-   * Counts an answer, whoever gave it, and adds what {@code --cors} asks for, in place of what a
-   * member may have said (§12).
+   * Counts a response, whether local or forwarded, and sets the headers that {@code --cors}
+   * requires, replacing those of the member (§12).
    */
   void complete(Head request, Said answer) {
     count("etcd_proxy_handled_total", request.method(), ",code=\"" + answer.status() + "\"");
@@ -169,7 +172,7 @@ final class OwnAnswers {
   }
 
   /**
-   * @param more labels behind the method
+   * @param more further labels, which follow the method label
    */
   private void count(String name, String method, String more) {
     String known = METHODS.contains(method) ? method : "other";
@@ -177,7 +180,7 @@ final class OwnAnswers {
     counted.computeIfAbsent(sample, first -> new LongAdder()).increment();
   }
 
-  /** Prometheus's text format, version 0.0.4. */
+  /** Returns the metrics in Prometheus's text format, version 0.0.4. */
   private String metrics() {
     StringBuilder text = new StringBuilder();
     String last = "";

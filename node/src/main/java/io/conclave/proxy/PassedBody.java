@@ -8,9 +8,12 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 
-/** The body of a member's answer, on its way to the client. On the event loop of both. */
+/**
+ * Streams the body of a member's response to the client, with backpressure. Used only on the event
+ * loop that both connections share.
+ */
 final class PassedBody implements StreamedBody {
-  /** When more waits for a client, the member has to wait, too. */
+  /** Number of bytes queued for the client above which reading from the member is paused. */
   private static final int WAITING_BYTES_MAX = 32 << 10;
 
   private final Forwarding forwarding;
@@ -23,14 +26,14 @@ final class PassedBody implements StreamedBody {
   private Runnable wakeUp = () -> {};
 
   /**
-   * @param lengthTold negative if it is not
+   * @param lengthTold the length that the member declared, or a negative number if it declared none
    */
   PassedBody(Forwarding forwarding, long lengthTold) {
     this.forwarding = forwarding;
     this.lengthTold = lengthTold;
   }
 
-  /** Takes over what the member has sent. */
+  /** Queues a part of the body, and takes ownership of the buffer. */
   void add(ByteBuf part) {
     if (!part.isReadable() || state != State.GOING_ON) {
       part.release();
@@ -44,13 +47,13 @@ final class PassedBody implements StreamedBody {
     }
   }
 
-  /** Some of it has come. */
+  /** Whether any bytes of the body have arrived. */
   boolean hasTold() {
     return told;
   }
 
   /**
-   * @param whole false to let the client see that more was to come
+   * @param whole false to show the client that the body was cut off
    */
   void end(boolean whole) {
     if (state == State.GOING_ON) {
@@ -58,7 +61,7 @@ final class PassedBody implements StreamedBody {
     }
   }
 
-  /** There is more, or the end. */
+  /** Notifies the client's connection that more data or the end has arrived. */
   void wakeUp() {
     wakeUp.run();
   }

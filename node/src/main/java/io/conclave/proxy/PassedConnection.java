@@ -13,8 +13,9 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection of a gRPC client, which is passed on to one member byte by byte. When either side
- * ends it, so does the other; such clients connect again by themselves. On the event loop of both.
+ * Forwards the connection of a gRPC client to one member, byte for byte. When either side closes,
+ * the other is closed too; gRPC clients reconnect by themselves. Used only on the event loop that
+ * both connections share.
  *
  * <p>The client's calls are held back until a member has responded to the {@link Http2Handshake}. A
  * frozen member can then be skipped without the risk that it executes a write later.
@@ -39,13 +40,13 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
   /** The handshake has sent the preface, so the client's own is dropped. */
   private int prefaceBytesLeft = Http2Handshake.PREFACE_BYTES;
 
-  /** What has come while there was no member. */
+  /** The bytes received from the client before a member was connected. */
   private ByteBuf early = Unpooled.EMPTY_BUFFER;
 
   private Channel memberOrNull;
 
   /**
-   * @param number of earlier attempts with this endpoint
+   * @param number the number of earlier attempts with this endpoint
    */
   private record Attempt(Endpoint endpoint, int number) {}
 
@@ -58,7 +59,7 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
     endpoints.inOrder().forEach(endpoint -> attempts.add(new Attempt(endpoint, 0)));
   }
 
-  /** Takes {@code client} over, from its first byte on. */
+  /** Takes over {@code client}, starting at its first byte. */
   static void begin(
       Endpoints endpoints, MemberConnection.Pool members, FrozenMembers frozen, Channel client) {
     var passed = new PassedConnection(endpoints, members, frozen, client);
@@ -119,7 +120,7 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Who sends faster than the other side reads has to wait. */
+  /** Forwards a message, and pauses the sender while the receiver is not writable. */
   private static void pass(Object message, Channel from, Channel to) {
     to.writeAndFlush(message);
     if (!to.isWritable()) {
@@ -148,7 +149,7 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** The same end in another form. */
+  /** Treats an I/O error as the end of the connection. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     context.close();
@@ -158,7 +159,7 @@ final class PassedConnection extends ChannelInboundHandlerAdapter {
     channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
   }
 
-  /** The other way: what the member sends. */
+  /** Forwards the opposite direction, from the member to the client. */
   private final class Back extends ChannelInboundHandlerAdapter {
     private final Runnable onResponse;
 

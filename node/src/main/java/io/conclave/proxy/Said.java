@@ -14,14 +14,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * An answer to a client, the proxy's own or a member's.
+ * A response to a client of the proxy, either built locally or forwarded from a member.
  *
- * @param body empty if there is a stream
+ * @param body the whole body; empty if there is a stream
  */
 record Said(
     HttpResponseStatus known, HttpHeaders headers, ByteBuffer body, Optional<StreamedBody> stream)
     implements Answer {
-  /** What the connection tells itself. */
+  /** The headers that the client's connection writes itself. */
   private static final List<AsciiString> NOT_PASSED =
       List.of(
           HttpHeaderNames.CONNECTION,

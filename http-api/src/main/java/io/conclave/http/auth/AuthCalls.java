@@ -35,9 +35,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The service {@code Auth}, on the users and roles of v2; errors are in etcd 3.4's words. */
+/**
+ * Implements the v3 service {@code Auth} on the users and roles that it shares with v2. Error
+ * messages are those of etcd 3.4.
+ */
 public final class AuthCalls implements Calls {
-  /** As etcd numbers permissions. */
+  /** Values of etcd's permission type. */
   private static final long READ = 0;
 
   private static final long WRITE = 1;
@@ -105,9 +108,9 @@ public final class AuthCalls implements Calls {
   }
 
   /**
-   * One call.
+   * One call with its context.
    *
-   * @param tree as it was when the call came, or later
+   * @param tree a tree at least as new as the arrival of the call
    */
   private record Asked(
       EtcdApi.Call call, Message request, Credentials from, KeySpace tree, Caller caller) {
@@ -115,7 +118,9 @@ public final class AuthCalls implements Calls {
       return request.bytes(field);
     }
 
-    /** Every user may look at himself and at his roles. */
+    /**
+     * Whether the call reads the caller's own user or one of its roles, which every user may do.
+     */
     private boolean isAboutCaller() {
       return caller instanceof Caller.Known known
           && switch (call.name()) {
@@ -209,7 +214,7 @@ public final class AuthCalls implements Calls {
 
   private static List<Message> permissions(Role role) {
     if (role.name().equals(Role.ROOT)) {
-      return List.of(); // it needs none
+      return List.of(); // root needs no permissions
     }
     Set<Scope> read = role.scopes(false).collect(Collectors.toSet());
     Set<Scope> write = role.scopes(true).collect(Collectors.toSet());
@@ -239,7 +244,7 @@ public final class AuthCalls implements Calls {
           .map(hash -> change(asked, new AuthChange.SetPassword(asked.get("name"), hash, isNew)))
           .orElseGet(() -> failed(Code.INVALID_ARGUMENT, Passwords.UNUSABLE_HASH));
     }
-    // A user without a password gets one that nobody knows, and logs in to v2 with a certificate.
+    // A user without a password gets a random one, and logs in to v2 with a certificate.
     Bytes password =
         noPassword || asked.get("password").isEmpty()
             ? Bytes.utf8(UUID.randomUUID().toString())
@@ -300,14 +305,15 @@ public final class AuthCalls implements Calls {
   }
 
   /**
-   * @param status as v2 tells it
+   * @param status the HTTP status that v2 returns for this refusal
    */
   private Reply refused(Asked asked, int status, String why) {
     String call = asked.call.name();
     return switch (status) {
       case 403 ->
           switch (call) {
-            case "RoleAdd", "RoleGrantPermission" -> done(asked); // root has it all already
+            // root already has all permissions
+            case "RoleAdd", "RoleGrantPermission" -> done(asked);
             default -> Reply.failed(Code.INVALID_ARGUMENT, NOT_FOR_ROOT);
           };
       case 404 ->

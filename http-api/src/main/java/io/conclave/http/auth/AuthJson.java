@@ -15,14 +15,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Users and roles as the API writes them (spec v2-auth §3, §4). */
+/** Serializes users and roles for the v2 auth API (spec v2-auth §3, §4). */
 final class AuthJson {
-  /** What is written around names. */
+  /** Maximum size of the JSON around the names of one user or role. */
   private static final int FRAME_BYTES = 128;
 
   private AuthJson() {}
 
-  /** What a change of a user answers: the names of its roles. */
+  /** Writes the response to a change of a user, which lists its roles by name only. */
   static JsonBytes changed(User user) {
     JsonBytes json = new JsonBytes(256).raw("{\"user\":");
     string(json, user.name()).raw(",\"roles\":");
@@ -33,7 +33,7 @@ final class AuthJson {
     return write(new JsonBytes(256), role).raw('\n');
   }
 
-  /** What {@link #users} or {@link #user} write of these at most. */
+  /** Returns an upper bound on what {@link #users} or {@link #user} writes for these users. */
   static long bytesMax(AuthState auth, Collection<User> users) {
     Map<Bytes, Long> ofRoles = new HashMap<>();
     long bytes = 0;
@@ -48,7 +48,7 @@ final class AuthJson {
     return bytes;
   }
 
-  /** What {@link #roles} or {@link #role} write of these at most. */
+  /** Returns an upper bound on what {@link #roles} or {@link #role} writes for these roles. */
   static long bytesMax(Collection<Role> roles) {
     return FRAME_BYTES + roles.stream().mapToLong(AuthJson::lengthOf).sum();
   }
@@ -63,7 +63,7 @@ final class AuthJson {
     return bytes;
   }
 
-  /** All users, with those of their roles that exist. */
+  /** Writes all users, each with those of its roles that exist. */
   static JsonBytes users(AuthState auth) {
     JsonBytes json = new JsonBytes(1024).raw("{\"users\":");
     String separator = "[";
@@ -80,13 +80,13 @@ final class AuthJson {
   }
 
   /**
-   * @param roles all that it has
+   * @param roles all roles of the user
    */
   static JsonBytes user(User user, List<Role> roles) {
     return write(new JsonBytes(1024), user, roles).raw('\n');
   }
 
-  /** All roles, among them the one that always exists. */
+  /** Writes all roles, including the built-in root role. */
   static JsonBytes roles(AuthState auth) {
     List<Role> roles = new ArrayList<>(auth.roles());
     roles.removeIf(role -> isHidden(role.name()));
@@ -96,7 +96,10 @@ final class AuthJson {
     return write(json, roles).raw("}\n");
   }
 
-  /** They are keys of etcd's store, whose listings leave these out. */
+  /**
+   * Whether listings omit this name. etcd stores users and roles as keys, and hides keys that begin
+   * with an underscore.
+   */
   private static boolean isHidden(Bytes name) {
     return !name.isEmpty() && name.at(0) == '_';
   }
@@ -135,7 +138,7 @@ final class AuthJson {
     patterns(json.raw(",\"write\":"), permissions.write()).raw("}}");
   }
 
-  /** Without the ranges of v3, which have no text. */
+  /** Writes key patterns, omitting v3 ranges, which v2 cannot express. */
   private static JsonBytes patterns(JsonBytes json, Names patterns) {
     List<Bytes> texts = patterns.list().stream().filter(each -> !Scope.isRange(each)).toList();
     return names(json, new Names(patterns.given(), texts));

@@ -9,17 +9,20 @@ import io.conclave.keyspace.tree.Command;
 import io.conclave.raft.core.Bytes;
 import java.util.Optional;
 
-/** How much there may be of users and roles, by whatever API they come. */
+/** The size limits of users and roles, for both v2 and v3. */
 final class AuthLimits {
-  /** Each takes much more memory than its text, and each change of a role looks at all. */
+  /**
+   * Maximum number of patterns in a role. A pattern takes much more memory than its text, and each
+   * change of a role scans all of them.
+   */
   private static final int PATTERNS_MAX = 5_000;
 
-  /** What users and roles may take together: each request looks at them. */
+  /** Maximum total size of users and roles, which every request consults. */
   private static final int STATE_BYTES_MAX = 8 << 20;
 
   private AuthLimits() {}
 
-  /** Why a change is not proposed at all; empty if it can be. */
+  /** Returns the refusal for a change that would exceed a limit, or empty if it may be proposed. */
   static Optional<Result.Refused> refusal(AuthState auth, AuthChange change) {
     if (hasTooManyPatterns(auth, change)) {
       String many = "a role has at most %d patterns".formatted(PATTERNS_MAX);

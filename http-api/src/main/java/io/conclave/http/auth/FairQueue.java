@@ -17,39 +17,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One thread for work that takes long and that anybody may ask for. Addresses take turns, so that
- * whoever asks a lot keeps only himself waiting, and what would wait too long is refused at once.
- * An address that asks for work in vain rests before its next turn, so that it has an eighth of a
- * processor at most, where a check takes no more than 0.14 s.
+ * Runs slow tasks that any client can trigger, namely password hashing, on one thread. Client
+ * addresses are served round-robin, so a client with many requests delays only itself, and a task
+ * that would wait too long is refused at once.
+ *
+ * <p>After a wasted task (a wrong password), its address must pause before its next turn. That
+ * limits the address to an eighth of a processor, provided a check takes no more than 0.14 s.
  */
 final class FairQueue {
   private static final Logger LOG = LoggerFactory.getLogger(FairQueue.class);
 
-  /** Waiting for one address: some hundred milliseconds, or a few seconds if all are in vain. */
+  /**
+   * Maximum number of queued tasks of one address. They take a few hundred milliseconds, or a few
+   * seconds if all are wasted.
+   */
   static final int WAITING_EACH_MAX = 8;
 
-  /** Waiting for all together. */
+  /** Maximum number of queued tasks of all addresses together. */
   static final int WAITING_MAX = 128;
 
-  /** A rest is so many times as long as the work before it. */
+  /** Length of the pause after a wasted task, as a multiple of the task's duration. */
   private static final int REST = 7;
 
   /**
-   * But no longer: on a machine with too much to do, work takes seconds of which few are its own.
+   * Maximum length of a pause. On an overloaded machine a task takes seconds, of which little is
+   * its own processor time.
    */
   private static final long REST_NANOS_MAX = 1_000_000_000;
 
   private static final int IPV6_NETWORK_BYTES = 7;
   private static final long IDLE_MILLIS = 10_000;
 
-  /** In the order of their turns. */
+  /** The queue of each sender, in round-robin order. */
   private final Map<Sender, Line> lines = new LinkedHashMap<>();
 
   private int waiting;
   private long refused;
   private boolean running;
 
-  /** There is no room for one more. */
+  /** Signals that a task was refused because the queue is full. */
   static final class Full extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -64,9 +70,9 @@ final class FairQueue {
   }
 
   /**
-   * An address, or the whole network that providers of IPv6 give to a household.
+   * A client address or, for IPv6, the whole network that providers assign to a household.
    *
-   * @param guesses whether this is its line for what may be in vain
+   * @param guesses whether this is the address's queue for tasks that may be wasted
    */
   private record Sender(int hash, byte[] network, boolean guesses) {
     static Sender of(InetAddress address, boolean guesses) {
@@ -89,7 +95,7 @@ final class FairQueue {
     }
   }
 
-  /** What one sender waits for. */
+  /** The queued tasks of one sender, and the end of its pause. */
   private static final class Line {
     final Deque<Work<?>> works = new ArrayDeque<>();
     long restsUntilNanos = System.nanoTime();
@@ -97,7 +103,7 @@ final class FairQueue {
 
   private record Work<T>(
       Sender from, Supplier<T> task, Predicate<T> inVain, CompletableFuture<T> result) {
-    /** Whether it was in vain. */
+    /** Runs the task, and returns whether it was wasted. */
     boolean run() {
       try {
         T done = task.get();
@@ -111,14 +117,16 @@ final class FairQueue {
   }
 
   /**
-   * @param inVain whether a result was not worth the work
-   * @return what {@code task} returns, on the queue's thread; fails with {@link Full}
+   * Queues a task that may be wasted.
+   *
+   * @param inVain whether a result means that the task was wasted
+   * @return the result of {@code task}, completed on the queue's thread; fails with {@link Full}
    */
   <T> CompletionStage<T> add(InetAddress from, Supplier<T> task, Predicate<T> inVain) {
     return add(new Work<>(Sender.of(from, true), task, inVain, new CompletableFuture<>()));
   }
 
-  /** For work that is never in vain: who guesses at the same address doesn't hold it up. */
+  /** Queues a task that is never wasted. Wrong passwords from the same address don't delay it. */
   <T> CompletionStage<T> add(InetAddress from, Supplier<T> task) {
     Sender sender = Sender.of(from, false);
     return add(new Work<>(sender, task, done -> false, new CompletableFuture<>()));
@@ -132,7 +140,7 @@ final class FairQueue {
     return work.result();
   }
 
-  /** Returns what has to go for it, perhaps itself, or null. */
+  /** Queues a task. Returns the task that is refused as a result, possibly the new one, or null. */
   private synchronized Work<?> put(Work<?> work) {
     Line own = lines.computeIfAbsent(work.from(), sender -> new Line());
     if (own.works.size() >= WAITING_EACH_MAX || !run()) {
@@ -154,7 +162,7 @@ final class FairQueue {
         .removeLast();
   }
 
-  /** Sees to a thread; false if the machine has none to give. */
+  /** Starts the worker thread unless it runs. Returns false if no thread can be created. */
   private boolean run() {
     try {
       if (!running) {
@@ -185,7 +193,10 @@ final class FairQueue {
     line.restsUntilNanos = System.nanoTime() + Math.min(REST * workedNanos, REST_NANOS_MAX);
   }
 
-  /** The oldest of the address whose turn it is; null if there has been none for a while. */
+  /**
+   * Waits for the oldest task of the sender whose turn it is. Returns null after an idle period,
+   * which ends the thread.
+   */
   private synchronized Work<?> next() throws InterruptedException {
     long idleSince = System.nanoTime();
     while (true) {

@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * Reads users and roles from JSON as Go does it: names in any case, the last of several counts,
- * {@code null} stands for nothing, and what follows the value is ignored (spec v2-auth §3, §4).
- * Requests and the store of etcd have the same form.
+ * Parses users and roles from JSON as Go does: field names are case-insensitive, the last duplicate
+ * counts, {@code null} means absent, and text after the value is ignored (spec v2-auth §3, §4).
+ * Requests and etcd's store use the same format.
  */
 public final class GivenAuth {
   private static final ObjectReader JSON =
@@ -25,7 +25,7 @@ public final class GivenAuth {
 
   private GivenAuth() {}
 
-  /** The body is none of this form. */
+  /** Signals JSON that does not have the expected structure. */
   private static final class Malformed extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -34,7 +34,7 @@ public final class GivenAuth {
     }
   }
 
-  /** What a request tells of a user; etcd stores users in the same form. */
+  /** A user as given in a request or in etcd's store. */
   public static final class GivenUser {
     public Bytes name = Bytes.EMPTY;
     public Bytes password = Bytes.EMPTY;
@@ -42,7 +42,7 @@ public final class GivenAuth {
     Names grant = Names.NULL;
     Names revoke = Names.NULL;
 
-    /** Empty if the body can't be read. */
+    /** Parses a user. Returns empty if the body is malformed. */
     public static Optional<GivenUser> read(Bytes body) {
       GivenUser user = new GivenUser();
       boolean valid =
@@ -62,7 +62,7 @@ public final class GivenAuth {
     }
   }
 
-  /** What a request tells of a role; etcd stores roles in the same form. */
+  /** A role as given in a request or in etcd's store. */
   public static final class GivenRole {
     private static final Permissions NONE = new Permissions(true, Names.NULL, Names.NULL);
 
@@ -71,7 +71,7 @@ public final class GivenAuth {
     public Permissions grant = Permissions.ABSENT;
     public Permissions revoke = Permissions.ABSENT;
 
-    /** Empty if the body can't be read. */
+    /** Parses a role. Returns empty if the body is malformed. */
     public static Optional<GivenRole> read(Bytes body) {
       GivenRole role = new GivenRole();
       boolean valid =
@@ -132,7 +132,7 @@ public final class GivenAuth {
   }
 
   /**
-   * @param fields is given their names in lower case
+   * @param fields receives each field's name, in lower case, and its value
    */
   private static void eachField(JsonNode json, BiConsumer<String, JsonNode> fields) {
     if (!json.isObject()) {

@@ -23,18 +23,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells whose password somebody knows. The first time that takes bcrypt, which is slow on purpose
- * and has a {@link FairQueue} of its own. Then the credentials are remembered, as a hash with a
- * salt that only this process has, until anything changes about the user or the switch.
+ * Verifies and hashes passwords. The first check of a password runs bcrypt, which is slow on
+ * purpose and therefore goes through a {@link FairQueue}. Valid credentials are then cached, as a
+ * fast hash with a salt private to this process, until the user changes or authentication is
+ * switched on or off.
  */
 final class Passwords {
-  /** As etcd hashes them. */
+  /** The bcrypt cost of new hashes, as in etcd. */
   private static final int COST = 10;
 
   /** The lowest cost that bcrypt defines. */
   private static final int COST_MIN = 4;
 
-  /** Anybody can make a member check a password, and each step doubles the time that this takes. */
+  /**
+   * The highest accepted cost. Any client can trigger a password check, and each step doubles its
+   * time.
+   */
   private static final int COST_MAX = 12;
 
   private static final Pattern BCRYPT = Pattern.compile("\\$2[aby]\\$(\\d\\d)\\$[./A-Za-z0-9]{53}");
@@ -43,19 +47,30 @@ final class Passwords {
       "etcdserver: hashedPassword must be the base64 of a bcrypt hash with a cost from %d to %d"
           .formatted(COST_MIN, COST_MAX);
 
-  /** With less the JVM does not compile all that hashes. */
+  /**
+   * The cost of the warm-up hash. With a lower one, the JVM does not compile all the hashing code.
+   */
   private static final int WARMING_COST = 9;
 
-  /** Of remembered credentials, two for each login; twice so many, some hundred bytes each. */
+  /**
+   * Maximum number of cache entries in each of the two generations. A login adds two entries, of a
+   * few hundred bytes each.
+   */
   private static final int GENERATION_MAX = 10_000;
 
   private static final String SCHEME = "basic ";
   private static final Caller STRANGER = new Caller.Stranger();
 
-  /** Of a password, with the zero that ends it: what follows doesn't count, as in etcd. */
+  /**
+   * Number of significant bytes of a password, including its terminating zero. The rest is ignored,
+   * as in etcd.
+   */
   private static final int PASSWORD_BYTES_MAX = 72;
 
-  /** The library's own ends a password of 72 bytes with a zero in place of the last. */
+  /**
+   * A bcrypt version that appends no terminator. The library's default would replace the last byte
+   * of a 72-byte password with a zero.
+   */
   private static final BCrypt.Version VERSION =
       new BCrypt.Version(
           BCrypt.Version.VERSION_2A.versionIdentifier,
@@ -68,7 +83,7 @@ final class Passwords {
   private static final BCrypt.Hasher HASHER = BCrypt.with(VERSION);
   private static final BCrypt.Verifyer VERIFIER = BCrypt.verifyer(VERSION);
 
-  /** For users that don't exist, who must take as long as others. */
+  /** The hash checked for unknown users, so that they take as long as existing ones. */
   private static final Bytes NOBODYS_HASH =
       Bytes.utf8("$2a$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy");
 
@@ -76,15 +91,20 @@ final class Passwords {
   private final byte[] salt = new byte[32];
   private final ThreadLocal<MessageDigest> digests = ThreadLocal.withInitial(Passwords::sha256);
 
-  /** By the fast hash of their header; those used lately are in the first. */
+  /**
+   * The young generation of cached credentials, by fast hash. It holds the recently used entries.
+   */
   private volatile Map<Bytes, Remembered> young = new ConcurrentHashMap<>();
 
   private volatile Map<Bytes, Remembered> old = Map.of();
 
-  /** What the remembered ones were last compared with. */
+  /** The state against which the young generation was last validated. */
   private volatile AuthState seen = AuthState.NONE;
 
-  /** Checks that are under way: hundreds of machines may begin with the same credentials. */
+  /**
+   * The checks in progress, shared because hundreds of machines may start with the same
+   * credentials.
+   */
   private final Map<Asked, CompletableFuture<Caller>> underWay = new ConcurrentHashMap<>();
 
   Passwords(FairQueue queue) {
@@ -105,8 +125,10 @@ final class Passwords {
   }
 
   /**
-   * @param user as it was
-   * @param switches of the state
+   * A cached successful login.
+   *
+   * @param user the user at the time of the login
+   * @param switches the state's count of authentication switches at that time
    */
   private record Remembered(User user, long switches) {
     boolean isTrue(AuthState auth) {
@@ -114,9 +136,9 @@ final class Passwords {
     }
   }
 
-  /** A name and a password, as the header of a request has them. */
+  /** A user name and a password, as sent by a client. */
   private record Credentials(Bytes name, Bytes password) {
-    /** Empty if they have another form: then they prove nothing. */
+    /** Parses a Basic authorization header. Returns empty if the header has another form. */
     static Optional<Credentials> parse(String header) {
       if (!header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
         return Optional.empty();
@@ -144,8 +166,9 @@ final class Passwords {
   }
 
   /**
-   * @param header the value of {@code Authorization}
-   * @return the user or a stranger; fails with {@link FairQueue.Full}
+   * @param header the value of the {@code Authorization} header
+   * @return the user, or a stranger if the credentials are invalid; fails with {@link
+   *     FairQueue.Full}
    */
   CompletionStage<Caller> check(String header, AuthState auth, InetAddress from) {
     Bytes hash = fastHash(header);
@@ -159,14 +182,14 @@ final class Passwords {
         : check(given.get(), hash, auth, from);
   }
 
-  /** The same without a header. */
+  /** Checks a name and a password that did not come in a header, as in v3. */
   CompletionStage<Caller> check(Bytes name, Bytes password, AuthState auth, InetAddress from) {
     Credentials given = new Credentials(name, password);
     return check(given, fastHash(given), auth, from);
   }
 
   /**
-   * @param hash of all that came along
+   * @param hash the fast hash of the credentials as they were sent, for example of the whole header
    */
   private CompletionStage<Caller> check(
       Credentials given, Bytes hash, AuthState auth, InetAddress from) {
@@ -196,14 +219,14 @@ final class Passwords {
   }
 
   /**
-   * Hashes once for nobody. The first hash of a process takes five times as long as others, and
-   * {@code etcdctl} waits one second for the first user to be made.
+   * Warms up bcrypt with a dummy hash. The first hash of a process takes five times as long as
+   * later ones, and {@code etcdctl} waits only one second for the first user to be created.
    */
   void warm() {
     queue.add(InetAddress.getLoopbackAddress(), () -> HASHER.hash(WARMING_COST, new byte[] {1, 0}));
   }
 
-  /** What is stored of a new password. */
+  /** Computes the bcrypt hash that is stored for a new password. */
   CompletionStage<Bytes> hash(Bytes password, InetAddress from) {
     Bytes counting = counting(password);
     return queue.add(from, () -> Bytes.adopt(HASHER.hash(COST, counting.toArray())));
@@ -212,7 +235,7 @@ final class Passwords {
   /**
    * Returns what is stored for a hash that a client has computed, or empty if it is unusable. The
    * stored value is the key that signs the user's {@link Tokens}, so a random secret is appended:
-   * otherwise anybody who has seen the hash, in a repository for example, could forge tokens.
+   * otherwise anyone who has seen the hash, in a repository for example, could forge tokens.
    */
   static Optional<Bytes> adopt(Bytes base64) {
     String hash;
@@ -278,8 +301,9 @@ final class Passwords {
   }
 
   /**
-   * The same for all that bcrypt takes for the same: it repeats a password until it has 72 bytes.
-   * Else somebody who knows one could have many of them checked.
+   * Hashes credentials so that all passwords that bcrypt treats as equal get the same hash: bcrypt
+   * repeats a password up to 72 bytes. Otherwise a client that knows one password could trigger a
+   * slow check for each of its variants.
    */
   private Bytes fastHash(Credentials given) {
     byte[] counting = counting(given.password()).toArray();

@@ -16,19 +16,21 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * What clients of v3 show instead of a password: when it ends, a signature, and the name of the
- * user. The key of the signature is the hash of the user's password with its salt. So any member
- * can check a token, and a new password ends all of that user.
+ * Issues and verifies the tokens that v3 clients send instead of a password. A token consists of an
+ * expiry time, a signature and the user's name. The signing key is the user's salted password hash,
+ * so any member can verify a token, and a password change invalidates all tokens of that user.
  */
 final class Tokens {
-  /** Of tokens in use, some hundred bytes each; there are two generations. */
+  /**
+   * Maximum number of tokens in each of the two generations. An entry takes a few hundred bytes.
+   */
   private static final int GENERATION_MAX = 10_000;
 
   private static final String ALGORITHM = "HmacSHA256";
   private static final int SIGNATURE_BYTES = 32;
   private static final Caller STRANGER = new Caller.Stranger();
 
-  /** On cluster time, which is the same at all members. */
+  /** Lifetime of a token in cluster time, which is the same on all members. */
   private final long ttlMillis;
 
   /** The time of each token's last use, by signature. */
@@ -50,7 +52,7 @@ final class Tokens {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(token.array());
   }
 
-  /** The user whose token it is; a stranger if it is none, or has ended. */
+  /** Returns the token's user, or a stranger if the token is invalid or has expired. */
   Caller check(String token, AuthState auth, long clusterTime) {
     ByteBuffer read;
     try {

@@ -30,24 +30,25 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Carries reads and writes of keys out, whatever API they came by. Reads are served from the
- * published tree, at once or after the cluster has confirmed that it is new. Writes are encoded
- * once, here, and handed to the member, which replicates and applies them.
+ * Executes reads and writes of keys for all API versions. Reads are served from the published tree,
+ * either at once or after the cluster has confirmed that the tree is current. Writes are encoded
+ * once, here, and passed to the member, which replicates and applies them.
  */
 public final class KeyGateway {
   /**
-   * What holds more is read on another thread than that of the connection, which has other
-   * connections to serve: some 100 µs of work.
+   * Largest read, in bytes, that runs on the connection's thread: about 100 µs of work. That thread
+   * also serves other connections, so larger reads run elsewhere.
    */
   private static final long QUICK_BYTES_MAX = 64 << 10;
 
   /**
-   * The same for what the cluster has confirmed: that comes for many clients at a time, on the
-   * thread of the member or, behind a sync, of the journal.
+   * Largest linearizable read or write result, in bytes, that is handled on the thread that
+   * completes it. That is the member's thread or, after a sync, the journal's, and it completes the
+   * requests of many clients at a time.
    */
   private static final long CONFIRMED_QUICK_BYTES_MAX = 4 << 10;
 
-  /** To tell a client that its lease is renewed takes as long as to tell so much. */
+  /** Cost of responding to one lease renewal, as an equivalent number of response bytes. */
   private static final long RENEWAL_BYTES = 64;
 
   /** The response to a longer command may repeat a long key, and needs memory of the budget. */
@@ -60,9 +61,9 @@ public final class KeyGateway {
   private final Executor largeReads;
 
   /**
-   * @param room where listings take place while they are made
-   * @param counters of reads
-   * @param largeReads makes the answers that may take long
+   * @param room the budget in which a listing reserves memory while it is built
+   * @param counters the counters of successful and failed reads
+   * @param largeReads runs the reads that may take long
    */
   public KeyGateway(
       MemberGateways gateways,
@@ -77,18 +78,19 @@ public final class KeyGateway {
     this.largeReads = largeReads;
   }
 
-  /** What this member knows, possibly stale; no actor is asked. */
+  /** Returns this member's published tree, which may be stale. No actor is involved. */
   public KeySpace newest() {
     return gateways.published().tree().get();
   }
 
-  /** A tree that holds every write acknowledged before now, anywhere. */
+  /** Returns a tree that contains every write that any member acknowledged before this call. */
   public CompletionStage<MemberReply<KeySpace>> linearizable() {
     return gateways.member().read(gateways.deadlineNanos());
   }
 
   /**
-   * Reads, and makes the answer of it: at once, or on another thread if there may be much to read.
+   * Runs a v1 or v2 read and builds its response: at once, or on another thread if there may be
+   * much to read.
    */
   public <A> CompletionStage<A> read(
       KeySpace tree, KeyRequest.Get get, Function<Lookup, A> answer) {
@@ -131,14 +133,20 @@ public final class KeyGateway {
         largeReads);
   }
 
-  /** Its client has most likely gone; and whoever waits holds an old tree. */
+  /**
+   * Refuses a read that waited past its deadline. Its client has most likely gone, and every
+   * waiting read keeps an old tree alive.
+   */
   private Lookup tooLate() {
     counters.fail();
     String cause = new Failure.NotTaken(false, false).cause();
     return new Lookup.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, cause, 0));
   }
 
-  /** A listing copies all that it shows before it is written: error 300 if there is no room. */
+  /**
+   * Runs a read within the response budget, because a listing copies all its nodes before it is
+   * written. Returns error 300 if the budget is exhausted.
+   */
   private Lookup read(KeySpace tree, KeyRequest.Get get) {
     long copied = tree.listedBytes(get.key(), get.recursive(), get.hidden());
     if (copied <= AnswerRoom.SMALL_BYTES) {
@@ -156,7 +164,7 @@ public final class KeyGateway {
     }
   }
 
-  /** Now, in milliseconds. */
+  /** Returns the current cluster time, in milliseconds. */
   public long clusterTime() {
     return gateways.published().now().get().at(System.nanoTime()).clusterTime();
   }
@@ -171,25 +179,27 @@ public final class KeyGateway {
     return found;
   }
 
-  /** Where the log stands, for answers that have no entry of their own. */
+  /**
+   * Returns the current term and commit index, for responses that have no log entry of their own.
+   */
   public LogPosition raft() {
     MemberView view = gateways.published().view().get();
     return new LogPosition(view.term(), view.commitIndex());
   }
 
   /**
-   * Always completes with a value; a failed proposal may still be applied later. What it did can be
-   * told on the thread that completes this, which is one of its own if that is much: it must not
-   * wait behind large reads.
+   * Proposes a command. The stage always completes with a value; a failed proposal may still be
+   * applied later. The caller may build the response on the completing thread: a large result
+   * completes on a virtual thread of its own, because it must not wait behind large reads.
    */
   public CompletionStage<MemberReply<Outcome>> write(Command command) {
     return write(command, () -> false);
   }
 
   /**
-   * Like {@link #write(Command)}, for a client that may give up.
+   * Like {@link #write(Command)}, for a client that may disconnect.
    *
-   * @param clientHasGone then a proposal that waits for a leader is dropped
+   * @param clientHasGone once this is true, a proposal that still waits for a leader is dropped
    */
   public CompletionStage<MemberReply<Outcome>> write(
       Command command, BooleanSupplier clientHasGone) {
@@ -227,17 +237,17 @@ public final class KeyGateway {
     return result;
   }
 
-  /** Why there is no room for what {@code command} adds to the keys; empty if there is. */
+  /** Returns why the tree's memory limit rejects {@code command}, or empty if the command fits. */
   private Optional<String> refusal(Command command) {
     return gateways.treeLimit().refusal(newest(), command, gateways.member().proposalBytes());
   }
 
-  /** Whether {@code command} would be refused for want of memory or disk. */
+  /** Whether there is enough memory and disk space to accept {@code command}. */
   public boolean hasRoomFor(Command command) {
     return gateways.hasDiskSpace().getAsBoolean() && refusal(command).isEmpty();
   }
 
-  /** What there is to tell of it. */
+  /** Estimates the size of the response to {@code reply}, in bytes. */
   private static long bytesOf(MemberReply<Outcome> reply) {
     return switch (reply) {
       case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->

@@ -9,14 +9,15 @@ import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.raft.core.Bytes;
 
 /**
- * How large a request for a key may be.
+ * The size limits of requests for keys.
  *
- * @param formBytesMax of a form body
- * @param keyBytesMax of the whole decoded path below the prefix of the API
- * @param keyDepthMax components of a key
- * @param valueBytesMax of a decoded value
- * @param txnOperationsMax of a v3 transaction; a nested one has what the outer ones leave
- * @param requestBytesMax of a v3 request that writes
+ * @param formBytesMax maximum size of a form body
+ * @param keyBytesMax maximum size of the decoded path after the API's prefix
+ * @param keyDepthMax maximum number of components of a key
+ * @param valueBytesMax maximum size of a decoded value
+ * @param txnOperationsMax maximum number of operations in a v3 transaction; a nested transaction
+ *     may use what the outer ones leave
+ * @param requestBytesMax maximum size of a v3 write request
  */
 public record KeyLimits(
     int formBytesMax,
@@ -43,9 +44,10 @@ public record KeyLimits(
   }
 
   /**
-   * The key that a path names; the root for one that is too long, which {@link #problem} refuses.
+   * Returns the key that a path names. Returns the root if the path is too long; {@link #problem}
+   * then refuses the request.
    *
-   * @param prefixBytes of the path that belong to the API, such as {@code /v2/keys}
+   * @param prefixBytes length of the API's prefix in the path, such as {@code /v2/keys}
    */
   public KeyPath key(RequestTarget target, int prefixBytes) {
     Bytes path = target.path();
@@ -56,9 +58,10 @@ public record KeyLimits(
   }
 
   /**
-   * The first limit that a request exceeds, that of forms excepted; "" if none.
+   * Describes the first limit that a request exceeds, or returns "". The form limit is not checked
+   * here.
    *
-   * @param keyBytes of its path, below the prefix
+   * @param keyBytes length of the request's path after the prefix
    */
   public String problem(int keyBytes, KeyPath key, Parameters parameters) {
     if (keyBytes > keyBytesMax) {

@@ -6,30 +6,30 @@ import io.conclave.keyspace.tree.V2Error;
 import io.conclave.watch.WatchQuery;
 import java.util.Optional;
 
-/** What a request for keys asks for, whatever API it came by. */
+/** A parsed request for keys, independent of the API version that received it. */
 public sealed interface KeyRequest {
   /**
-   * Read a node.
+   * Reads a node.
    *
-   * @param hidden list what begins with an underscore, too
+   * @param hidden whether to also list names that begin with an underscore
    */
   record Get(KeyPath key, boolean recursive, boolean hidden, boolean quorum)
       implements KeyRequest {}
 
-  /** Wait for events. */
+  /** Waits for events. */
   record Watch(WatchQuery query) implements KeyRequest {}
 
   /**
-   * Change the key space.
+   * Changes the key space.
    *
-   * @param recursive whether the request says so, which matters to who may do it
+   * @param recursive whether the request has the recursive flag, which affects authorization
    */
   record Write(Command command, boolean recursive) implements KeyRequest {}
 
   /** The request is malformed; nothing was read or changed. */
   record Invalid(V2Error error) implements KeyRequest {}
 
-  /** What the rule of access wants to know. */
+  /** Whether the request has the recursive flag, which the access rule needs. */
   default boolean recursive() {
     return switch (this) {
       case Get get -> get.recursive;
@@ -39,7 +39,7 @@ public sealed interface KeyRequest {
     };
   }
 
-  /** The methods that there are for keys. */
+  /** The HTTP methods that the keys APIs support. */
   enum Method {
     HEAD,
     GET,

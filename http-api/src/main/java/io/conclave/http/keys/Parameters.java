@@ -22,10 +22,10 @@ public final class Parameters {
   private Parameters() {}
 
   /**
-   * Reads the body, if it is a form, and the query behind it.
+   * Parses the body, if it is a form, and then the query.
    *
-   * @param contentType text of the header, "" for none
-   * @param query undecoded
+   * @param contentType the value of the Content-Type header, or "" if there is none
+   * @param query the query string, not yet decoded
    */
   public static Parameters of(
       String contentType, RequestBody body, int formBytesMax, String query) {
@@ -54,15 +54,15 @@ public final class Parameters {
     return values[parameter.ordinal()] != null;
   }
 
-  /** What is wrong with the form or query, in Go's words; "" if nothing. */
+  /** Returns Go's error message for a malformed form or query, or "" if both are valid. */
   public String problem() {
     return problem;
   }
 
   /**
-   * Reads {@code name=value} pairs. A bad pair is skipped and reported, the others still count; of
-   * several problems the first one is told, but a semicolon outdoes all before it, and what an
-   * earlier call reported stays.
+   * Parses {@code name=value} pairs. A bad pair is skipped and reported; the others still count.
+   * The first problem is the one reported, except that a semicolon replaces earlier problems of the
+   * same call.
    */
   private void read(Bytes pairs) {
     String before = problem;
@@ -118,7 +118,10 @@ public final class Parameters {
     }
   }
 
-  /** In double quotes, with what is not printable ASCII as {@code \xNN}. */
+  /**
+   * Puts {@code text} in double quotes, and escapes bytes that are not printable ASCII as {@code
+   * \xNN}.
+   */
   private static String quoted(Bytes text) {
     StringBuilder quoted = new StringBuilder("\"");
     for (int i = 0; i < text.length(); i++) {
@@ -134,7 +137,7 @@ public final class Parameters {
     return quoted.append('"').toString();
   }
 
-  /** The parameters that mean something to any API, in a query or a form (spec v2-keys §2). */
+  /** The query and form parameters that v1 or v2 understands (spec v2-keys §2). */
   public enum Parameter {
     VALUE("value"),
     TTL("ttl"),
@@ -160,7 +163,7 @@ public final class Parameters {
       this.text = text;
     }
 
-    /** As it is written in requests. */
+    /** Returns the name as it appears in requests. */
     public String text() {
       return text;
     }

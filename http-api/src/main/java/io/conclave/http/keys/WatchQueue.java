@@ -12,17 +12,21 @@ import java.util.function.BooleanSupplier;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The events between the watcher hub and one connection. The hub offers, the connection takes; a
- * queue that overflows, or whose watch is over, ends after what it holds (divergence 5). Events
- * from the past don't count against its limit, but all that wait count against that of {@link
- * OpenWatches}, from when they are queued until the reader asks for what follows them. Events are
- * written when the reader asks for them.
+ * The bounded queue of events between the watcher hub and one connection. The hub offers events and
+ * the connection (the reader) polls them. A queue that overflows, or whose watch is over, ends
+ * after the events it holds (divergence 5).
+ *
+ * <p>Events replayed from the history don't count against this queue's limit. Every event counts
+ * against the limit of {@link OpenWatches}, from when it is queued until the reader polls for the
+ * next one. An event is serialized only when the reader polls it.
  */
 public final class WatchQueue implements WatchSink {
-  /** Bytes of keys and values that may wait; a single larger event passes when none waits. */
+  /**
+   * Maximum bytes of queued keys and values. A single larger event passes if no bytes are queued.
+   */
   static final long BYTES_MAX = 16 << 20;
 
-  /** A queue that was longer gives room back when a quarter of it is left. */
+  /** A queue that grew beyond this length is reallocated when it has shrunk to a quarter. */
   private static final int USUAL_EVENTS = 100;
 
   private static final Runnable NOBODY = () -> {};
@@ -36,32 +40,32 @@ public final class WatchQueue implements WatchSink {
   private final long createdNanos = System.nanoTime();
   private int pastLeft;
 
-  /** Most events that waited since it last gave room back. */
+  /** Greatest length of the queue since it was last reallocated. */
   private int longest;
 
-  /** Of the events that wait, without those from the past. */
+  /** Size of the queued events, not counting those replayed from the history. */
   private long bytes;
 
-  /** The reader has it and has not asked for more. */
+  /** The event being sent: the reader has polled it and has not polled again. */
   private Optional<KeyEvent> inHand = Optional.empty();
 
-  /** Its text, too. */
+  /** Whether the text of the event being sent is held too, and must be released. */
   private boolean written;
 
   private boolean complete;
   private boolean givenUp;
   private boolean taken;
 
-  /** The reader has found nothing, and does not ask again unless it is told. */
+  /** Whether the reader found the queue empty, and will not poll again until it is woken. */
   private boolean readerWaits;
 
   private Runnable reader = NOBODY;
 
   /**
    * @param stream false for a long poll, which ends with its first event
-   * @param all where it is open
-   * @param writer makes the texts of its events
-   * @param allowed whether the reader may see what happens now
+   * @param all the registry that accounts for this queue's memory
+   * @param writer serializes the events
+   * @param allowed whether the reader is currently authorized
    */
   WatchQueue(
       int eventsMax,
@@ -123,7 +127,10 @@ public final class WatchQueue implements WatchSink {
     return accepted;
   }
 
-  /** Not for every event: hundreds of busy watches would leave no time for other requests. */
+  /**
+   * Wakes the reader only if it waits. With a wake-up for every event, hundreds of busy watches
+   * would leave no time for other requests.
+   */
   private void wakeReader() {
     if (readerWaits) {
       readerWaits = false;
@@ -131,7 +138,7 @@ public final class WatchQueue implements WatchSink {
     }
   }
 
-  /** False once the reader has lost the right to what it watches. */
+  /** Whether the reader is still authorized to watch its key. */
   boolean isAllowed() {
     return allowed.getAsBoolean();
   }
@@ -143,9 +150,9 @@ public final class WatchQueue implements WatchSink {
   }
 
   /**
-   * The connection is there.
+   * Attaches the connection as the reader.
    *
-   * @param wakeUp runs, on any thread, when there is something after a {@link #poll} that found
+   * @param wakeUp runs, on any thread, when an event arrives after a {@link #poll} that found
    *     nothing, and when the watch is over
    */
   public synchronized void attach(Runnable wakeUp) {
@@ -153,7 +160,7 @@ public final class WatchQueue implements WatchSink {
     taken = true;
   }
 
-  /** The watch is over, and the reader gets nothing more than what it is being sent. */
+  /** Ends the watch and discards the queued events. The event being sent is kept. */
   synchronized void dropWaiting() {
     complete = true;
     events.forEach(all::letGo);
@@ -164,7 +171,7 @@ public final class WatchQueue implements WatchSink {
     reader.run();
   }
 
-  /** The reader has gone: nothing is delivered any more. */
+  /** Detaches the reader and releases all events, including the one being sent. */
   synchronized void detach() {
     dropWaiting();
     letGoOfInHand();
@@ -172,15 +179,15 @@ public final class WatchQueue implements WatchSink {
   }
 
   /**
-   * The text of the next event; the one before has been sent. Empty if none waits or the watch is
-   * given up. Called by the reader only.
+   * Releases the previous event, which has been sent, and returns the text of the next. Returns
+   * empty if no event is queued or the watch was evicted. Only the reader calls this.
    */
   public Optional<ByteString> poll() {
     Optional<KeyEvent> next = take();
     if (next.isEmpty()) {
       return Optional.empty();
     }
-    // The hub must not wait for a long text.
+    // Serialize outside the lock, so that the hub does not wait for a long text.
     Optional<ByteString> text = all.text(next.get(), writer);
     if (text.isEmpty()) {
       all.giveUp(this);
@@ -236,7 +243,7 @@ public final class WatchQueue implements WatchSink {
     return oldest.isEmpty() ? OptionalLong.empty() : OptionalLong.of(oldest.get().index());
   }
 
-  /** It ends at once, without what is queued: the memory is needed. */
+  /** Evicts the watch to free memory: it ends at once, and its queued events are discarded. */
   synchronized void giveUp() {
     givenUp = true;
     detach();
@@ -246,17 +253,17 @@ public final class WatchQueue implements WatchSink {
     return givenUp;
   }
 
-  /** Nothing is left and nothing follows. */
+  /** Whether the queue is empty and no more events will follow. */
   public synchronized boolean isFinished() {
     return complete && events.isEmpty();
   }
 
-  /** No event follows those that are queued. */
+  /** Whether no more events will follow those that are queued. */
   synchronized boolean isComplete() {
     return complete;
   }
 
-  /** The answer that was to deliver it never got to its connection. */
+  /** Whether the queue was created before {@code nanoTime} and still has no connection attached. */
   synchronized boolean isOrphanedSince(long nanoTime) {
     return !taken && createdNanos - nanoTime < 0;
   }

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** The service {@code Cluster}: the members, and changes of them. */
+/** Implements the v3 service {@code Cluster}, which lists and changes the members. */
 public final class ClusterCalls implements Calls {
   private static final String NOT_FOUND = "etcdserver: member not found";
 
@@ -96,7 +96,10 @@ public final class ClusterCalls implements Calls {
     return asRoot(from, _ -> changes.make(change).thenApply(result -> reply(call, change, result)));
   }
 
-  /** Rights are not checked where a change is applied, so this member needs the current ones. */
+  /**
+   * Continues if the caller is root. A membership change is not authorized again when it is
+   * applied, so the check needs the current permissions.
+   */
   private CompletionStage<Reply> asRoot(
       Credentials from, Function<KeySpace, CompletionStage<Reply>> then) {
     return afterLinearizableRead(

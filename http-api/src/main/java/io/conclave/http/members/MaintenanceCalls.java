@@ -25,7 +25,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The service {@code Maintenance}: how this member is, and what is in it. */
+/**
+ * Implements the v3 service {@code Maintenance}: this member's status, alarms and hashes, and
+ * leader transfer.
+ */
 public final class MaintenanceCalls implements Calls {
   /** Values of AlarmType. */
   private static final long ANY_ALARM = 0;
@@ -37,7 +40,7 @@ public final class MaintenanceCalls implements Calls {
 
   private static final long DEACTIVATE = 2;
 
-  /** Can it be written? */
+  /** A sample write, never proposed, that is used to test whether writes would be accepted. */
   private static final Command SMALL_WRITE =
       new Command.Operate(
           new KeyOperation.Put(Bytes.utf8("/a"), Bytes.utf8("b"), false, false, false));
@@ -182,7 +185,7 @@ public final class MaintenanceCalls implements Calls {
     if (revision > tree.revision()) {
       return Reply.now(KeyCalls.refused(Outcome.Unfit.FUTURE_REVISION));
     }
-    // That takes a while.
+    // Hashing all keys is slow, so it runs on its own thread.
     return CompletableFuture.supplyAsync(
         () ->
             (revision > 0 ? tree.at(revision) : Optional.of(tree))

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Has members added, moved and removed, whatever API that is asked for by. */
+/** Proposes adding, updating and removing members, for both v2 and v3. */
 final class MemberChanges {
   private final MemberGateways gateways;
 
@@ -23,25 +23,28 @@ final class MemberChanges {
     this.gateways = gateways;
   }
 
-  /** What became of a change. */
+  /** The result of a membership change. */
   sealed interface Result {
-    /** The published tree shows it. */
+    /** The change was applied, and the published tree shows it. */
     record Done() implements Result {}
 
     /**
-     * Too few members would be left.
+     * The change was refused because too few members would be left.
      *
-     * @param problem with the arithmetic (divergences 8 and 26)
+     * @param problem a message with the quorum arithmetic (divergences 8 and 26)
      */
     record TooFew(String problem) implements Result {}
 
     record Refused(Refusal why) implements Result {}
 
-    /** Not known or not now. */
+    /** The outcome is unknown, or the change cannot be made now. */
     record Undecided(String cause) implements Result {}
   }
 
-  /** The new member learns until it runs and has caught up; only then does it count for quorums. */
+  /**
+   * Returns the change that adds a member. It is a learner until it runs and has caught up; only
+   * then does it count for quorums.
+   */
   static Change.Add adding(List<String> peerUrls) {
     var id = MemberIds.ofAdded(peerUrls, System.currentTimeMillis() / 1000);
     return new Change.Add(new Membership.Member(id, "", peerUrls, true));

@@ -8,47 +8,47 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A request to change the cluster, as far as it can be judged by itself; the order of the checks is
- * that of spec v2-cluster §3.
+ * A v2 request to change the membership, validated as far as is possible without the cluster's
+ * state. The order of the checks is that of spec v2-cluster §3.
  */
 sealed interface MemberRequest {
   /**
-   * @param peerUrls sorted, not empty
+   * @param peerUrls the new member's peer URLs, sorted and not empty
    */
   record Add(List<String> peerUrls) implements MemberRequest {}
 
   /**
-   * @param peerUrls sorted, not empty
+   * @param peerUrls the member's new peer URLs, sorted and not empty
    */
   record Update(MemberId id, List<String> peerUrls) implements MemberRequest {}
 
   record Remove(MemberId id) implements MemberRequest {}
 
-  /** It can't be taken, whatever the cluster is like. */
+  /** A request that is refused regardless of the cluster's state. */
   record Invalid(int status, String message) implements MemberRequest {}
 
-  /** Longest body that is read. */
+  /** Maximum size of a request body, in bytes. */
   int BODY_BYTES_MAX = 64 << 10;
 
-  /** The only Content-Type that is taken. */
+  /** The only accepted Content-Type. */
   String JSON = "application/json";
 
   /**
-   * @param contentType as it was sent, "" without one
+   * @param contentType the Content-Type header as sent, or "" if there is none
    */
   static MemberRequest add(String contentType, RequestBody body) {
     return withUrls(contentType, body, Add::new);
   }
 
   /**
-   * @param id as it stands in the path
+   * @param id the member id as it appears in the path
    */
   static MemberRequest update(String id, String contentType, RequestBody body) {
     return withId(id, member -> withUrls(contentType, body, urls -> new Update(member, urls)));
   }
 
   /**
-   * @param id as it stands in the path
+   * @param id the member id as it appears in the path
    */
   static MemberRequest remove(String id) {
     return withId(id, Remove::new);

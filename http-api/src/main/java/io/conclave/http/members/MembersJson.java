@@ -5,13 +5,16 @@ import io.conclave.keyspace.tree.ClusterMember;
 import java.util.List;
 import org.apache.pekko.util.ByteString;
 
-/** Members as the two ports show them, byte for byte (spec v2-cluster §3 and §13). */
+/**
+ * Serializes members for the client port and the peer port, byte for byte as etcd does (spec
+ * v2-cluster §3 and §13).
+ */
 public final class MembersJson {
   private static final int BYTES_EXPECTED = 256;
 
   private MembersJson() {}
 
-  /** Of {@code /v2/members}. */
+  /** Returns the body for {@code /v2/members}. */
   static ByteString list(List<ClusterMember> members) {
     JsonBytes json = new JsonBytes(BYTES_EXPECTED * (members.size() + 1));
     json.raw("{\"members\":[");
@@ -22,14 +25,17 @@ public final class MembersJson {
     return json.raw("]}\n").toByteString();
   }
 
-  /** Of {@code /v2/members/leader}. */
+  /** Returns the body for {@code /v2/members/leader} or for a newly added member. */
   static ByteString one(ClusterMember member) {
     JsonBytes json = new JsonBytes(BYTES_EXPECTED);
     member(member, json);
     return json.raw('\n').toByteString();
   }
 
-  /** Of {@code /members} on the peer port: numbers for ids, empty fields left out. */
+  /**
+   * Returns the body for {@code /members} on the peer port, where ids are numbers and empty fields
+   * are omitted.
+   */
   public static ByteString forPeers(List<ClusterMember> members) {
     JsonBytes json = new JsonBytes(BYTES_EXPECTED * (members.size() + 1));
     json.raw('[');

@@ -15,24 +15,24 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The body of a request that adds or updates a member: {@code {"peerURLs":["http://…",…]}}. Names
- * may be in any case, others than this are ignored, nothing may follow, and {@code null} stands for
- * what is missing.
+ * The parsed body of a request that adds or updates a member: {@code {"peerURLs":["http://…",…]}}.
+ * The field name is case-insensitive, other fields are ignored, no text may follow the object, and
+ * {@code null} means absent.
  */
 sealed interface PeerUrlsBody {
   /**
-   * @param given as they were sent, perhaps none
+   * @param given the URLs as they were sent, possibly none
    */
   record Urls(List<String> given) implements PeerUrlsBody {}
 
-  /** The body is no JSON, or none of this form. */
+  /** A body that is not JSON, or does not have the expected structure. */
   record Malformed(String problem) implements PeerUrlsBody {}
 
   static PeerUrlsBody read(Bytes body) {
     return Reader.read(body);
   }
 
-  /** The only maker of them. */
+  /** The parser behind {@link PeerUrlsBody#read}. */
   final class Reader {
     private static final ObjectReader JSON =
         new ObjectMapper().reader().with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
@@ -55,7 +55,10 @@ sealed interface PeerUrlsBody {
       }
     }
 
-    /** A body that is no JSON from the start is told as etcd tells it; clients get that wrong. */
+    /**
+     * Describes a syntax error. A body that is invalid from its first character, a common mistake
+     * of clients, gets etcd's message.
+     */
     private static String problem(Bytes body, JsonProcessingException malformed) {
       String text = body.utf8().stripLeading();
       if (!text.isEmpty() && "{[\"-0123456789tfn".indexOf(text.charAt(0)) < 0) {

@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes of the members for which there was no quorum, or no leader, until the deadline. In etcd
- * such a change stands in the leader's log, and counts once the quorum is back (etcd's
- * TestIssue2904). Here the member that was asked tries again until somebody decides, with the
- * rights of that moment. A restart forgets it.
+ * Retries membership changes that found no quorum or no leader before their deadline. In etcd such
+ * a change stays in the leader's log, and takes effect when the quorum is back (etcd's
+ * TestIssue2904). Here the member that received the request retries it, with the permissions
+ * current at each attempt, until it is decided. A restart discards pending changes.
  */
 final class UndecidedChanges {
   private static final Logger LOG = LoggerFactory.getLogger(UndecidedChanges.class);
@@ -28,20 +28,22 @@ final class UndecidedChanges {
   private static final Executor AFTER_A_PAUSE =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
 
-  /** With what tries them again. */
+  /** The pending changes, each with the function that retries it. */
   private final Map<Asked, Supplier<CompletionStage<Attempt>>> waiting = new ConcurrentHashMap<>();
 
-  /** What became of a request to change the members. */
+  /** The result of one attempt at a membership change. */
   sealed interface Attempt {
     record Answered(HttpResponse answer) implements Attempt {}
 
     record Undecided(String cause) implements Attempt {}
   }
 
-  /** A change, and who wants it: another one may have other rights. */
+  /** A change together with its caller, because another caller may have different permissions. */
   record Asked(MemberRequest change, Caller by) {}
 
-  /** Of several URLs for one member those count that were asked for last, as in a log. */
+  /**
+   * Drops pending updates of the same member's URLs, so that the latest request wins, as in a log.
+   */
   void forgetOlderThan(MemberRequest change) {
     if (change instanceof MemberRequest.Update(MemberId id, List<String> _)) {
       waiting
@@ -54,7 +56,7 @@ final class UndecidedChanges {
     }
   }
 
-  /** Goes on with a change, unless it is here already, or too many others are. */
+  /** Starts retrying a change, unless it is already pending or too many others are. */
   void add(Asked asked, String cause, Supplier<CompletionStage<Attempt>> again) {
     if (waiting.size() >= CHANGES_MAX || waiting.putIfAbsent(asked, again) != null) {
       return;
@@ -76,7 +78,7 @@ final class UndecidedChanges {
   }
 
   /**
-   * @param attempt null if it failed
+   * @param attempt the result, or null if the attempt threw an exception
    */
   private void tried(Asked asked, Supplier<CompletionStage<Attempt>> again, Attempt attempt) {
     if (attempt instanceof Attempt.Undecided(String cause) && !cause.equals(MemberAccess.STOPPED)) {

@@ -9,7 +9,7 @@ import java.io.UncheckedIOException;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What this build is, and what it passes for. */
+/** The version of this build, and the etcd version that it reports. */
 public final class BuildVersion {
   /** The version of the etcdctl that conclavectl replaces; scripts parse it. */
   public static final String ETCD = EtcdVersion.V2.server();
@@ -22,7 +22,7 @@ public final class BuildVersion {
         .orElse("development");
   }
 
-  /** Of the sources, as the build recorded it; {@code unknown} if there was none. */
+  /** Returns the Git commit that the build recorded, or {@code unknown} if it recorded none. */
   static String commit() {
     try (InputStream recorded =
         BuildVersion.class.getResourceAsStream("/io/conclave/node/commit")) {
@@ -32,7 +32,7 @@ public final class BuildVersion {
     }
   }
 
-  /** The first line of a log: what runs, and with how much memory. */
+  /** Returns the first line of the log: the versions, the heap size and the process id. */
   public static String running() {
     return "Conclave %s (%s), Java %s, heap %d MB, pid %d"
         .formatted(

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 public final class CommandLine {
   private static final String PREFIX = "ETCD_";
 
-  /** Where the descriptions of flags begin. */
+  /** The column of the help text at which the descriptions of flags begin. */
   private static final int DESCRIPTION_COLUMN = 29;
 
   private static final String EXAMPLES =
@@ -38,15 +38,18 @@ public final class CommandLine {
 
   private static final Pattern QUOTED = Pattern.compile("\"[^\"]*\"|'[^']*'");
 
-  /** Asks etcd 2.3.8 to run where it was not tested; we run wherever Java does. */
+  /**
+   * The variable that lets etcd 2.3.8 run on untested architectures. It is ignored, since Conclave
+   * runs wherever Java does.
+   */
   private static final String UNSUPPORTED_ARCH = "ETCD_UNSUPPORTED_ARCH";
 
-  /** What the command line asks for. */
+  /** The action that a command line requests. */
   public sealed interface Request {
-    /** Start a member, if these values go together. */
+    /** Start a member, provided that these values are consistent. */
     record Start(FlagValues values) implements Request {}
 
-    /** Print this text on stdout and end well. */
+    /** Print this text on stdout, and end with exit code 0. */
     record Print(String text) implements Request {}
 
     /** Print the problem on stderr, and end with exit code 2. */
@@ -56,9 +59,9 @@ public final class CommandLine {
   private CommandLine() {}
 
   /**
-   * Reads the flags, then the variables.
+   * Parses the flags, then the environment variables.
    *
-   * @throws StartRefused for an argument that is no flag and for a bad variable
+   * @throws StartRefused for an argument that is not a flag, and for an invalid variable
    */
   public static Request read(
       List<String> arguments, Map<String, String> environment, StartupLog log) throws StartRefused {
@@ -91,7 +94,7 @@ public final class CommandLine {
     return new Request.Print(BuildVersion.text(EtcdVersion.of(!"off".equals(v3))));
   }
 
-  /** Of a flag that is mistyped. */
+  /** Returns the end of an error message, which suggests the intended name for a mistyped flag. */
   private static String meant(String problem) {
     return Optional.of(problem)
         .filter(text -> text.startsWith(GoArguments.UNKNOWN))
@@ -111,7 +114,10 @@ public final class CommandLine {
     return new Request.Start(new FlagValues(first.flags(), first.cluster(), first.anew()));
   }
 
-  /** What is wrong with the first bad one; of several with one name the last counts, as in Go. */
+  /**
+   * Adds the flags to {@code given}, and returns the problem of the first invalid one. The last
+   * occurrence of a repeated flag counts, as in Go.
+   */
   private static Optional<String> take(
       List<String> flags, Map<Flag, String> given, StartupLog log) {
     for (String word : flags) {
@@ -182,7 +188,7 @@ public final class CommandLine {
     }
   }
 
-  /** As etcd 2 it starts nevertheless. */
+  /** Logs an unknown variable. As in etcd 2, it does not prevent the start. */
   private static void tellOfUnknown(String name, String text, StartupLog log) {
     Optional<String> later = LaterFlags.ofVariable(name);
     if (later.isEmpty()) {
@@ -223,7 +229,7 @@ public final class CommandLine {
     return usage.toString();
   }
 
-  /** Flag and description, side by side if they fit. */
+  /** Appends a flag and its description to the help text, on one line if they fit. */
   private static void describe(Flag flag, StringBuilder usage) {
     String name = "      --" + flag.flagName() + "=" + paramLabel(flag);
     String below = "\n" + " ".repeat(DESCRIPTION_COLUMN);
@@ -248,7 +254,7 @@ public final class CommandLine {
     };
   }
 
-  /** One line, or two if the default is too long to stand behind the text. */
+  /** Returns a flag's description with its default: one line, or two if the default is long. */
   private static String[] description(Flag flag) {
     String text = flag.description();
     String defaultText = flag.defaultText();

@@ -26,16 +26,17 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The command line of etcd 0.1, in the flags of today (spec v1 §13). It is taken for one where a
- * flag stands that only etcd 0.1 had; then those that both have mean what they meant there.
+ * A command line of etcd 0.1, translated into the current flags (spec v1 §13). A command line is
+ * read this way if it has a flag that only etcd 0.1 had. Flags that exist in both versions then
+ * have their old meaning.
  *
- * @param flags what they stand for today; may be added to
- * @param cluster members of a running cluster, at any port of theirs, that this one shall join;
- *     empty if it founds one
- * @param anew whether data of an earlier start shall be deleted
+ * @param flags the equivalent current flags; the map is mutable
+ * @param cluster client or peer URLs of a running cluster that this member joins; empty if it
+ *     founds a cluster
+ * @param anew whether the data of an earlier start is to be deleted
  */
 record FirstFlags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean anew) {
-  /** All there were, and whether a value follows. */
+  /** All flags of etcd 0.1, and whether each takes a value. */
   private static final Map<String, Boolean> TAKES_VALUE =
       Map.ofEntries(
           entry("c", true),
@@ -69,17 +70,17 @@ record FirstFlags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean anew
   private static final Set<String> STAND_FOR_ALL = Set.of("", ALL_ADDRESSES, "::");
   private static final String LOOPBACK = "127.0.0.1";
 
-  /** Any port does where nothing is sent. */
+  /** The port used for the route lookup. Any port works, because nothing is sent. */
   private static final int DISCARD = 9;
 
-  /** Of a file that names the machines of a cluster. */
+  /** Maximum size of the {@code -CF} file, which lists the machines of a cluster. */
   private static final int FILE_BYTES_MAX = 64 << 10;
 
   /**
    * Whether a command line is one of etcd 0.1.
    *
-   * @throws StartRefused if flags stand there that only the one has, and others that only the other
-   *     has
+   * @throws StartRefused if it mixes flags that only etcd 0.1 had with flags that only later
+   *     versions have
    */
   static boolean areMeant(List<String> arguments) throws StartRefused {
     Optional<String> first = Optional.empty();
@@ -113,8 +114,8 @@ record FirstFlags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean anew
   /**
    * Translates a command line for which {@link #areMeant} holds.
    *
-   * @param environment may say where the data lie
-   * @throws StartRefused for what can't be read
+   * @param environment the environment variables, which may name the data directory
+   * @throws StartRefused if the command line is invalid
    */
   static FirstFlags read(List<String> arguments, Map<String, String> environment)
       throws StartRefused {
@@ -160,8 +161,8 @@ record FirstFlags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean anew
     flags.put(Flag.INITIAL_ADVERTISE_PEER_URLS, peerUrl);
     flags.put(Flag.INITIAL_CLUSTER, name + "=" + peerUrl);
     if (cluster.isEmpty()) {
-      // One that begins anew at the same address is another cluster: the machines of the old one
-      // must not take it for a member that has lost its log.
+      // A member that starts afresh at the same address founds a different cluster. The old
+      // cluster's members must not mistake it for a member that has lost its log.
       flags.put(Flag.INITIAL_CLUSTER_TOKEN, "etcd-cluster-" + UUID.randomUUID());
     }
     copy(given, "m", Flag.WATCH_HISTORY, flags);
@@ -208,7 +209,10 @@ record FirstFlags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean anew
     }
   }
 
-  /** A port on the host that {@code -h} names, or {@code host:port} as in the releases. */
+  /**
+   * Parses an address flag: either a port on the host that {@code -h} names, or {@code host:port}
+   * as in the released versions.
+   */
   private static HostPort address(Map<String, String> given, String name, String port) {
     String text = given.getOrDefault(name, port);
     return HostPort.parse(text)
@@ -221,23 +225,30 @@ record FirstFlags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean anew
     return new MemberUrl(scheme, host, address.port()).toString();
   }
 
-  /** A client can't follow an address that stands for all: it is this machine's own then. */
+  /**
+   * Returns the URL to advertise. Clients can't connect to a wildcard address, so it is replaced by
+   * this machine's own.
+   */
   private static String reachable(String scheme, HostPort address, String own) {
     boolean all = STAND_FOR_ALL.contains(address.host());
     return new MemberUrl(scheme, all ? own : address.host(), address.port()).toString();
   }
 
-  /** As the machines of the cluster see this one; loopback if they are here, or there are none. */
+  /**
+   * Returns this machine's address as the cluster's members see it: loopback if they are local or
+   * there are none.
+   */
   private static String ownAddress(List<MemberUrl> cluster) {
     for (MemberUrl url : cluster) {
       try (var toward = new DatagramSocket()) {
         toward.connect(
-            new InetSocketAddress(url.host(), DISCARD)); // looks at the routes, sends nothing
+            // only looks up the route, and sends nothing
+            new InetSocketAddress(url.host(), DISCARD));
         if (toward.getLocalAddress() instanceof Inet4Address own && !own.isAnyLocalAddress()) {
           return own.getHostAddress();
         }
       } catch (SocketException | UncheckedIOException unreachable) {
-        // Whoever joins will hear of it.
+        // The attempt to join will report this.
       }
     }
     return LOOPBACK;
@@ -286,7 +297,7 @@ record FirstFlags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean anew
     }
   }
 
-  /** The command line of today that does the same, but for {@code -C} and {@code -i}. */
+  /** Returns the equivalent current command line, except for {@code -C} and {@code -i}. */
   String today() {
     return flags.entrySet().stream()
         .map(flag -> "--" + flag.getKey().flagName() + "=" + flag.getValue())

@@ -174,7 +174,7 @@ public enum Flag {
     }
   }
 
-  /** Constants of the constants, which can't use fields of their own enum. */
+  /** Values shared by the enum constants, which can't refer to static fields of their own enum. */
   private static final class Defaults {
     static final String PEER_URLS = "http://localhost:2380,http://localhost:7001";
     static final String CLIENT_URLS = "http://localhost:2379,http://localhost:4001";
@@ -220,7 +220,7 @@ public enum Flag {
     return Optional.ofNullable(BY_NAME.get(flagName));
   }
 
-  /** As written on the command line, without dashes. */
+  /** Returns the name as written on the command line, without the leading dashes. */
   public String flagName() {
     return flagName;
   }

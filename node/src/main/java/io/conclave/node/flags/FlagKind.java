@@ -6,7 +6,7 @@ import io.conclave.http.MemberUrl;
 import java.net.InetAddress;
 import java.util.Optional;
 
-/** What a flag's text must look like. The reasons for refusing one are those of etcd 2.3.8. */
+/** The syntax of a flag's value. The error messages are those of etcd 2.3.8. */
 enum FlagKind {
   /** Any text. */
   TEXT,
@@ -18,26 +18,29 @@ enum FlagKind {
   BOOLEAN,
   /** {@linkplain FeatureGate Feature gates} with their values, separated by commas. */
   GATES,
-  /** URLs separated by commas; none only if that is the default. */
+  /** URLs separated by commas. The list may be empty only if that is the flag's default. */
   URLS,
   /** One word of a fixed set. */
   CHOICE,
   /** {@code ip:port}. */
   ADDRESS,
-  /** Had a meaning before 2.0: taken with a warning, in the form of a boolean, with any value. */
+  /**
+   * A flag from before etcd 2.0 that is ignored with a warning. It is parsed like a boolean, but
+   * accepts any value.
+   */
   IGNORED,
-  /** Had a meaning before 2.0: refused. */
+  /** A flag from before etcd 2.0 that is refused. */
   REMOVED;
 
   private static final Optional<String> PARSE_ERROR = Optional.of("parse error");
   private static final Optional<String> INVALID = Optional.of("invalid value");
 
-  /** May the flag stand without a value? Then the next argument is never its value. */
+  /** Whether the flag may appear without a value. If so, the next argument is never its value. */
   boolean isBoolean() {
     return this == BOOLEAN || this == IGNORED;
   }
 
-  /** Why {@code text} can't be taken, if it can't. */
+  /** Returns why {@code text} is invalid for {@code flag}, or empty if it is valid. */
   Optional<String> problemOf(Flag flag, String text) {
     return switch (this) {
       case TEXT, IGNORED -> Optional.empty();
@@ -81,7 +84,7 @@ enum FlagKind {
     if (!isLiteral(address.get().host())) {
       return Optional.of("bad IP in address specification");
     }
-    // Whether there is such a port is found out when it is listened on.
+    // The port's range is checked later, when it is listened on.
     return address.get().port().matches("[0-9]{1,18}")
         ? Optional.empty()
         : Optional.of("bad port in address specification");

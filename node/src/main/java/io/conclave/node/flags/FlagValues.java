@@ -8,7 +8,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** The texts that flags were given, by command line or environment; all of them were checked. */
+/**
+ * The values of the flags from the command line and the environment. Each has passed its syntax
+ * check.
+ */
 public final class FlagValues {
   private final Map<Flag, String> given;
   private final List<MemberUrl> clusterToJoin;
@@ -18,7 +21,10 @@ public final class FlagValues {
     this(given, List.of(), false);
   }
 
-  /** What the command line of etcd 0.1 says, which had two orders that no flag of today gives. */
+  /**
+   * Creates the values for a command line of etcd 0.1, which had two options that no current flag
+   * expresses.
+   */
   FlagValues(Map<Flag, String> given, List<MemberUrl> clusterToJoin, boolean startsAnew) {
     this.given = new EnumMap<>(Flag.class);
     this.given.putAll(given);
@@ -26,7 +32,7 @@ public final class FlagValues {
     this.startsAnew = startsAnew;
   }
 
-  /** Where members of a running cluster are, at any port, that shall add this one; maybe none. */
+  /** Returns client or peer URLs of a running cluster that should add this member; may be empty. */
   public List<MemberUrl> clusterToJoin() {
     return clusterToJoin;
   }
@@ -36,7 +42,7 @@ public final class FlagValues {
     return startsAnew;
   }
 
-  /** Was the flag given? An empty text counts, a default does not. */
+  /** Whether the flag was given explicitly, even with an empty value. */
   public boolean isGiven(Flag flag) {
     return given.containsKey(flag);
   }

@@ -6,19 +6,20 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A command line in the one spelling that our parser reads, {@code --flag=value}, made from the
- * several that Go's flag package takes: one dash or two, the value behind {@code =} or as the next
- * argument, booleans alone.
+ * A command line normalized to the form {@code --flag=value}. Go's flag package accepts several
+ * forms: one dash or two, the value after {@code =} or as the next argument, and booleans without a
+ * value.
  *
- * @param flags up to the first argument that is no flag, or that can't be read
- * @param positional the first argument that is no flag
- * @param problem what can't be read, in the words of Go's flag package; the flags before it count
- * @param help whether the reading ended at {@code -h} or {@code --help}
+ * @param flags the flags before the first argument that is not a flag or can't be parsed
+ * @param positional the first argument that is not a flag
+ * @param problem the parse error, in the words of Go's flag package; the flags before it still
+ *     count
+ * @param help whether parsing ended at {@code -h} or {@code --help}
  */
 record GoArguments(
     List<String> flags, Optional<String> positional, Optional<String> problem, boolean help) {
 
-  /** What Go says of a flag that there is not, before its name. */
+  /** Go's message for an unknown flag, which is followed by the flag's name. */
   static final String UNKNOWN = "flag provided but not defined: -";
 
   static GoArguments read(List<String> arguments) {
@@ -31,7 +32,8 @@ record GoArguments(
   }
 
   /**
-   * @param isBoolean whether the flag of a name stands alone; empty if there is none
+   * @param isBoolean returns whether the named flag may appear without a value, or empty if it is
+   *     unknown
    */
   static GoArguments read(List<String> arguments, Function<String, Optional<Boolean>> isBoolean) {
     var flags = new ArrayList<String>();

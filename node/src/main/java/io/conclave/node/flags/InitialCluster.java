@@ -22,13 +22,13 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
     members = Collections.unmodifiableSortedMap(sorted);
   }
 
-  /** What the flag means for a member called {@code name} if it is not given. */
+  /** Returns the flag's default value for a member called {@code name}. */
   static String defaultFor(String name) {
     String own = name.isEmpty() ? Flag.NAME.defaultText() : name;
     return own + "=http://localhost:2380," + own + "=http://localhost:7001";
   }
 
-  /** Why {@code text} can't be taken, in the words of etcd 2.3.8. */
+  /** Returns why {@code text} is invalid, in the words of etcd 2.3.8, or empty if it is valid. */
   static Optional<String> problem(String text) {
     return items(text).stream()
         .map(item -> MemberUrl.problemOfList(item.url()))
@@ -47,7 +47,7 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
     return new InitialCluster(members);
   }
 
-  /** Does one URL occur twice? */
+  /** Whether any URL occurs twice. */
   public boolean hasDuplicateUrl() {
     var seen = new HashSet<MemberUrl>();
     return !members.values().stream().flatMap(List::stream).allMatch(seen::add);
@@ -62,7 +62,10 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
 
   private record Item(String name, String url) {}
 
-  /** Empty items don't count; one without {@code =} is a name with an empty URL. */
+  /**
+   * Splits the text into items. Empty items are skipped; an item without {@code =} is a name with
+   * an empty URL.
+   */
   private static List<Item> items(String text) {
     var items = new ArrayList<Item>();
     for (String item : text.split(",")) {

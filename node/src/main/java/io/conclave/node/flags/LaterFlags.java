@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Flags that etcd got with its versions 3.0 to 3.5, which scripts pass beside those of etcd 2.
- * Those that we obey are in {@link Flag}. Those that tune etcd's internals, or ask for what happens
- * anyway, are accepted without effect. Those that would change who may connect, or what is served
- * where, are refused.
+ * The flags added in etcd 3.0 to 3.5 that Conclave does not implement, but that scripts pass along
+ * with those of etcd 2. The implemented ones are in {@link Flag}. Flags that tune etcd's internals,
+ * or request what happens anyway, are accepted without effect. Flags that would change who may
+ * connect, or what is served where, are refused.
  */
 enum LaterFlags {
-  /** Any value. */
+  /** The flags that are accepted with any value. */
   HARMLESS(
       "",
       "initial-election-tick-advance! pre-vote! quota-backend-bytes backend-bbolt-freelist-type"
@@ -82,9 +82,10 @@ enum LaterFlags {
   }
 
   /**
-   * @param harmless the value that asks for what happens anyway, beside none
-   * @param names with a {@code !} behind those that may stand without a value
-   * @param instead what is there in place of it
+   * @param harmless the value that requests what happens anyway; an empty value is accepted too
+   * @param names the flag names, separated by spaces, with a {@code !} after those that may appear
+   *     without a value
+   * @param instead what Conclave does instead, for the error message
    */
   LaterFlags(String harmless, String names, String instead) {
     this.harmless = harmless;
@@ -92,18 +93,23 @@ enum LaterFlags {
     this.instead = instead;
   }
 
-  /** Whether a flag may stand without a value; empty if it is none of these. */
+  /**
+   * Returns whether a flag may appear without a value, or empty if it is not one of these flags.
+   */
   static Optional<Boolean> standsAlone(String name) {
     return Optional.ofNullable(STAND_ALONE.get(name));
   }
 
-  /** The flag whose variable that is. */
+  /**
+   * Returns the name of the flag that an environment variable stands for, if it is one of these
+   * flags.
+   */
   static Optional<String> ofVariable(String variable) {
     String name = variable.replaceFirst("^ETCD_", "").toLowerCase(Locale.ROOT).replace('_', '-');
     return Optional.of(name).filter(BY_NAME::containsKey);
   }
 
-  /** Why a value can't be taken without effect, if it can't. */
+  /** Returns why a value is refused, or empty if it can be accepted without effect. */
   static Optional<String> problemOf(String name, String value) {
     LaterFlags kind = BY_NAME.get(name);
     boolean asksForNothing =

@@ -3,13 +3,16 @@ package io.conclave.node.flags;
 import java.util.Collection;
 import java.util.Optional;
 
-/** What somebody who mistyped a word probably meant. */
+/** Suggests the intended word for a mistyped one. */
 public final class NearestWord {
   private static final int NEAR = 2;
 
   private NearestWord() {}
 
-  /** Of {@code known}: one that goes on where {@code typed} ends, or differs in two letters. */
+  /**
+   * Returns the first of {@code known} that begins with {@code typed} or differs from it by at most
+   * two letters. Very short words must match more closely.
+   */
   public static Optional<String> to(String typed, Collection<String> known) {
     return known.stream()
         .filter(
@@ -19,7 +22,7 @@ public final class NearestWord {
         .findFirst();
   }
 
-  /** How many letters must be added, removed or replaced (Levenshtein). */
+  /** Returns the Levenshtein distance: how many letters must be added, removed or replaced. */
   private static int distance(String from, String to) {
     int[] row = new int[to.length() + 1];
     for (int j = 0; j < row.length; j++) {

@@ -12,29 +12,33 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a member was told by flags and variables, validated: values that contradict each other never
- * get here. Whether the machine can do it (ports, directories) is found out later.
+ * The validated settings of a member, from flags and environment variables. Contradictory values
+ * never get here. Whether the machine can provide the ports and directories is checked later.
  *
- * @param name of this member
- * @param dataDirectory as given; may not exist yet
- * @param journalDirectory from {@code --wal-dir}, if the journal shall not be in the data directory
- * @param snapshotCount applied entries between two snapshots, at least 1
- * @param heartbeatInterval at least 1 ms
- * @param electionTimeout at least five heartbeats, at most 50 s
- * @param listenPeerUrls sorted, not empty, like all lists of URLs here
- * @param listenMetricsUrls sorted, may be empty
- * @param maxSnapshots snapshot files to keep, 0 for all
- * @param watchHistory events that watches can go back to, 1 to {@value #WATCH_HISTORY_MAX}
- * @param corsOrigins that browsers may come from, {@code *} for all
+ * @param name the name of this member
+ * @param dataDirectory the data directory as given; may not exist yet
+ * @param journalDirectory the value of {@code --wal-dir}, if the journal is outside the data
+ *     directory
+ * @param snapshotCount number of applied entries between two snapshots, at least 1
+ * @param heartbeatInterval time between heartbeats, at least 1 ms
+ * @param electionTimeout the election timeout: at least five heartbeats, at most 50 s
+ * @param listenPeerUrls the URLs to listen on for peers; sorted and not empty, like the other peer
+ *     and client URL lists
+ * @param listenMetricsUrls the URLs to listen on for monitoring; sorted, and may be empty
+ * @param maxSnapshots number of snapshot files to keep, 0 for all
+ * @param watchHistory number of past events that watches can go back to, 1 to {@value
+ *     #WATCH_HISTORY_MAX}
+ * @param corsOrigins the origins allowed for browsers, {@code *} for all
  * @param ui whether {@code /ui} is served
- * @param v3 whether the API of etcd 3 is
- * @param v3Settings the values of the flags for that API, by their keys in the configuration
- * @param initialCluster may lack this member; counts only while the data directory is empty
- * @param clusterToken tells clusters with equal URLs apart
- * @param joinsCluster whether an empty data directory joins a cluster that exists
- * @param restoreFrom backup that an empty data directory begins with
+ * @param v3 whether the v3 API is served
+ * @param v3Settings the values of the v3 flags, by their keys in the configuration
+ * @param initialCluster the founding members, which may lack this one; used only while the data
+ *     directory is empty
+ * @param clusterToken distinguishes clusters with equal URLs
+ * @param joinsCluster whether a member with an empty data directory joins an existing cluster
+ * @param restoreFrom the backup from which an empty data directory is initialized
  * @param dropV3Data whether an etcd directory is taken over without its v3 keys and users
- * @param forceNewCluster whether the member goes on alone with the data it has
+ * @param forceNewCluster whether the member continues alone with the data it has
  */
 public record NodeSettings(
     String name,
@@ -69,12 +73,11 @@ public record NodeSettings(
   static final long ELECTION_TIMEOUT_MS_MAX = 50_000;
 
   /**
-   * Most events that {@code --watch-history} can ask for; how much heap they take has its own
-   * limit.
+   * Maximum value of {@code --watch-history}. The heap that these events take has its own limit.
    */
   static final int WATCH_HISTORY_MAX = 1_000_000;
 
-  /** Nobody has more snapshot files than this: the same as all. */
+  /** Upper bound for {@code --max-snapshots}, which in practice means keeping all files. */
   private static final int SNAPSHOTS_MAX = 1_000_000;
 
   /** What a {@code --snapshot-count} of 0 means. */
@@ -85,8 +88,8 @@ public record NodeSettings(
           + " to each connected client.";
 
   /**
-   * Puts the flags together, in the order of etcd 2.3.8, so that of several problems the same one
-   * is reported.
+   * Builds and validates the settings. The checks run in the order of etcd 2.3.8, so that the same
+   * one of several problems is reported.
    *
    * @throws StartRefused for flags that contradict each other or are out of range
    */
@@ -139,11 +142,11 @@ public record NodeSettings(
   }
 
   /**
-   * The same with founders that were found elsewhere.
+   * Returns a copy of these settings with founding members that were discovered elsewhere.
    *
-   * @param own what this member is called among them
-   * @param members as {@code --initial-cluster} takes them
-   * @throws StartRefused if they can't be taken
+   * @param own this member's name among the founders
+   * @param members the founders, in the syntax of {@code --initial-cluster}
+   * @throws StartRefused if {@code members} is invalid
    */
   public NodeSettings founding(String own, String members, String token) throws StartRefused {
     Optional<String> problem = InitialCluster.problem(members);
@@ -199,7 +202,8 @@ public record NodeSettings(
   }
 
   /**
-   * The URLs to listen on: from their flag, or from either of the two that stood there before 2.0.
+   * Returns the URLs to listen on, from their own flag or from either of its two predecessors from
+   * before etcd 2.0.
    */
   private static List<MemberUrl> listenUrls(
       FlagValues values, Flag urls, Flag bindAddress, Flag address, TlsSettings tls)

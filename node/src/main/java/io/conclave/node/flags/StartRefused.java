@@ -11,20 +11,23 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** The process can't start: for people to read, in one sentence and possibly some hints. */
+/**
+ * Signals that the process can't start. It carries a one-sentence message for the operator,
+ * optional hints, and the exit code.
+ */
 public final class StartRefused extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** The start was refused: flags, environment, data directory or ports don't fit. */
+  /** Exit code for a start refused because of flags, environment, data directory or ports. */
   public static final int REFUSED = 1;
 
-  /** The data directory holds data that is damaged. */
+  /** Exit code for damaged data in the data directory. */
   static final int DAMAGED = 11;
 
-  /** The data directory is not the one that its cluster knows. */
+  /** Exit code for a data directory that is not the one its cluster knows. */
   static final int IDENTITY = 13;
 
-  /** As which this program was started: the launcher says so. */
+  /** The name under which this program was started, as reported by the launcher. */
   static final String PROGRAM =
       Path.of(System.getenv().getOrDefault("CONCLAVE_LAUNCHER", "etcd")).getFileName().toString();
 
@@ -43,13 +46,13 @@ public final class StartRefused extends Exception {
     return new StartRefused(REFUSED, String.format(format, arguments), List.of());
   }
 
-  /** The flags contradict each other, or one is out of its range. */
+  /** Returns the refusal for flags that contradict each other or are out of range. */
   static StartRefused flags(String problem, String... hints) {
     String text = "error verifying flags, " + problem + ". " + SEE_HELP;
     return new StartRefused(REFUSED, text, List.of(hints));
   }
 
-  /** A file that the member can't do without is not as it was written. */
+  /** Returns the refusal for an essential file that is damaged. */
   public static StartRefused damaged(Path file) {
     String text =
         file
@@ -58,7 +61,7 @@ public final class StartRefused extends Exception {
     return new StartRefused(DAMAGED, text, List.of());
   }
 
-  /** Going on under this identity could lose acknowledged writes. */
+  /** Returns the refusal for an identity under which continuing could lose acknowledged writes. */
   public static StartRefused identity(String text, String... hints) {
     return new StartRefused(IDENTITY, text, List.of(hints));
   }
@@ -67,20 +70,20 @@ public final class StartRefused extends Exception {
     return exitCode;
   }
 
-  /** Further lines, after the message. */
+  /** Returns further lines to print after the message. */
   public List<String> hints() {
     return hints;
   }
 
   /**
-   * Why a file could not be used, for people: Java's own messages are often no more than the file's
-   * name, and the reason is the class of the exception.
+   * Describes for the operator why a file could not be used. Java's own message is often just the
+   * file's name, with the reason only in the exception's class.
    *
    * @return the file, if it is known, and the reason: {@code /a/b: permission denied}
    */
   public static String problemOf(IOException failure) {
     if (failure.getCause() instanceof FileSystemException cause
-        && Objects.equals(failure.getMessage(), cause.getMessage())) { // it adds nothing
+        && Objects.equals(failure.getMessage(), cause.getMessage())) { // the wrapper adds nothing
       return problemOf(cause);
     }
     return failure instanceof FileSystemException file && file.getFile() != null
@@ -88,7 +91,7 @@ public final class StartRefused extends Exception {
         : reason(failure);
   }
 
-  /** The reason alone. */
+  /** Returns the reason for a failure, without the file's name. */
   public static String reason(IOException failure) {
     return switch (failure) {
       case AccessDeniedException denied -> "permission denied";

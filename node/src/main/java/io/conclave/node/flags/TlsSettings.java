@@ -11,7 +11,7 @@ import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 
 /**
- * Certificates of one side, clients' or peers'. Texts are file names, empty if not given.
+ * The TLS flags of the client side or the peer side. File names are empty if they were not given.
  *
  * @param side {@code client} or {@code peer}, for messages
  */
@@ -50,14 +50,14 @@ public record TlsSettings(
         false);
   }
 
-  /** Is there neither a certificate nor a key? */
+  /** Whether neither a certificate nor a key is given. */
   public boolean isEmpty() {
     return certFile.isEmpty() && keyFile.isEmpty();
   }
 
   /**
-   * The same; if it names no authority, it trusts who shows the very certificate of this side, as
-   * machines that share one do.
+   * Returns these settings, but trusting this side's own certificate if no authority is named. That
+   * suits machines that share one certificate.
    */
   public TlsSettings trustingItself() {
     return caFile.isEmpty() && trustedCaFile.isEmpty()
@@ -71,8 +71,9 @@ public record TlsSettings(
   }
 
   /**
-   * Whether who connects must show a certificate: as in etcd (pkg/transport/listener.go), and of
-   * members also where a list says which certificates count no more.
+   * Whether incoming connections must present a certificate. This follows etcd
+   * (pkg/transport/listener.go), but is also true for peers if an authority and a revocation list
+   * are given.
    */
   public boolean demandsCertificate() {
     return clientCertAuth
@@ -80,15 +81,19 @@ public record TlsSettings(
         || side.equals(PEER) && !trustedCaFile.isEmpty() && !crlFile.isEmpty();
   }
 
-  /** For asking others: this side shows its certificate, and trusts the same authorities. */
+  /**
+   * Returns the context for outgoing connections, which presents this side's certificate and trusts
+   * the same authorities.
+   */
   public SSLContext asking() throws StartRefused {
     return read().context();
   }
 
   /**
-   * Finds out whether the URLs can be served.
+   * Checks that the URLs can be served with these settings, and warns of insecure combinations.
    *
-   * @throws StartRefused in etcd's words where it has any, if one is https and the files don't do
+   * @throws StartRefused if the flags are inconsistent, or a URL is https and the files are
+   *     unusable; in etcd's words where it has any
    */
   public void check(List<MemberUrl> urls, StartupLog log) throws StartRefused {
     if (!isEmpty()) {
@@ -130,9 +135,9 @@ public record TlsSettings(
   }
 
   /**
-   * Finds out whether a certificate can be checked for these URLs, at which others reach this side.
+   * Checks that certificates can be verified against the host names of these advertised URLs.
    *
-   * @throws StartRefused if not: nobody would ever get through
+   * @throws StartRefused if not, because no connection would ever succeed
    */
   public static void checkNames(List<MemberUrl> urls) throws StartRefused {
     for (MemberUrl url : urls) {
@@ -157,7 +162,7 @@ public record TlsSettings(
     }
   }
 
-  /** For the log of the start. */
+  /** Returns the line that is logged at the start. */
   @Override
   public String toString() {
     return "%sTLS: cert = %s, key = %s, ca = %s, trusted-ca = %s, client-cert-auth = %s"

@@ -16,11 +16,11 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Events and errors as the server of July 2013 wrote them: flat objects without a newline, in plain
- * text, without headers of etcd's own (spec v1 §2, §10).
+ * Builds the responses of the v1 API as the etcd server of July 2013 wrote them: flat JSON objects
+ * without a newline, as plain text, and without etcd's own headers (spec v1 §2, §10).
  */
 final class V1Answers {
-  /** All of an object but its key and values. */
+  /** Maximum size of a JSON object, not counting its key and values. */
   private static final int OBJECT_BYTES_MAX = 256;
 
   private static final Bytes NOT_EQUAL = Bytes.utf8("!=");
@@ -29,7 +29,7 @@ final class V1Answers {
   private static final DateTimeFormatter LOCAL_TIME =
       DateTimeFormatter.ISO_OFFSET_DATE_TIME.withZone(ZoneId.systemDefault());
 
-  /** Answers of watches: the same text as the answer to the write. */
+  /** Serializes watch events, which have the same text as the response to the write. */
   static final OpenWatches.Writer EVENTS =
       new OpenWatches.Writer() {
         @Override
@@ -49,7 +49,7 @@ final class V1Answers {
     this.room = room;
   }
 
-  /** Errors whose number or words are not those of v2. */
+  /** The errors whose number or message differs from v2. */
   enum Code {
     COMPARE_FAILED(101, "The given PrevValue is not equal to the value of the key"),
     NOT_A_FILE(102, "Not A File"),
@@ -65,14 +65,17 @@ final class V1Answers {
     }
   }
 
-  /** What a write did, or a read of a file found. */
+  /** Builds the response to a write, or to the read of a file. */
   HttpResponse event(KeyEvent event) {
     long bytesMax = bytesMax(event);
     return room.answer(
         bytesMax, () -> text(write(event, (int) bytesMax)), why -> withoutRoom(event, why));
   }
 
-  /** As in v2. */
+  /**
+   * Builds the response when the budget is exhausted. As in v2, a read fails, and a write succeeds
+   * with a shortened event.
+   */
   private HttpResponse withoutRoom(KeyEvent event, String why) {
     KeyEvent done = event.inShort();
     return event.action() == KeyEvent.Action.GET
@@ -80,7 +83,7 @@ final class V1Answers {
         : room.countedAnyway(text(write(done, (int) bytesMax(done))));
   }
 
-  /** The children of a directory, always as an array. */
+  /** Builds the response that lists the children of a directory, always as an array. */
   HttpResponse listing(KeyEvent directory) {
     List<NodeView> nodes = directory.node().nodes();
     long bytesMax = 2 + nodes.stream().mapToLong(V1Answers::bytesMax).sum();
@@ -90,7 +93,7 @@ final class V1Answers {
         why -> error(V2Error.of(V2Error.Code.RAFT_INTERNAL, why, 0)));
   }
 
-  /** The text of an event that a watch has waited for. */
+  /** Builds the response to a watch from its serialized event. */
   HttpResponse watched(ByteString event) {
     return room.answer(
         event.length(),
@@ -98,7 +101,7 @@ final class V1Answers {
         why -> error(V2Error.of(V2Error.Code.RAFT_INTERNAL, why, 0)));
   }
 
-  /** An error whose words both APIs share. */
+  /** Builds the response for an error that has the same message in v1 and v2. */
   HttpResponse error(V2Error error) {
     V2Error.Code code = error.code();
     return error(code.httpStatus(), code.number(), code.message(), error.causeParts());
@@ -109,9 +112,9 @@ final class V1Answers {
   }
 
   /**
-   * A failed comparison, with the values the other way round than v2 tells them.
+   * Builds the response to a failed comparison. It has the two values in the opposite order to v2.
    *
-   * @param error of v2, whose cause is {@code [given != actual]} in five parts
+   * @param error the v2 error, whose cause is {@code [given != actual]} in five parts
    */
   HttpResponse compareFailed(V2Error error) {
     List<Bytes> parts = error.causeParts();
@@ -119,7 +122,7 @@ final class V1Answers {
     return error(400, Code.COMPARE_FAILED.number, Code.COMPARE_FAILED.message, cause);
   }
 
-  /** A cause for which there is no room is left out; the error stays what it is. */
+  /** Builds an error response. The cause is omitted if it does not fit in the response budget. */
   private HttpResponse error(int status, int number, String message, List<Bytes> cause) {
     long bytesMax = OBJECT_BYTES_MAX + cause.stream().mapToLong(JsonBytes::escapedLength).sum();
     return room.answer(
@@ -178,7 +181,9 @@ final class V1Answers {
     return json.toByteString();
   }
 
-  /** A removed node tells when it would have ended, and no longer how much time is left. */
+  /**
+   * Returns a removed node as v1 reports it: with its expiration time, but without a remaining TTL.
+   */
   private static NodeView withExpirationOf(KeyEvent event, NodeView removed) {
     return event
         .prevNode()
@@ -214,7 +219,7 @@ final class V1Answers {
       // One nanosecond late, as in v2.
       String time = LOCAL_TIME.format(Instant.ofEpochMilli(node.expiration()).plusNanos(1));
       json.raw(",\"expiration\":\"").raw(time).raw('"');
-      // What is left was rounded down then, and is rounded up in v2.
+      // The v1 server rounded the remaining time down, whereas v2 rounds it up.
       if (node.ttl() > 1) {
         json.raw(",\"ttl\":").number(node.ttl() - 1);
       }

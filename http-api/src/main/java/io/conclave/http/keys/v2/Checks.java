@@ -14,8 +14,8 @@ import io.conclave.raft.core.Bytes;
 import java.util.Optional;
 
 /**
- * Reads parameters by their types and remembers the first thing that is wrong. A parameter that
- * fails reads as if absent; the request is refused anyway.
+ * Parses the typed parameters of a v2 request and records the first error. An invalid parameter is
+ * treated as absent, since the request is refused anyway.
  */
 final class Checks {
   private final Parameters parameters;
@@ -29,14 +29,14 @@ final class Checks {
     return Optional.ofNullable(firstError);
   }
 
-  /** Does nothing if {@code cause} is "" or an earlier check has failed. */
+  /** Records an error, unless {@code cause} is "" or an earlier check has failed. */
   void fail(Code code, String cause) {
     if (firstError == null && !cause.isEmpty()) {
       firstError = V2Error.of(code, cause, 0);
     }
   }
 
-  /** An unsigned number, 0 if absent. */
+  /** Parses an unsigned index; returns 0 if it is absent. */
   long index(Parameter parameter) {
     Bytes given = parameters.get(parameter).orElse(null);
     if (given == null) {
@@ -49,12 +49,15 @@ final class Checks {
     return number.orElse(0L);
   }
 
-  /** False if absent. */
+  /** Parses a boolean; returns false if it is absent. */
   boolean flag(Parameter parameter) {
     return bool(parameter, "\"").orElse(false);
   }
 
-  /** As {@link #flag}, and etcd leaves out the quotes in the error. */
+  /**
+   * Parses an optional boolean. Unlike in {@link #flag}, the error does not quote the name, as in
+   * etcd.
+   */
   Optional<Boolean> choice(Parameter parameter) {
     return bool(parameter, "");
   }
@@ -68,7 +71,10 @@ final class Checks {
     return read;
   }
 
-  /** Empty if absent; it can't be given as empty. */
+  /**
+   * Returns {@code prevValue}, or empty bytes if it is absent. An explicitly empty value is an
+   * error.
+   */
   Bytes prevValue() {
     Bytes given = parameters.get(PREV_VALUE).orElse(Bytes.EMPTY);
     if (given.isEmpty() && parameters.has(PREV_VALUE)) {
@@ -77,7 +83,7 @@ final class Checks {
     return given;
   }
 
-  /** Permanent if absent or empty. */
+  /** Parses the TTL. An absent or empty one means permanent. */
   Ttl ttl() {
     Bytes given = parameters.get(TTL).orElse(Bytes.EMPTY);
     if (given.isEmpty()) {
@@ -90,7 +96,7 @@ final class Checks {
     return seconds.<Ttl>map(Ttl.Seconds::new).orElse(Ttl.PERMANENT);
   }
 
-  /** A refresh needs a TTL and forbids a value. */
+  /** Parses the refresh flag. A refresh needs a TTL and forbids a value. */
   boolean refresh() {
     boolean refresh = choice(Parameter.REFRESH).orElse(false);
     if (refresh) {
@@ -104,7 +110,7 @@ final class Checks {
     return refresh;
   }
 
-  /** Digits only, up to 2^64 - 1; the result's bits are unsigned. */
+  /** Parses decimal digits, up to 2^64 - 1, into an unsigned long. */
   private static Optional<Long> unsigned(Bytes given) {
     if (given.isEmpty()) {
       return Optional.empty();

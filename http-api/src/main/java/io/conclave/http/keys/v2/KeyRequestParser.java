@@ -26,11 +26,12 @@ import io.conclave.watch.WatchQuery;
 import java.util.Optional;
 
 /**
- * Turns a request to {@code /v2/keys} into what it asks for, or into the error that the first
- * failing check names (spec v2-keys §2 to §4). Pure: no clock, no store, one call per request.
+ * Parses a request to {@code /v2/keys} into a {@link KeyRequest}, which holds the error of the
+ * first failing check if the request is invalid (spec v2-keys §2 to §4). Pure: no clock, no store,
+ * one call per request.
  */
 final class KeyRequestParser {
-  /** What keys begin with in a request's path. */
+  /** Length of the part of a request's path that precedes the key. */
   private static final int PREFIX_LENGTH = "/v2/keys".length();
 
   private static final Bytes SOME_NAME_IN_ORDER = Bytes.utf8("0".repeat(20));
@@ -42,8 +43,8 @@ final class KeyRequestParser {
   }
 
   /**
-   * @param target below {@code /v2/keys}, clean
-   * @param contentType text of the header, "" for none
+   * @param target a cleaned path at or below {@code /v2/keys}
+   * @param contentType the value of the Content-Type header, or "" if there is none
    */
   KeyRequest parse(Method method, RequestTarget target, String contentType, RequestBody body) {
     String type = method.readsForm() ? contentType : "";
@@ -52,15 +53,18 @@ final class KeyRequestParser {
     checks.fail(Code.INVALID_FORM, parameters.problem());
     KeyPath key = limits.key(target, PREFIX_LENGTH);
     KeyRequest request = read(method, key, parameters, checks);
-    // Our own limits come last, so that they never hide an error of etcd's. A key that is made in
-    // order has to be one that can be asked for.
+    // Our own limits come last, so that they never hide one of etcd's errors. For an in-order key
+    // they include the generated name, or the key could not be requested later.
     KeyPath named = method == Method.POST ? key.child(SOME_NAME_IN_ORDER) : key;
     int keyBytes = target.path().length() - PREFIX_LENGTH + named.length() - key.length();
     checks.fail(Code.INVALID_FIELD, limits.problem(keyBytes, named, parameters));
     return checks.error().<KeyRequest>map(KeyRequest.Invalid::new).orElse(request);
   }
 
-  /** The checks in the order of spec v2-keys §3; the caller looks at what failed first. */
+  /**
+   * Runs the checks in the order of spec v2-keys §3. The caller gets the first failure from {@code
+   * checks}.
+   */
   private static KeyRequest read(Method method, KeyPath key, Parameters parameters, Checks checks) {
     long prevIndex = checks.index(PREV_INDEX);
     long waitIndex = checks.index(WAIT_INDEX);

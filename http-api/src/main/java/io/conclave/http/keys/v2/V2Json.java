@@ -12,9 +12,9 @@ import java.util.List;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Events and errors of the keys API as JSON, byte for byte as 2.3.8 writes them: fixed order of
- * fields, no blanks, one newline at the end (spec v2-keys §6). Values go from stored bytes to the
- * answer without a {@link String} between.
+ * Serializes events and errors of the v2 keys API, byte for byte as etcd 2.3.8 does: fixed field
+ * order, no spaces, one final newline (spec v2-keys §6). Values are copied from the stored bytes to
+ * the response without an intermediate {@link String}.
  */
 public final class V2Json {
   private static final Bytes ACTION = Bytes.utf8("{\"action\":\"");
@@ -25,8 +25,8 @@ public final class V2Json {
   private static final Bytes DIR = Bytes.utf8("\"dir\":true");
 
   /**
-   * An expiration is told one nanosecond late, so that there are nine digits behind the second, as
-   * with etcd: clients cut microseconds out of them.
+   * Digits that follow the milliseconds of an expiration. It is reported one nanosecond late, so
+   * that it has nine fractional digits as in etcd: clients cut the microseconds out of them.
    */
   private static final String BEHIND_MILLIS = "000001";
 
@@ -43,18 +43,18 @@ public final class V2Json {
 
   private static final int NODE_BYTES_EXPECTED = 160;
 
-  /** All fields of a node, without key and value. */
+  /** Maximum size of a node's JSON, not counting its key and value. */
   private static final int NODE_BYTES_MAX = 256;
 
-  /** All of an error but its cause. */
+  /** Maximum size of an error's JSON, not counting its cause. */
   private static final int ERROR_BYTES_MAX = 160;
 
-  /** What a byte of a key or value may become. */
+  /** Maximum size of one byte of a key or value after escaping. */
   private static final int ESCAPE_BYTES_MAX = 6;
 
   private static final long MILLIS_A_DAY = 86_400_000;
 
-  /** Lines of watches: the same text as the answer to a read or write. */
+  /** Serializes watch events, which have the same text as the response to a read or write. */
   static final OpenWatches.Writer LINES =
       new OpenWatches.Writer() {
         @Override
@@ -70,7 +70,7 @@ public final class V2Json {
 
   private V2Json() {}
 
-  /** The answer to a read or write. */
+  /** Returns the body of the response to a read or write. */
   public static ByteString event(KeyEvent event) {
     return write(event).toByteString();
   }
@@ -87,12 +87,12 @@ public final class V2Json {
     return json.raw(INDEX).number(error.index()).raw(END).toByteString();
   }
 
-  /** The length of {@link #error} is not above this. */
+  /** Returns an upper bound on the length of {@link #error}. */
   static long bytesMax(V2Error error) {
     return ERROR_BYTES_MAX + error.causeParts().stream().mapToLong(JsonBytes::escapedLength).sum();
   }
 
-  /** The length of {@link #event} is not above this, and not far below. */
+  /** Returns a close upper bound on the length of {@link #event}. */
   static long bytesMax(KeyEvent event) {
     long keyBytes = event.key().isRoot() ? 0 : JsonBytes.escapedLength(event.key().bytes());
     return NODE_BYTES_MAX
@@ -100,7 +100,7 @@ public final class V2Json {
         + event.prevNode().map(before -> bytesMax(before, keyBytes)).orElse(0L);
   }
 
-  /** Looks at each name once, however deep the nodes are. */
+  /** Bounds the size of a subtree. Scans each name only once, however deep the nodes are. */
   private static long bytesMax(NodeView node, long keyBytes) {
     long bytes = NODE_BYTES_MAX + keyBytes + JsonBytes.escapedLength(node.value());
     for (NodeView child : node.nodes()) {
@@ -109,7 +109,10 @@ public final class V2Json {
     return bytes;
   }
 
-  /** Whether {@link #event} is certainly not longer; a quick look. */
+  /**
+   * Whether {@link #event} certainly fits in {@code bytes}. This quick check does not scan the
+   * data.
+   */
   static boolean isWithin(int bytes, KeyEvent event) {
     int prevBytes = event.prevNode().map(prev -> prev.value().length()).orElse(0);
     long plain = 2L * event.key().length() + event.node().value().length() + prevBytes;
@@ -117,7 +120,7 @@ public final class V2Json {
   }
 
   /**
-   * @param bytesExpected the buffer grows beyond it by doubling
+   * @param bytesExpected initial size of the buffer, which doubles when it is full
    */
   static ByteString event(KeyEvent event, int bytesExpected) {
     return write(event, new JsonBytes(bytesExpected)).toByteString();
@@ -146,7 +149,7 @@ public final class V2Json {
     return NODE_BYTES_EXPECTED + node.value().length() + children;
   }
 
-  /** Writes what follows the opening brace, and the closing one. */
+  /** Writes a node's fields and closing brace. The caller has written the opening brace. */
   private static void node(NodeView node, JsonBytes json) {
     Fields fields = new Fields(json);
     if (!node.key().isRoot()) {
@@ -198,7 +201,7 @@ public final class V2Json {
     json.raw('"');
   }
 
-  /** RFC 3339 in UTC, the fraction without its trailing zeros and left out if zero. */
+  /** Writes a time as RFC 3339 in UTC, with nine fractional digits (see {@link #BEHIND_MILLIS}). */
   static void timestamp(long unixMillis, JsonBytes json) {
     LocalDate day = LocalDate.ofEpochDay(Math.floorDiv(unixMillis, MILLIS_A_DAY));
     int millis = Math.floorMod(unixMillis, (int) MILLIS_A_DAY);
