@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code conclave-bench}: closed-loop load on one endpoint, or on two in turns. */
+/** The command {@code conclave-bench}: closed-loop load on one endpoint, or on two alternately. */
 @Command(
     name = "conclave-bench",
     sortOptions = false,

@@ -5,19 +5,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Everything one run does, within stated limits.
+ * The validated parameters of a benchmark run.
  *
  * @param targets one endpoint, or two to compare
- * @param rows what is measured, in this order
- * @param rounds how often each target is measured in each row, alternating
- * @param round length of one measurement
- * @param warmUp length of the load before the first measurement of a row, on each target
- * @param timeout after which a request counts as failed
- * @param keys how many keys exist
+ * @param rows the measurements to make, in order
+ * @param rounds number of measurements per target and row; the targets alternate
+ * @param round duration of one measurement
+ * @param warmUp duration of the load before the first measurement of a row, on each target
+ * @param timeout time after which a request counts as failed
+ * @param keys number of keys
  * @param valueBytes length of each value
  * @param writePercent share of writes in the mixed workload
- * @param threads how many client threads share the connections
- * @param seed of the random choice of keys
+ * @param threads number of client threads that share the connections
+ * @param seed seed of the random choice of keys
  */
 record BenchPlan(
     List<Target> targets,
@@ -31,7 +31,7 @@ record BenchPlan(
     int writePercent,
     int threads,
     long seed) {
-  /** With a key and what is around it, a value has to fit into one frame. */
+  /** Largest v3 value that fits into one frame together with its key and the message overhead. */
   private static final int V3_VALUE_BYTES_MAX = GrpcCalls.FRAME_BYTES_MAX - 384;
 
   /**
@@ -80,7 +80,7 @@ record BenchPlan(
     return asksV3(rows);
   }
 
-  /** How long the load lasts; making the keys and connecting come on top. */
+  /** Returns the total duration of the load, without creating the keys and connecting. */
   Duration expected() {
     return warmUp
         .plus(round.multipliedBy(rounds))

@@ -16,7 +16,10 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/** Carries out a plan: makes the keys, warms up, measures in turns, and removes the keys. */
+/**
+ * Executes a {@link BenchPlan}: creates the keys, warms up, measures the targets alternately, and
+ * removes the keys.
+ */
 final class BenchRun {
   private static final Duration FILL_MAX = Duration.ofMinutes(10);
   private static final Duration REMOVE_TIMEOUT = Duration.ofSeconds(60);
@@ -32,7 +35,7 @@ final class BenchRun {
   /**
    * Prepares a run.
    *
-   * @param progress takes a line for people now and then
+   * @param progress receives human-readable progress lines
    */
   BenchRun(BenchPlan plan, Consumer<String> progress) {
     this.plan = plan;
@@ -41,7 +44,7 @@ final class BenchRun {
   }
 
   /**
-   * Does it all, in {@link BenchPlan#expected()} and some seconds.
+   * Runs the whole plan, which takes some seconds more than {@link BenchPlan#expected()}.
    *
    * @throws IOException when a target cannot be reached or refuses the keys
    */
@@ -69,7 +72,7 @@ final class BenchRun {
           remove(target, RequestBook.removal(target));
         }
         if (plan.asksV3()) {
-          int written = // by watched ones, too
+          int written = // watch workloads write a key per connection
               plan.rows().stream().mapToInt(Row::connections).reduce(plan.keys(), Math::max);
           var removal = new CallBook(written, plan.valueBytes()).removal();
           remove(target.calling(CallBook.DELETE), removal);
@@ -142,7 +145,7 @@ final class BenchRun {
     return together(loops);
   }
 
-  /** An endless stream of requests for each seed. */
+  /** Returns a factory that creates an endless request source from a seed. */
   private LongFunction<RequestSource> requests(Row row, Target target) {
     if (row.workload().isV3()) {
       List<ByteBuffer> messages = calls.all(row.workload());
@@ -154,7 +157,10 @@ final class BenchRun {
     return seed -> book.endless(row.workload(), plan.writePercent(), seed);
   }
 
-  /** Neither the guesses nor the login count as requests of the round. */
+  /**
+   * Sends wrong passwords from one address and times a first login from another. Neither counts as
+   * a request of the round.
+   */
   private LoadResult guess(Duration length, Target target)
       throws IOException, InterruptedException {
     InetSocketAddress guesser = new InetSocketAddress("127.0.0.2", 0);
@@ -169,7 +175,7 @@ final class BenchRun {
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
       Future<LoadResult> refusals = thread.submit(new LoadLoop(elsewhere, passwords, many));
       Thread.sleep(length.dividedBy(2));
-      // A wrong password takes the way of a right one that the server has not seen yet.
+      // A wrong password takes the same code path as a right one that is new to the server.
       RequestSource login = new RequestSource.Once(RequestBook.guesses(target, newcomer, 1));
       LoadShape once = new LoadShape(1, true, length, plan.timeout());
       long begun = System.nanoTime();
@@ -185,7 +191,7 @@ final class BenchRun {
     return new LoadResult(0, new LatencyRecorder(), new LatencyRecorder(), Map.of());
   }
 
-  /** Counts as no request of the round, but for a failure. */
+  /** Deletes all keys after a delay. Only a failure of that request counts in the round. */
   private LoadResult deleteAfter(Duration wait, Target target)
       throws IOException, InterruptedException {
     Thread.sleep(wait);

@@ -12,23 +12,22 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * What the v3 workloads send: every message encoded once, as {@link GrpcCalls} takes it. The keys
- * are others than those of the v2 workloads, which may delete theirs.
+ * Builds the messages of the v3 workloads, each encoded once for {@link GrpcCalls}. The keys differ
+ * from those of the v2 workloads, which may delete theirs.
  */
 final class CallBook {
-  /** The method that makes the keys. */
+  /** The gRPC method that creates the keys. */
   static final String PUT = "/etcdserverpb.KV/Put";
 
-  /** The method that removes them. */
+  /** The gRPC method that removes the keys. */
   static final String DELETE = "/etcdserverpb.KV/DeleteRange";
 
-  /** The method that tells of changes. */
   static final String WATCH = "/etcdserverpb.Watch/Watch";
 
   static final String GRANT = "/etcdserverpb.Lease/LeaseGrant";
   static final String REVOKE = "/etcdserverpb.Lease/LeaseRevoke";
 
-  /** Longer than any run. */
+  /** TTL of the leases, which is longer than any run. */
   private static final long LEASE_SECONDS = 86_400;
 
   private static final String ROOT = "/conclave-bench-v3";
@@ -37,7 +36,7 @@ final class CallBook {
   private final int keys;
   private final int valueBytes;
 
-  /** Others than those of a run that was broken off. */
+  /** The first lease id. It is random, to avoid leases left by an aborted run. */
   private final long firstLease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE / 2);
 
   CallBook(int keys, int valueBytes) {
@@ -45,7 +44,7 @@ final class CallBook {
     this.valueBytes = valueBytes;
   }
 
-  /** Each key written once, in order. */
+  /** Returns requests that write each key once, in order. */
   RequestSource fill() {
     return new RequestSource.Once(all(Workload.V3_PUT));
   }
@@ -73,7 +72,7 @@ final class CallBook {
     return messages;
   }
 
-  /** As many leases as there are keys. */
+  /** Returns requests that grant one lease per key. */
   RequestSource grants() {
     return new RequestSource.Once(
         all(key -> ofLease("LeaseGrantRequest", key).set("TTL", LEASE_SECONDS)));
@@ -141,7 +140,7 @@ final class CallBook {
     return "%s/d%04d".formatted(ROOT, number);
   }
 
-  /** Behind the byte that says it is not compressed, and its length. */
+  /** Encodes a message behind gRPC's prefix: the compression flag (0) and the length. */
   private static ByteBuffer framed(Message message) {
     Bytes encoded = Protobuf.encode(message);
     ByteBuffer framed = ByteBuffer.allocate(5 + encoded.length()).put((byte) 0);

@@ -17,8 +17,8 @@ import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLParameters;
 
 /**
- * A place for one non-blocking connection after another. Every call comes from the thread of the
- * selector; the selection key carries the attachment that was given at the start.
+ * A non-blocking client socket, with optional TLS, that can be reopened. Only the selector's thread
+ * may call it. The selection key carries the attachment given to the constructor.
  */
 final class ClientConnection {
   private final Selector selector;
@@ -56,13 +56,13 @@ final class ClientConnection {
     return connected;
   }
 
-  /** Ends what {@link #open} began; the key then waits for bytes. */
+  /** Completes the connect that {@link #open} began, and registers for reads. */
   void finishConnect() throws IOException {
     channel.finishConnect();
     key.interestOps(SelectionKey.OP_READ);
   }
 
-  /** Sends all of it, the part that the socket does not take now as soon as it is writable. */
+  /** Sends the request. Bytes that the socket does not accept now are kept for {@link #flush}. */
   void send(ByteBuffer request) throws IOException {
     if (secured.isPresent()) {
       secured.get().send(request);
@@ -83,7 +83,7 @@ final class ClientConnection {
     }
   }
 
-  /** Goes on sending when the key is writable. */
+  /** Continues sending when the key is writable. */
   void flush() throws IOException {
     channel.write(unsent);
     if (!unsent.hasRemaining()) {
@@ -92,7 +92,7 @@ final class ClientConnection {
     }
   }
 
-  /** Reads into the buffer and makes it ready to be taken from; negative at the end. */
+  /** Reads into the buffer and flips it. Returns a negative number at the end of the stream. */
   int read(ByteBuffer scratch) throws IOException {
     scratch.clear();
     int read = secured.isPresent() ? secured.get().read(scratch) : channel.read(scratch);
@@ -112,7 +112,7 @@ final class ClientConnection {
     }
   }
 
-  /** TLS of the JDK between a request and the socket; the first request brings the handshake. */
+  /** The TLS layer, on the JDK's engine. The first request starts the handshake. */
   private final class Secured {
     private final SSLEngine engine = context().createSSLEngine();
     private final ByteBuffer incoming;
@@ -138,7 +138,7 @@ final class ClientConnection {
       }
     }
 
-    /** Sends what can be sent before the other side says something. */
+    /** Encrypts and sends until the request is sent or the handshake needs data from the server. */
     private void wrap() throws IOException {
       while (true) {
         switch (engine.getHandshakeStatus()) {

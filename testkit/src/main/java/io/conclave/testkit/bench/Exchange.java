@@ -4,31 +4,33 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** One request after another on a connection, and where the response to each of them ends. */
+/**
+ * The protocol of one connection: frames one request at a time, and finds the end of its response.
+ */
 sealed interface Exchange permits ResponseParser, GrpcCalls {
 
   /**
-   * Forgets the last response and expects the one to this request.
+   * Discards the last response and begins a new request.
    *
    * @return the bytes to send, valid until the next request
    */
   ByteBuffer ask(ByteBuffer request);
 
   /**
-   * Takes bytes up to the end of the response or of the buffer.
+   * Consumes bytes up to the end of the response or of the buffer.
    *
    * @return whether the response is complete
-   * @throws MalformedResponse when this is not the protocol that was expected
+   * @throws MalformedResponse when the bytes are not of the expected protocol
    */
   boolean feed(ByteBuffer in) throws IOException;
 
-  /** How many events of a watch have come; negative until it has begun. */
+  /** Returns the number of watch events received; negative until the watch is established. */
   long events();
 
-  /** Why a complete response does not count as an answer. */
+  /** Returns the failure that a complete response reports, or empty for a success. */
   Optional<Failure> failure();
 
-  /** Whether the server said that it closes the connection after this response. */
+  /** Whether the server announced that it closes the connection after this response. */
   boolean closes();
 
   /** Whether the end of the connection is a proper end of this response. */

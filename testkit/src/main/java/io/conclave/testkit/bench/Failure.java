@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Why a request does not count as answered. */
+/** The ways in which a benchmark request can fail. */
 enum Failure {
   /** The connection could not be made. */
   CONNECT,
@@ -14,18 +14,18 @@ enum Failure {
   CLOSED_EARLY,
   /** No complete response within the time limit. */
   TIMEOUT,
-  /** The bytes that came are no HTTP response. */
+  /** The received bytes are not a valid response. */
   MALFORMED,
   /** A redirect, which is not followed. */
   STATUS_3XX,
-  /** A response that blames the client. */
+  /** An HTTP client error. */
   STATUS_4XX,
-  /** A response that blames the server. */
+  /** An HTTP server error. */
   STATUS_5XX,
   /** A gRPC call that ended with another status than OK. */
   GRPC_STATUS;
 
-  /** The kind of a status of 300 and above. */
+  /** Classifies an HTTP status of 300 or above. */
   static Failure ofStatus(int status) {
     if (status < 400) {
       return STATUS_3XX;
@@ -33,14 +33,14 @@ enum Failure {
     return status < 500 ? STATUS_4XX : STATUS_5XX;
   }
 
-  /** All kinds that happened, as {@code timeout 3; reset 1}. */
+  /** Formats failure counts, such as {@code timeout 3; reset 1}. */
   static String describe(Map<Failure, Long> failures) {
     return failures.entrySet().stream()
         .map(entry -> entry.getKey().label() + " " + entry.getValue())
         .collect(Collectors.joining("; "));
   }
 
-  /** How a report names it. */
+  /** Returns the name used in reports. */
   String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -16,26 +16,26 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * gRPC calls of one method, one at a time, on a connection of its own. A request is a message that
- * was encoded before; only the frames around it are made for each call. What the server wants to
- * know in between (PING, SETTINGS, WINDOW_UPDATE) goes out with the next request; those of a watch
- * have to be {@linkplain #replies sent}.
+ * A minimal gRPC client protocol that calls one method, one call at a time, on its own connection.
+ * Messages are encoded in advance; only their frames are built per call. Control frames that the
+ * server expects (PING, SETTINGS, WINDOW_UPDATE) go out with the next request; for a watch, the
+ * caller must {@linkplain #replies send} them.
  *
- * <p>Renewals of leases are messages of one call that stays open, as clients send them. Each answer
- * has to be a frame of its own. A watch stays open, too, and is never answered whole.
+ * <p>Lease renewals are messages of one call that stays open, as in real clients. Each response
+ * must be a frame of its own. A watch stays open too, so its response is never complete.
  */
 final class GrpcCalls implements Exchange {
-  /** The longest frame that every server takes: a message has to fit in. */
+  /** The longest frame that every server accepts. A message must fit into one. */
   static final int FRAME_BYTES_MAX = 16_384;
 
   private static final int FRAME_HEAD_BYTES = 9;
 
-  /** Before each message: whether it is compressed, and its length. */
+  /** Size of a message's prefix: the compression flag and the length. */
   private static final int PREFIX_BYTES = 5;
 
   private static final int REPLIES_BYTES_MAX = 1024;
 
-  /** Half of what a server may send before it hears that there is room again. */
+  /** Half of the flow control window. Receiving more triggers a WINDOW_UPDATE. */
   private static final int WINDOW_BYTES_HALF = 32_767;
 
   private static final byte[] PREFACE =
@@ -46,7 +46,7 @@ final class GrpcCalls implements Exchange {
   private final boolean staysOpen;
   private final byte[] firstHeaders;
 
-  /** The same fields by their numbers, which the server has learned from the first. */
+  /** The same headers as HPACK indexes into the table that the first call has filled. */
   private final byte[] laterHeaders;
 
   private final ByteBuffer replies = ByteBuffer.allocate(REPLIES_BYTES_MAX);
@@ -55,10 +55,10 @@ final class GrpcCalls implements Exchange {
   private int stream = -1;
   private int unannouncedBytes;
 
-  /** Of a watch: the first says that it has begun. */
+  /** Number of messages received. The first one of a watch confirms its creation. */
   private long messages;
 
-  /** Of the message that is coming: of what stands before it, then of itself. */
+  /** Number of prefix bytes of the current message that were read so far. */
   private int prefixBytes;
 
   private int messageBytesLeft;
@@ -132,7 +132,7 @@ final class GrpcCalls implements Exchange {
     to.putInt(length << 8 | type).put((byte) flags).putInt(stream);
   }
 
-  /** Takes all bytes: behind the response there may be frames that belong to no call. */
+  /** Consumes all bytes, because control frames may follow the response. */
   @Override
   public boolean feed(ByteBuffer in) throws IOException {
     while (in.hasRemaining()) {
@@ -199,7 +199,7 @@ final class GrpcCalls implements Exchange {
         }
       }
       case Http2FrameTypes.GO_AWAY -> closes = true;
-      default -> {} // says nothing about the call
+      default -> {} // irrelevant to the call
     }
   }
 
@@ -224,7 +224,7 @@ final class GrpcCalls implements Exchange {
   private void countMessages(int length) {
     for (int at = FRAME_HEAD_BYTES; at < FRAME_HEAD_BYTES + length; ) {
       if (prefixBytes < PREFIX_BYTES) {
-        messageBytesLeft = messageBytesLeft << 8 | frame.get(at++) & 0xFF; // the first is 0
+        messageBytesLeft = messageBytesLeft << 8 | frame.get(at++) & 0xFF; // the flag is 0
         prefixBytes++;
       } else {
         int taken = Math.min(messageBytesLeft, FRAME_HEAD_BYTES + length - at);
@@ -247,7 +247,7 @@ final class GrpcCalls implements Exchange {
     return replies.position() > 0;
   }
 
-  /** What the server wants to know by now. */
+  /** Returns and clears the control frames that must be sent to the server. */
   ByteBuffer replies() {
     ByteBuffer all = ByteBuffer.allocate(replies.position()).put(replies.flip()).flip();
     replies.clear();

@@ -6,7 +6,7 @@ package io.conclave.testkit.bench;
  * by several threads: give each its own and {@link #add} them.
  */
 final class LatencyRecorder {
-  /** The largest latency told apart, about 275 seconds; longer ones count as this. */
+  /** The largest latency that can be recorded, about 275 seconds; longer ones are clamped to it. */
   static final long NANOS_MAX = (1L << 38) - 1;
 
   private static final int SUB_BUCKETS = 128;

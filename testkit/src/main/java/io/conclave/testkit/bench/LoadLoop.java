@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /**
- * Closed-loop load from one thread: each connection has one request in flight, and asks again as
- * soon as it is answered. With kept connections the measured time starts when all of them have had
- * their first answer; without, each request connects, asks, and reads to the end of the connection.
- * A source that ends is sent completely, or up to the first request that gets no answer.
+ * Generates closed-loop load from one thread: each connection has one request in flight, and sends
+ * the next as soon as the response arrives. With keep-alive, measuring starts when all connections
+ * have had their first response; without it, each request connects, sends, and reads until the
+ * connection closes. A finite source is sent completely, or until a request gets no response.
  */
 final class LoadLoop implements Callable<LoadResult> {
   private static final int PAUSE_MILLIS = 10;
@@ -104,7 +104,7 @@ final class LoadLoop implements Callable<LoadResult> {
     }
   }
 
-  /** Gives up on what takes too long, and tries again what failed since the last sweep. */
+  /** Fails the requests that have timed out, and reconnects the slots that have failed. */
   private void sweep(long now) {
     for (Slot slot : slots) {
       if (slot.phase == Phase.IDLE) {
@@ -120,7 +120,7 @@ final class LoadLoop implements Callable<LoadResult> {
     IDLE,
     CONNECTING,
     WAITING,
-    /** Answered; the server has said that it will close. */
+    /** The response is complete, and the server is about to close the connection. */
     ENDING
   }
 
@@ -142,7 +142,7 @@ final class LoadLoop implements Callable<LoadResult> {
         return;
       }
       if (!target.grpcPath().isEmpty()) {
-        exchange = new GrpcCalls(target); // it remembers what was said on the connection
+        exchange = new GrpcCalls(target); // its state is per connection
       }
       phase = Phase.CONNECTING;
       answered = false;

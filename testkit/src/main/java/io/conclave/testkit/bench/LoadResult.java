@@ -4,13 +4,13 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * What one round on one target came to.
+ * The result of one round on one target.
  *
- * @param perSecond answers (for watches: delivered events) a second, failures not included
- * @param steady latencies of all answers but the first of each kept connection
- * @param first latencies of the first answers, from the start of connecting; empty when every
+ * @param perSecond successful responses (for watches: delivered events) per second
+ * @param steady latencies of all responses except the first of each keep-alive connection
+ * @param first latencies of those first responses, from the start of connecting; empty when every
  *     request has a connection of its own
- * @param failures how many requests failed, by kind
+ * @param failures number of failed requests, by kind
  */
 record LoadResult(
     double perSecond, LatencyRecorder steady, LatencyRecorder first, Map<Failure, Long> failures) {
@@ -19,7 +19,7 @@ record LoadResult(
     return steady.count() + first.count();
   }
 
-  /** Puts together what two threads did at the same time. */
+  /** Merges the results of two threads that ran concurrently. */
   LoadResult plus(LoadResult other) {
     LatencyRecorder bothSteady = new LatencyRecorder();
     bothSteady.add(steady);

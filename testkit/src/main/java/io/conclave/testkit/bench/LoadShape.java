@@ -3,12 +3,12 @@ package io.conclave.testkit.bench;
 import java.time.Duration;
 
 /**
- * How one round of closed-loop load looks.
+ * The parameters of one round of closed-loop load.
  *
- * @param connections requests in flight at any time
+ * @param connections number of requests in flight at any time
  * @param keepAlive whether a connection serves more than one request
- * @param length how long the measured part lasts
- * @param timeout after which a request counts as failed
+ * @param length duration of the measured part
+ * @param timeout time after which a request counts as failed
  */
 record LoadShape(int connections, boolean keepAlive, Duration length, Duration timeout) {
   LoadShape {

@@ -2,7 +2,7 @@ package io.conclave.testkit.bench;
 
 import java.io.IOException;
 
-/** What came back is not a response that this client understands. */
+/** Thrown when the received bytes are not a response that this client can parse. */
 final class MalformedResponse extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -38,7 +38,7 @@ enum Report {
     }
   };
 
-  /** The summaries of one row: the target, and what it is compared with if anything. */
+  /** The summaries of one row: that of the target, then that of the comparison target, if any. */
   record Line(List<Summary> summaries) {
     Line {
       summaries = List.copyOf(summaries);

@@ -9,8 +9,8 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Every request a workload may send to one target, rendered once so that sending costs a write and
- * nothing else. Keys lie a hundred to a directory.
+ * Every v2 request that a workload may send to one target, encoded once so that sending costs only
+ * a write. Each directory has a hundred keys.
  */
 final class RequestBook {
   /** The directory that holds all keys of a run. */
@@ -29,11 +29,11 @@ final class RequestBook {
   }
 
   /**
-   * Renders all requests.
+   * Encodes all requests.
    *
-   * @param keys how many keys
+   * @param keys number of keys
    * @param valueBytes length of each value
-   * @param keepAlive whether connections stay open after an answer
+   * @param keepAlive whether connections stay open after a response
    */
   static RequestBook of(Target target, int keys, int valueBytes, boolean keepAlive) {
     List<ByteBuffer> gets = new ArrayList<>(keys);
@@ -50,7 +50,7 @@ final class RequestBook {
     return new RequestBook(gets, quorumGets, puts);
   }
 
-  /** Each key written once, in order. */
+  /** Returns requests that write each key once, in order. */
   RequestSource fill() {
     return new RequestSource.Once(copies(puts));
   }
@@ -78,7 +78,7 @@ final class RequestBook {
     };
   }
 
-  /** Reads of the same key, each with a password of its own for root, which is wrong. */
+  /** Returns reads of one key, each with a different wrong password for root. */
   static List<ByteBuffer> guesses(Target target, InetSocketAddress from, int count) {
     return IntStream.range(0, count)
         .mapToObj(number -> get(target.as("root:guess-" + number, from), ROOT, true))
@@ -136,7 +136,7 @@ final class RequestBook {
     return ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
   }
 
-  /** The same memory under positions of its own, because each loop sends from its own thread. */
+  /** Duplicates the buffers, so that each loop's thread has its own positions in shared memory. */
   static List<ByteBuffer> copies(List<ByteBuffer> requests) {
     return requests.stream().map(ByteBuffer::duplicate).toList();
   }

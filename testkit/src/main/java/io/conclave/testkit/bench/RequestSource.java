@@ -6,16 +6,16 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 
-/** Where a loop takes its next request from. The buffer is valid until the next call. */
+/** Supplies the requests of a {@link LoadLoop}. A buffer is valid until the next call. */
 sealed interface RequestSource {
 
-  /** The next request, or nothing when all have been given out. */
+  /** Returns the next request, or empty when the source is exhausted. */
   Optional<ByteBuffer> next();
 
-  /** Whether a failed request does not matter because others follow. */
+  /** Whether the source never ends, so that the loop continues after a failed request. */
   boolean isEndless();
 
-  /** Each request once. */
+  /** Supplies each request of a list once. */
   final class Once implements RequestSource {
     private final List<ByteBuffer> requests;
     private int given;
@@ -37,7 +37,7 @@ sealed interface RequestSource {
     }
   }
 
-  /** Random reads and writes without end. */
+  /** Supplies random reads and writes without end. */
   final class Mix implements RequestSource {
     private final List<ByteBuffer> reads;
     private final List<ByteBuffer> writes;
@@ -67,7 +67,7 @@ sealed interface RequestSource {
     }
   }
 
-  /** Others at a steady rate: the thread that asks for the next one waits for its time. */
+  /** Limits another source to a steady rate by blocking the calling thread. */
   final class Paced implements RequestSource {
     private final RequestSource requests;
     private final long intervalNanos;

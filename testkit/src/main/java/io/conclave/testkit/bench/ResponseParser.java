@@ -40,7 +40,7 @@ final class ResponseParser implements Exchange {
     this.countLines = countLines;
   }
 
-  /** Forgets the last response and expects the status line of the next. */
+  /** Discards the last response and expects the status line of the next. */
   void reset() {
     state = State.STATUS_LINE;
     lineLength = 0;
@@ -59,9 +59,9 @@ final class ResponseParser implements Exchange {
   }
 
   /**
-   * Takes bytes up to the end of the response or of the buffer.
+   * Consumes bytes up to the end of the response or of the buffer.
    *
-   * @return whether the response is complete; bytes behind it stay in the buffer
+   * @return whether the response is complete; bytes after it stay in the buffer
    * @throws MalformedResponse when this is not HTTP/1.1, or a line is longer than 8 KiB
    */
   @Override
@@ -106,7 +106,7 @@ final class ResponseParser implements Exchange {
     return etcdIndex;
   }
 
-  /** Line feeds in the body so far; 0 for ever when they are not counted. */
+  /** Returns the number of line feeds in the body so far; always 0 if counting is off. */
   long bodyLines() {
     return bodyLines;
   }
@@ -229,7 +229,7 @@ final class ResponseParser implements Exchange {
     return false;
   }
 
-  /** Compares ASCII letters without case: the bit 0x20 is set in the expected text already. */
+  /** Compares the line at {@code at} with a text, ignoring ASCII case by setting bit 0x20. */
   private boolean matches(int at, String lowerCase) {
     if (lineLength - at < lowerCase.length()) {
       return false;

@@ -2,7 +2,7 @@ package io.conclave.testkit.bench;
 
 import java.util.List;
 
-/** The middle and the extremes of one figure over all rounds. */
+/** The median and the extremes of one figure over all rounds. */
 record Spread(double median, double min, double max) {
 
   /**

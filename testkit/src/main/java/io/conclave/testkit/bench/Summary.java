@@ -6,17 +6,18 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What all rounds of one row came to on one target. Latencies are in milliseconds.
+ * The results of all rounds of one row on one target. Latencies are in milliseconds.
  *
- * @param perSecond throughput of the rounds
- * @param p50 half of the latencies of a round are at most this
- * @param p99 99 % of them
- * @param p999 99.9 % of them
- * @param longest of all latencies of a round
- * @param firstP50 half of the first answers on kept connections; subscriptions for watches
- * @param firstMax the slowest first answer
- * @param processorMicros of the server for each answer; NaN if it doesn't tell
- * @param residentBytes of the server after the last round; NaN if it doesn't tell
+ * @param perSecond throughput of a round
+ * @param p50 median latency of a round
+ * @param p99 99th percentile latency of a round
+ * @param p999 99.9th percentile latency of a round
+ * @param longest highest latency of a round
+ * @param firstP50 median latency of the first responses on keep-alive connections; for watches, of
+ *     the subscriptions
+ * @param firstMax latency of the slowest first response
+ * @param processorMicros the server's CPU time per response; NaN if it reports none
+ * @param residentBytes the server's resident memory after the last round; NaN if it reports none
  * @param failures failed requests of all rounds together
  */
 record Summary(
@@ -34,7 +35,7 @@ record Summary(
     Map<Failure, Long> failures) {
 
   /**
-   * @param processorMicros of the rounds
+   * @param processorMicros the server's CPU time per response in each round
    */
   static Summary of(
       Row row,

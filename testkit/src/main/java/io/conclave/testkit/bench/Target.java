@@ -16,12 +16,12 @@ import java.util.Scanner;
 /**
  * An endpoint under load.
  *
- * @param label what the report calls it
- * @param address where to connect
- * @param from the address to connect from, if that matters
+ * @param label its name in the report
+ * @param address the address to connect to
+ * @param from the local address to connect from, if a specific one is needed
  * @param authority the value of the Host header
  * @param credentials the value of the Authorization header; empty for none
- * @param tls whether it speaks TLS, with what the JVM trusts and shows by default
+ * @param tls whether to use TLS, with the JVM's default context
  * @param grpcPath the method that is called over gRPC; empty for requests over HTTP/1.1
  */
 record Target(
@@ -71,7 +71,7 @@ record Target(
   }
 
   /**
-   * The same for another client.
+   * Returns this target with other credentials and another local address.
    *
    * @param login USER:PASSWORD
    */
@@ -79,17 +79,17 @@ record Target(
     return new Target(label, address, Optional.of(from), authority, basic(login), tls, grpcPath);
   }
 
-  /** The same for calls of a gRPC method. */
+  /** Returns this target for calls of a gRPC method. */
   Target calling(String grpcPath) {
     return new Target(label, address, from, authority, credentials, tls, grpcPath);
   }
 
-  /** Processor time that the server has used so far, as its metrics tell; NaN if they don't. */
+  /** Returns the server's CPU time so far from its metrics, or NaN if they lack it. */
   double processorSeconds() {
     return metric("process_cpu_seconds_total");
   }
 
-  /** Its resident memory, likewise. */
+  /** Returns the server's resident memory from its metrics, or NaN if they lack it. */
   double residentBytes() {
     return metric("process_resident_memory_bytes");
   }
@@ -98,7 +98,8 @@ record Target(
     URI metrics = URI.create((tls ? "https" : "http") + "://" + authority + "/metrics");
     try {
       URLConnection connection = metrics.toURL().openConnection();
-      connection.setRequestProperty("Connection", "close"); // only those that are measured stay
+      // Only the measured connections stay open.
+      connection.setRequestProperty("Connection", "close");
       return metric(name, connection);
     } catch (IOException none) {
       return Double.NaN;

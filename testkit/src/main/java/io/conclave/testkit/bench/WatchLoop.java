@@ -12,9 +12,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 
 /**
- * Fan-out: one write, then everybody who watches gets it, then the next write. A latency lasts from
- * sending the write to the event's arrival at one watcher; the first latency of a watcher is that
- * of its subscription, from the start of connecting to the head of the response.
+ * Measures watch fan-out: sends one write, waits until all its watchers have the event, then sends
+ * the next. A latency lasts from sending the write to the event's arrival at one watcher; the first
+ * latency of a watcher is that of its subscription, from the start of connecting to the head of the
+ * response.
  */
 final class WatchLoop implements Callable<LoadResult> {
   private static final int PAUSE_MILLIS = 10;
@@ -31,7 +32,7 @@ final class WatchLoop implements Callable<LoadResult> {
   private final LoadShape shape;
   private final List<ByteBuffer> writes = new ArrayList<>();
 
-  /** By their numbers; those that have failed, too. */
+  /** All watchers by number, including failed ones. */
   private final List<Watcher> watchers = new ArrayList<>();
 
   private final ByteBuffer scratch = ByteBuffer.allocateDirect(READ_BYTES);
@@ -165,7 +166,7 @@ final class WatchLoop implements Callable<LoadResult> {
           target.grpcPath().isEmpty() ? new ResponseParser(countLines) : new GrpcCalls(target);
     }
 
-    /** Whether a response is complete; the server hears what it wants to know. */
+    /** Parses bytes, sends any due control frames, and returns whether the response is complete. */
     final boolean feed(ByteBuffer bytes) throws IOException {
       boolean complete = exchange.feed(bytes);
       if (exchange instanceof GrpcCalls calls && calls.hasReplies()) {
@@ -196,7 +197,7 @@ final class WatchLoop implements Callable<LoadResult> {
     private boolean connected;
     private boolean waiting;
 
-    /** By the last write. */
+    /** The watchers that must receive the last write. */
     private List<Watcher> concerned = List.of();
 
     Writer(Selector selector) {
@@ -283,7 +284,7 @@ final class WatchLoop implements Callable<LoadResult> {
       }
     }
 
-    /** A poll that was answered asks for what comes after the last write, as real clients do. */
+    /** Renews a completed long poll from the index after the last write, as real clients do. */
     void askAgain() {
       if (!alive || !answered || writer.waiting) {
         return;

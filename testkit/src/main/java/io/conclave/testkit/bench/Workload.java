@@ -2,31 +2,31 @@ package io.conclave.testkit.bench;
 
 import java.util.Locale;
 
-/** What the clients do. */
+/** The kinds of load that the benchmark can generate. */
 enum Workload {
   /** Reads of random keys that exist. */
   GET,
-  /** The same reads, while somebody at another address tries one password after another. */
+  /** Reads like {@link #GET}, while a client at another address guesses passwords. */
   GET_BESIDE_GUESSING,
-  /** The same reads with {@code quorum=true}. */
+  /** Reads of random keys with {@code quorum=true}. */
   QUORUM_GET,
   /** Writes to random keys that exist. */
   PUT,
-  /** The same writes, while all keys are deleted at once in the middle of each round. */
+  /** Writes like {@link #PUT}, while all keys are deleted at once in the middle of each round. */
   PUT_BESIDE_DELETE,
   /** Reads with a share of writes. */
   MIXED,
-  /** Streams on a directory, and a writer below it. */
+  /** Streaming watches on a directory, and a writer of keys below it. */
   WATCH,
-  /** Long polls for one key, asked again after each event, and a writer of it. */
+  /** Long polls for one key, renewed after each event, and a writer of that key. */
   WATCH_POLL,
-  /** Streams on a key each, and a writer of one after the other. */
+  /** Streaming watches on one key each, and a writer that cycles through the keys. */
   WATCH_KEYS,
-  /** The same with long polls. */
+  /** Like {@link #WATCH_KEYS}, with long polls. */
   WATCH_POLL_KEYS,
   /** Serializable reads of single keys over gRPC. */
   V3_RANGE("/etcdserverpb.KV/Range"),
-  /** The same reads, linearizable. */
+  /** Linearizable reads of single keys over gRPC. */
   V3_LINEAR_RANGE("/etcdserverpb.KV/Range"),
   /** Writes over gRPC. */
   V3_PUT(CallBook.PUT),
@@ -36,7 +36,7 @@ enum Workload {
   V3_KEEP_ALIVE("/etcdserverpb.Lease/LeaseKeepAlive"),
   /** Watches of one key over gRPC, and a writer of it. */
   V3_WATCH(CallBook.WATCH),
-  /** Watches of a key each, and a writer of one after the other. */
+  /** gRPC watches on one key each, and a writer that cycles through the keys. */
   V3_WATCH_KEYS(CallBook.WATCH);
 
   private final String grpcPath;
@@ -49,7 +49,7 @@ enum Workload {
     this.grpcPath = grpcPath;
   }
 
-  /** The method that it calls; empty for requests of v2. */
+  /** Returns the gRPC method that the workload calls; empty for v2 workloads. */
   String grpcPath() {
     return grpcPath;
   }
@@ -58,7 +58,7 @@ enum Workload {
     return !grpcPath.isEmpty();
   }
 
-  /** How options and reports name it. */
+  /** Returns the name used in options and reports. */
   String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -1,14 +1,14 @@
 package io.conclave.testkit.linear;
 
 /**
- * The beginning of an answered operation, or its answer; a node of a list in the order of instants.
+ * The call or the response of a completed operation, as a node of the checker's time-ordered list.
  */
 final class Event {
   final Move move;
   final int number;
   final long instant;
 
-  /** Of a beginning; null for an answer. */
+  /** The matching response if this is a call; null if this is a response. */
   final Event answer;
 
   Event previous;

@@ -10,12 +10,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
-/** Records what concurrent clients do. Safe for any thread. */
+/** Records the operations of concurrent clients for {@link LinearizabilityChecker}. Thread-safe. */
 public final class History {
   private final AtomicLong clock = new AtomicLong();
   private final ConcurrentLinkedQueue<Operation> ended = new ConcurrentLinkedQueue<>();
 
-  /** An operation whose answer is awaited; one call ends it. */
+  /** An operation that awaits its response. Call {@link #returned} exactly once. */
   public final class Pending {
     private final int process;
     private final String key;
@@ -28,24 +28,24 @@ public final class History {
       this.action = action;
     }
 
-    /** Call it as soon as the answer is there. */
+    /** Records the result. Call it as soon as the response arrives. */
     public void returned(Result result) {
       long returned = result instanceof Result.Unknown ? Long.MAX_VALUE : clock.incrementAndGet();
       ended.add(new Operation(process, key, action, result, invoked, returned));
     }
   }
 
-  /** Call it right before the request leaves. */
+  /** Records the start of an operation. Call it right before sending the request. */
   public Pending invoke(int process, String key, Action action) {
     return new Pending(process, key, action);
   }
 
-  /** All that has ended, in the order of its beginning. */
+  /** Returns all ended operations in order of invocation. */
   public List<Operation> operations() {
     return ended.stream().sorted(Comparator.comparingLong(Operation::invoked)).toList();
   }
 
-  /** The same for each register alone: linearizable together means each by itself. */
+  /** Groups the operations by register. A history is linearizable if that of each register is. */
   public Map<String, List<Operation>> byKey() {
     return operations().stream()
         .collect(Collectors.groupingBy(Operation::key, TreeMap::new, Collectors.toList()));

@@ -15,14 +15,14 @@ import java.util.Set;
 
 /**
  * Decides whether the history of one register is linearizable: whether every operation can be
- * thought to happen at one instant between its beginning and its answer, so that all results are
- * those of {@link RegisterModel}. An operation of unknown outcome may happen at any time after its
- * beginning, or never; a failed one did not happen.
+ * placed at one instant between its call and its response, so that all results match {@link
+ * RegisterModel}. An operation of unknown outcome may happen at any time after its call, or never;
+ * a failed one did not happen.
  *
- * <p>The search takes an operation of unknown outcome only where no answered one fits, and only
- * directly before one that would not fit without it: put anywhere else it explains nothing that its
- * absence does not explain. Of several that do the same, the earliest is taken. So a history in
- * which many answers were lost is hardly harder than another.
+ * <p>The search places an operation of unknown outcome only where no completed one fits, and only
+ * directly before one that would not fit without it: anywhere else it explains no more than its
+ * absence does. Of several with the same action, the earliest is used. So a history with many lost
+ * responses is hardly harder to check than another.
  *
  * @see "Wing, Gong: Testing and Verifying Concurrent Objects (1993); Lowe: Testing for
  *     linearizability (2017), whose memory of configurations keeps this from being exponential"
@@ -31,7 +31,7 @@ public final class LinearizabilityChecker {
   private final List<Move> answered;
   private final List<Move> unknown;
 
-  /** For each one of unknown outcome, the one before that does the same, or -1. */
+  /** For each operation of unknown outcome, the previous one with the same action, or -1. */
   private final int[] same;
 
   private final int configurationsMax;
@@ -45,32 +45,33 @@ public final class LinearizabilityChecker {
   private int most = -1;
   private Operation stuckAt;
 
-  /** What can be said about a history. */
+  /** The result of checking a history. */
   public sealed interface Verdict {
     record Linearizable() implements Verdict {}
 
     /**
-     * @param stuckAt the answer that no order of the others explains, in the attempt that came
-     *     furthest
-     * @param explained how many operations that attempt had put in order
+     * No valid order exists.
+     *
+     * @param stuckAt the operation whose response the longest attempt could not explain
+     * @param explained number of operations that this attempt had linearized
      */
     record NotLinearizable(Operation stuckAt, int explained) implements Verdict {}
 
-    /** Not decided within the bound; counts as a failure. */
+    /** The search exceeded its limit. This counts as a failure. */
     record GaveUp(int configurations) implements Verdict {}
   }
 
   /**
    * A state of the search.
    *
-   * @param from all answered operations before it are in order
-   * @param beyond those after it that are in order, too
-   * @param happened operations of unknown outcome that are in order
+   * @param from number of the first completed operation that is not linearized
+   * @param beyond the linearized operations after it, counted from {@code from}
+   * @param happened the linearized operations of unknown outcome
    */
   private record Configuration(
       int from, BitSet beyond, BitSet happened, Optional<String> register) {}
 
-  /** An operation put in order, and the register before it. */
+  /** A linearized operation with the register's previous value, for backtracking. */
   private sealed interface Step {
     Optional<String> before();
 
@@ -80,8 +81,11 @@ public final class LinearizabilityChecker {
   }
 
   /**
-   * @param operations of one register, in any order
-   * @param configurationsMax how much to remember before giving up; one takes about 200 bytes
+   * Checks one history.
+   *
+   * @param operations the operations on one register, in any order
+   * @param configurationsMax number of search states after which to give up; one takes about 200
+   *     bytes
    */
   public static Verdict check(List<Operation> operations, int configurationsMax) {
     return new LinearizabilityChecker(operations, configurationsMax).search();
@@ -117,7 +121,7 @@ public final class LinearizabilityChecker {
     return new Verdict.Linearizable();
   }
 
-  /** Lets the operation happen now, unless it can't, or that leads where the search has been. */
+  /** Linearizes the operation next, unless its result does not fit or that state was visited. */
   private boolean tryAnswered(Event call) {
     Optional<Optional<String>> after = after(call.move);
     if (after.isEmpty()) {
@@ -136,7 +140,7 @@ public final class LinearizabilityChecker {
     return true;
   }
 
-  /** Lets one of the operations of unknown outcome happen now that had begun before this answer. */
+  /** Linearizes one operation of unknown outcome that was called before this response. */
   private boolean tryUnknown(int first, Event answer) {
     for (int number = happened.nextClearBit(first);
         number < unknown.size() && unknown.get(number).operation().invoked() < answer.instant;
@@ -167,8 +171,8 @@ public final class LinearizabilityChecker {
   }
 
   /**
-   * What the register holds after the operation; empty if it can't happen now, or might as well
-   * without the operation of unknown outcome before it.
+   * Returns the register's value after the operation. Empty if the operation cannot happen now, or
+   * if it does not need the operation of unknown outcome directly before it.
    */
   private Optional<Optional<String>> after(Move move) {
     Optional<Optional<String>> after = move.step(state);
@@ -185,9 +189,9 @@ public final class LinearizabilityChecker {
   }
 
   /**
-   * Takes operations back until something else can be tried.
+   * Undoes steps until there is an alternative.
    *
-   * @return where to go on; empty if everything has been tried
+   * @return the event at which to continue; empty if everything has been tried
    */
   private Optional<Event> backtrack(Event answer) {
     note(answer);

@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An operation as the search sees it. Values that no read found and no comparison expected can't be
- * told from each other, so one stands for all of them: what could have been any of many writes
- * nobody saw is tried once.
+ * An operation, normalized for the search. Written values that no read returned and no comparison
+ * expected are indistinguishable, so one value replaces them all. The search then tries only one of
+ * many unobserved writes.
  */
 record Move(Operation operation, Action action) {
 
-  /** Those that may have had an effect or saw one, in the order of their beginning. */
+  /** Normalizes the operations that may have had or seen an effect, in order of invocation. */
   static List<Move> of(List<Operation> operations) {
     List<Operation> real =
         operations.stream()
@@ -37,7 +37,7 @@ record Move(Operation operation, Action action) {
     return operation.isUnknown();
   }
 
-  /** What the register holds afterwards; empty if it can't have happened in {@code state}. */
+  /** Returns the register's next state, or empty if the result is impossible in {@code state}. */
   Optional<Optional<String>> step(Optional<String> state) {
     return RegisterModel.step(state, action, operation.result());
   }

@@ -3,17 +3,17 @@ package io.conclave.testkit.linear;
 import java.util.Objects;
 
 /**
- * One operation on one register, as its client saw it. Instants are numbers that ascend over the
- * whole history; they only say what came before what.
+ * One operation on one register, as its client saw it. Instants are logical timestamps that ascend
+ * over the whole history and only define an order.
  *
- * @param process the client, which does one thing at a time
- * @param invoked when it was begun
- * @param returned when its answer was there, {@link Long#MAX_VALUE} if it is unknown
+ * @param process number of the client, which runs one operation at a time
+ * @param invoked instant of the call
+ * @param returned instant of the response; {@link Long#MAX_VALUE} if the outcome is unknown
  */
 public record Operation(
     int process, String key, Action action, Result result, long invoked, long returned) {
 
-  /** What was asked for. */
+  /** The client's request. */
   public sealed interface Action {
     record Read() implements Action {}
 
@@ -25,24 +25,24 @@ public record Operation(
     record Delete() implements Action {}
   }
 
-  /** What the client learned. */
+  /** The outcome that the client observed. */
   public sealed interface Result {
-    /** It was done. */
+    /** The write succeeded. */
     record Done() implements Result {}
 
-    /** A read found this. */
+    /** A read returned this value. */
     record Value(String value) implements Result {}
 
-    /** Refused for what the register held: another value (code 101), so nothing changed. */
+    /** The register held another value (code 101), so nothing changed. */
     record Mismatch() implements Result {}
 
     /** There is no such key (code 100), so nothing changed. */
     record Absent() implements Result {}
 
-    /** It was not done and never will be. */
+    /** The operation did not take effect and never will. */
     record Failed() implements Result {}
 
-    /** It may be done, at any time from its beginning on, or never. */
+    /** The operation may take effect at any time after its call, or never. */
     record Unknown() implements Result {}
   }
 
@@ -57,7 +57,7 @@ public record Operation(
     return result instanceof Result.Unknown;
   }
 
-  /** One line for the kept history. */
+  /** Formats the operation as one line of a saved history. */
   @Override
   public String toString() {
     String end = isUnknown() ? "?" : Long.toString(returned);

@@ -5,8 +5,8 @@ import io.conclave.testkit.linear.Operation.Result;
 import java.util.Optional;
 
 /**
- * What a register does when nothing is concurrent: a key of the v2 API that is set, compared and
- * set, read and deleted. Its state is the value, or empty if there is no such key.
+ * The sequential specification of a register: a v2 key with set, compare-and-set, read and delete.
+ * Its state is the value, or empty if the key does not exist.
  */
 final class RegisterModel {
   static final Optional<String> INITIAL = Optional.empty();
@@ -14,7 +14,8 @@ final class RegisterModel {
   private RegisterModel() {}
 
   /**
-   * The state after an operation that saw {@code result}; empty if it can't have, in {@code state}.
+   * Returns the state after an operation, or empty if {@code result} is impossible in {@code
+   * state}.
    */
   static Optional<Optional<String>> step(Optional<String> state, Action action, Result result) {
     return switch (action) {

@@ -7,23 +7,23 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Looks for a seed whose run finds a deliberate bug: first the one that is noted with it, then all
- * others in order.
+ * Searches for a seed whose simulation detects a deliberate bug. It tries the seed noted in the
+ * patch first, then the others in order.
  */
 public final class BugHunt {
-  /** After so much processor time no further seed is tried. */
+  /** CPU time after which no further seed is tried. */
   public static final double SECONDS_MAX = 60;
 
   private BugHunt() {}
 
   /**
-   * What came of it.
+   * The result of a search.
    *
-   * @param seed that finds the bug, empty if none did in time
-   * @param finding what its run found wrong
-   * @param noted it is the seed noted in the patch
-   * @param seeds runs that it took
-   * @param seconds of processor time that they took
+   * @param seed the seed that detects the bug; empty if none did in time
+   * @param finding the violation that this seed reported
+   * @param noted whether it is the seed noted in the patch
+   * @param seeds number of seeds that were run
+   * @param seconds CPU time of those runs
    */
   public record Result(
       SourcePatch patch,
@@ -32,7 +32,7 @@ public final class BugHunt {
       boolean noted,
       int seeds,
       double seconds) {
-    /** One line of a table. */
+    /** Formats the result as a table row. */
     @Override
     public String toString() {
       String found =
@@ -48,8 +48,10 @@ public final class BugHunt {
   }
 
   /**
-   * @param root of the project's sources
-   * @param firstSeed to look from; if it is not given, first the noted one is tried, then 1, 2, …
+   * Compiles the patch and searches for a seed that detects it.
+   *
+   * @param root root directory of the project's sources
+   * @param firstSeed the seed to start from; if empty, the noted seed is tried, then 1, 2, …
    */
   public static Result hunt(SourcePatch patch, Path root, OptionalLong firstSeed)
       throws IOException {
@@ -78,7 +80,7 @@ public final class BugHunt {
     return (cpuNanos() - begunNanos) / 1e9;
   }
 
-  /** Of this thread, so that a busy machine takes nothing from the time for a hunt. */
+  /** Returns this thread's CPU time, so that a busy machine does not shorten the search. */
   private static long cpuNanos() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }

@@ -22,7 +22,7 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/** The simulator and all that it runs, with a deliberate bug in some of its classes. */
+/** A separately loaded copy of the simulator and the production code, with a deliberate bug. */
 public final class Mutant {
   private final LongFunction<Optional<String>> runner;
 
@@ -73,7 +73,7 @@ public final class Mutant {
     }
   }
 
-  /** Runs one seed; what was found wrong, or empty. */
+  /** Runs one seed and returns the message of its violation, or empty if it passed. */
   public Optional<String> run(long seed) {
     return runner.apply(seed);
   }

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
 
-/** Loads the project's classes anew, some of them changed; all others are shared. */
+/** Loads a second copy of the project's classes, some of them patched. Libraries are shared. */
 final class MutantLoader extends ClassLoader {
   private static final String OURS = "io.conclave.";
 

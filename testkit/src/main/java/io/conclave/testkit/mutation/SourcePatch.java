@@ -14,26 +14,26 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A deliberate bug as a small change of sources, in the form of {@code git diff}. The lines in
- * front of the first file tell what the bug is; one of them may say {@code killed by seed 17}.
+ * A deliberate bug as a small source patch in the format of {@code git diff}. The lines before the
+ * first file describe the bug; one of them may say {@code killed by seed 17}.
  *
- * <p>Line numbers don't matter: the lines of a hunk must stand at exactly one place of their file,
- * so that a patch goes on fitting while other parts of the file change.
+ * <p>Line numbers are ignored: the lines of a hunk must occur exactly once in their file, so that a
+ * patch still applies when other parts of the file change.
  *
- * @param name of its file, without the ending
- * @param title what the bug is, in a sentence
- * @param seed a run that is known to find it
- * @param files by path from the root of the project
+ * @param name the patch's file name without its extension
+ * @param title one sentence that describes the bug
+ * @param seed a seed that is known to detect the bug
+ * @param files the hunks, by file path relative to the project root
  */
 public record SourcePatch(
     String name, String title, OptionalLong seed, Map<String, List<Hunk>> files) {
   private static final String ENDING = ".patch";
   private static final Pattern SEED = Pattern.compile("killed by seed (\\d+)");
 
-  /** Lines that are replaced by others. */
+  /** Consecutive lines and their replacement. */
   public record Hunk(List<String> before, List<String> after) {}
 
-  /** All patches in {@code directory}, by name. */
+  /** Reads all patches in {@code directory}, sorted by name. */
   public static List<SourcePatch> readAll(Path directory) throws IOException {
     List<SourcePatch> patches = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + ENDING)) {
@@ -90,10 +90,10 @@ public record SourcePatch(
   }
 
   /**
-   * The changed sources, by path.
+   * Returns the patched sources by path, without changing any file.
    *
-   * @param root of the project
-   * @throws IllegalStateException if a hunk does not fit
+   * @param root root directory of the project
+   * @throws IllegalStateException if a hunk does not match exactly once
    */
   public Map<String, String> apply(Path root) throws IOException {
     Map<String, String> changed = new TreeMap<>();

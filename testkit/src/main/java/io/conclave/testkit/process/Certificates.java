@@ -7,10 +7,12 @@ import java.nio.file.Path;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 
-/** What {@code deploy/tls/make-certificates} makes for the members of a test and its clients. */
+/**
+ * The TLS files that {@code deploy/tls/make-certificates} generates for test members and clients.
+ */
 public record Certificates(Path directory) {
 
-  /** Makes them, which needs {@code openssl}. */
+  /** Generates the certificates, which needs {@code openssl}. */
   public static Certificates make(Path directory) throws IOException, InterruptedException {
     Path script = LaunchCommand.projectRoot().resolve("deploy/tls/make-certificates");
     Process process =
@@ -30,7 +32,9 @@ public record Certificates(Path directory) {
     return new Certificates(directory);
   }
 
-  /** Lets all connections of this JVM to {@code https} URLs trust members and show a client. */
+  /**
+   * Sets this JVM's default TLS context to trust the members and present the client certificate.
+   */
   public void use() throws IOException {
     try {
       SSLContext.setDefault(
@@ -40,7 +44,7 @@ public record Certificates(Path directory) {
     }
   }
 
-  /** A member's. */
+  /** Returns the flags with which a member uses these certificates and requires them of others. */
   public List<String> flags() {
     return List.of(
         "--cert-file=" + file("member.crt"),

@@ -3,10 +3,10 @@ package io.conclave.testkit.process;
 import io.conclave.raft.peer.FreePort;
 import java.net.URI;
 
-/** Two URLs of this machine for a member to listen on, now and after each restart. */
+/** A member's client and peer URLs on the loopback address, which it keeps across restarts. */
 public record FreePorts(URI clientUrl, URI peerUrl) {
 
-  /** Chooses two ports that nobody listens on. */
+  /** Chooses two free ports. */
   public static FreePorts take() {
     return new FreePorts(url(FreePort.take()), url(FreePort.take()));
   }

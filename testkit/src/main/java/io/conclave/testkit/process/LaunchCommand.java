@@ -9,11 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How to start a member: words of a command line in which {@code {name}}, {@code {data}}, {@code
- * {client}} and {@code {peer}} stand for the member's name, data directory and URLs. A word {@code
- * {args}} stands for any number of further flags.
+ * A command line template for starting a member. {@code {name}}, {@code {data}}, {@code {client}}
+ * and {@code {peer}} stand for the member's name, data directory and URLs. A word {@code {args}}
+ * stands for any number of further flags.
  *
- * @param scheme of the URLs: http or https
+ * @param scheme scheme of the member's URLs: http or https
  */
 public record LaunchCommand(List<String> words, String scheme) {
   private static final List<String> FLAGS =
@@ -38,12 +38,12 @@ public record LaunchCommand(List<String> words, String scheme) {
     words = List.copyOf(words);
   }
 
-  /** With URLs in plain HTTP. */
+  /** Creates a command whose URLs use plain HTTP. */
   public LaunchCommand(List<String> words) {
     this(words, "http");
   }
 
-  /** The same with TLS towards clients and members, which all have to show certificates. */
+  /** Returns this command with mutual TLS on the client and peer ports. */
   public LaunchCommand secured(Certificates certificates) {
     List<String> longer = new ArrayList<>(words);
     longer.addAll(certificates.flags());
@@ -51,17 +51,17 @@ public record LaunchCommand(List<String> words, String scheme) {
   }
 
   /**
-   * The member of this build: the classes that the running JVM has, on the same JVM with the flags
-   * of {@code deploy/jvm.options}. The system property {@code conclave.command} replaces it by
-   * another program that takes the same flags, given as words with blanks between them.
+   * Returns the command for this build's member: the classes and the Java installation of this JVM,
+   * with the flags of {@code deploy/jvm.options}. The system property {@code conclave.command}
+   * substitutes another program that takes the same flags, given as space-separated words.
    */
   public static LaunchCommand member() throws IOException {
     return member(List.of());
   }
 
   /**
-   * The same with further flags of the JVM, such as settings that have no flag of the member; they
-   * do not reach a replacement.
+   * Like {@link #member()}, with further JVM flags, such as settings that have no member flag. They
+   * are not passed to a substituted program.
    */
   public static LaunchCommand member(List<String> jvmFlags) throws IOException {
     List<String> words = new ArrayList<>();
@@ -82,9 +82,9 @@ public record LaunchCommand(List<String> words, String scheme) {
   }
 
   /**
-   * A member that is installed, whatever build it comes from.
+   * Returns the command for an installed member of any build.
    *
-   * @param launcher takes the member's flags
+   * @param launcher the executable, which takes the member's flags
    */
   public static LaunchCommand installed(Path launcher) {
     List<String> words = new ArrayList<>(List.of(launcher.toString()));
@@ -92,14 +92,19 @@ public record LaunchCommand(List<String> words, String scheme) {
     return new LaunchCommand(words);
   }
 
-  /** Members of tests live for seconds: what the second compiler would do for them costs more. */
+  /**
+   * Returns the flag that disables C2, if requested. It does not pay off for short-lived members.
+   */
   private static List<String> quickStart() {
     return Boolean.getBoolean("conclave.quick-start")
         ? List.of("-XX:TieredStopAtLevel=1")
         : List.of();
   }
 
-  /** The packaged member and its cache, as the launchers take them, if this JVM runs packages. */
+  /**
+   * Returns the class path flags: the member's jar and AOT cache, as in the launchers, if this JVM
+   * runs from jars; otherwise this JVM's class path.
+   */
   private static List<String> classPath() throws IOException {
     Path jar = projectRoot().resolve("node/target/node.jar");
     if (codeOf(RunningMember.class).endsWith(".jar") && Files.exists(jar)) {
@@ -115,7 +120,7 @@ public record LaunchCommand(List<String> words, String scheme) {
     return List.of("-classpath", own);
   }
 
-  /** The same command run by another one, such as a tracer with its flags. */
+  /** Returns this command prefixed by another one, such as a tracer with its flags. */
   public LaunchCommand under(List<String> runner) {
     List<String> longer = new ArrayList<>(runner);
     longer.addAll(words);
@@ -138,7 +143,7 @@ public record LaunchCommand(List<String> words, String scheme) {
     return filled;
   }
 
-  /** Looked for above the classes of this build, from wherever the command was given. */
+  /** Finds the project root above this build's classes, regardless of the working directory. */
   static Path projectRoot() throws IOException {
     String classes = codeOf(LaunchCommand.class);
     Path directory = Path.of(URI.create(classes));

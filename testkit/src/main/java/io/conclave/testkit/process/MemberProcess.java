@@ -15,12 +15,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * A member in a process of its own, with free ports and a directory for its data and its log. It
- * can be stopped in all ways in which a machine stops a process, and started again on the same
- * data. Not safe for several threads.
+ * Runs a member as a child process, with free ports and a directory for its data and its log. The
+ * process can be terminated, killed or paused, and restarted on the same data. Not thread-safe.
  */
 public final class MemberProcess implements AutoCloseable {
-  /** Longer than anything takes that goes well, also on a machine that is busy with much else. */
+  /** Generous enough for any successful start, even on a busy machine. */
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
 
   private static final Duration END_TIMEOUT = Duration.ofMinutes(1);
@@ -42,15 +41,15 @@ public final class MemberProcess implements AutoCloseable {
     this.home = home;
   }
 
-  /** Makes a member that is not started; it keeps all its files below {@code home}. */
+  /** Creates a member without starting it. All its files will be below {@code home}. */
   public static MemberProcess prepare(LaunchCommand command, String name, Path home)
       throws IOException {
     return prepare(command, Map.of(), name, home);
   }
 
   /**
-   * The same with environment variables besides those of this process. It does not outlive this
-   * JVM, unless that is killed.
+   * Creates a member with environment variables in addition to those of this process. A shutdown
+   * hook kills the member, so it outlives this JVM only if the JVM is killed.
    */
   public static MemberProcess prepare(
       LaunchCommand command, Map<String, String> environment, String name, Path home)
@@ -61,7 +60,7 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Starts it on the data that are there; it need not be ready when this returns.
+   * Starts the process on its existing data, without waiting until it is ready.
    *
    * @param arguments flags besides its name, URLs and data directory
    */
@@ -78,7 +77,7 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until clients can use it, for minutes if need be.
+   * Waits up to some minutes until the member serves clients.
    *
    * @return its X-Etcd-Index
    */
@@ -87,11 +86,11 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until clients can use it.
+   * Waits until the member serves clients.
    *
-   * @param settle how long its index must rest
+   * @param settle how long its index must stay unchanged
    * @return its X-Etcd-Index
-   * @throws TimeoutException when that takes too long, with the end of its log
+   * @throws TimeoutException if it is not ready in time; the message includes the end of its log
    */
   public long awaitReady(Duration settle, Duration timeout)
       throws TimeoutException, InterruptedException {
@@ -104,12 +103,12 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** As it is called by its flag. */
+  /** Returns the value of the member's {@code --name} flag. */
   public String name() {
     return name;
   }
 
-  /** Whether it was started and has not ended. */
+  /** Whether the process was started and has not ended. */
   public boolean isAlive() {
     return process != null && process.isAlive();
   }
@@ -126,20 +125,20 @@ public final class MemberProcess implements AutoCloseable {
     return URI.create(plain.toString().replaceFirst("http", command.scheme()));
   }
 
-  /** Where its data lie; it makes the directory itself. */
+  /** Returns the data directory, which the member creates itself. */
   public Path dataDirectory() {
     return home.resolve("data");
   }
 
-  /** The process id; only while it runs. */
+  /** Returns the process id, which is valid only while the process runs. */
   public long pid() {
     return process.pid();
   }
 
   /**
-   * Complains when it has ended.
+   * Checks that the process is running.
    *
-   * @throws IllegalStateException with the end of its log
+   * @throws IllegalStateException if it is not; the message includes the end of its log
    */
   public void requireAlive() {
     if (!isAlive()) {
@@ -148,17 +147,17 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** Ends it at once: no cleanup, no flush, as when the machine kills it (SIGKILL). */
+  /** Kills the process without cleanup or flush (SIGKILL), and waits for its end. */
   public void kill() throws InterruptedException {
     process.destroyForcibly();
     awaitEnd();
   }
 
   /**
-   * Asks it to end (SIGTERM) and waits.
+   * Requests a graceful stop (SIGTERM) and waits for it.
    *
-   * @return its exit code
-   * @throws IllegalStateException when it does not end within a minute; it is killed then
+   * @return the exit code
+   * @throws IllegalStateException if the process does not end within a minute; it is then killed
    */
   public int terminate() throws InterruptedException {
     process.destroy();
@@ -167,9 +166,9 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until it ends by itself.
+   * Waits until the process exits by itself.
    *
-   * @return its exit code; nothing when it still runs after that time
+   * @return the exit code; empty if it still runs after {@code timeout}
    */
   public OptionalInt awaitExit(Duration timeout) throws InterruptedException {
     return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)
@@ -178,9 +177,8 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Stops it in the middle of whatever it does, as a stalled machine would (SIGSTOP), and waits
-   * until none of its threads runs any more: only one of them takes the signal, when it gets a
-   * processor.
+   * Suspends the process (SIGSTOP), like a stalled machine, and waits until all its threads have
+   * stopped. The wait is needed because only one thread handles the signal, once it is scheduled.
    */
   public void pause() throws IOException, InterruptedException {
     signal("STOP");
@@ -190,7 +188,7 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** Whether any of its threads is not stopped; false where the system does not tell. */
+  /** Whether any thread of the process is not stopped; false on systems without {@code /proc}. */
   private boolean isRunning() throws IOException {
     Path threads = Path.of("/proc", Long.toString(pid()), "task");
     if (!Files.exists(threads)) {
@@ -201,7 +199,9 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** The state stands behind the name, which is in parentheses and may hold anything. */
+  /**
+   * Reads a thread's state. It follows the name, which is in parentheses and may contain anything.
+   */
   private static boolean isStopped(Path stat) {
     try {
       String text = Files.readString(stat, StandardCharsets.ISO_8859_1);
@@ -211,12 +211,12 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** Lets it go on after {@link #pause} (SIGCONT). */
+  /** Resumes the process after {@link #pause} (SIGCONT). */
   public void resume() throws IOException, InterruptedException {
     signal("CONT");
   }
 
-  /** Everything it has written to its standard output and error, over all starts. */
+  /** Returns the member's standard output and error, over all starts. */
   public String log() {
     try {
       return Files.exists(logFile()) ? Files.readString(logFile()) : "";
@@ -232,7 +232,7 @@ public final class MemberProcess implements AutoCloseable {
     return "\nLast words of " + name + ":\n" + end;
   }
 
-  /** Kills it if it runs. Its files stay. */
+  /** Kills the process if it runs, and keeps its files. */
   @Override
   public void close() {
     if (process != null) {

@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * An honest client with a connection of its own: ten times a second it sets one small key, head and
- * body in two pieces as many clients do, and tries again until that is done.
+ * A well-behaved client that checks that the member keeps serving during a siege. Ten times a
+ * second it sets one small key on its own connection, sending head and body separately as many
+ * clients do, and retries until the write succeeds.
  */
 final class Canary {
   private static final String KEY = "/v2/keys/canary";
@@ -22,7 +23,7 @@ final class Canary {
   private static final int RETRY_MILLIS = 10;
   private static final Duration READ_MAX = Duration.ofSeconds(5);
 
-  /** Whoever is refused for so long without a pause may say that the member serves nobody. */
+  /** Time of continuous failures after which a write is abandoned and reported. */
   private static final Duration GIVE_UP = Duration.ofSeconds(30);
 
   private final Duration waitMax;
@@ -34,12 +35,12 @@ final class Canary {
   private int cutOff;
   private long acknowledged;
 
-  /** Since when it tries to write; empty between two writes. */
+  /** The start of the current write; empty between writes. */
   private Optional<FairTime> trying = Optional.empty();
 
   /**
-   * @param waitMax of the member's fair time, for one write
-   * @param complaints hears of each write that took longer
+   * @param waitMax limit for one write, measured in the member's {@link FairTime}
+   * @param complaints receives a message for each write that took longer
    */
   Canary(Duration waitMax, Consumer<String> complaints) {
     this.waitMax = waitMax;
@@ -64,7 +65,10 @@ final class Canary {
     }
   }
 
-  /** What is wrong if the member, started again, holds neither the last value nor the next one. */
+  /**
+   * Returns a finding if the restarted member has neither the last acknowledged value nor the next
+   * one.
+   */
   Optional<String> lost(MemberProcess member) throws IOException {
     if (acknowledged == 0) {
       return Optional.of("no small PUT was ever done");
@@ -77,7 +81,7 @@ final class Canary {
         : Optional.of("acknowledged " + value(acknowledged) + ", now " + answer.strip());
   }
 
-  /** How long its writes took. */
+  /** Returns a line with the latencies and retries of the writes. */
   String summary() {
     List<Long> sorted = waitMillis.stream().sorted().toList();
     return sorted.isEmpty()
@@ -125,7 +129,7 @@ final class Canary {
     }
   }
 
-  /** Why the key is not set; empty if it is. */
+  /** Tries the write once. Returns the reason for its failure, or an empty string on success. */
   private String trySet(MemberProcess member) throws InterruptedException {
     try {
       if (connection == null) {
@@ -158,7 +162,7 @@ final class Canary {
     }
   }
 
-  /** Of equal length always, so that a member whose memory for keys is full takes it. */
+  /** Returns a value of constant length, so that a member whose key memory is full accepts it. */
   private static String value(long number) {
     return "canary-%012d".formatted(number);
   }

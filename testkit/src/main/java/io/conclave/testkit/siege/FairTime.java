@@ -6,26 +6,28 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A moment, with what the machine's processors had done until then. Between two of them it can be
- * told how much of the time a process could have used: not the part in which others had the
- * processors or in which they waited for the disk. So a busy machine blames nobody.
+ * A timestamp with the machine's CPU counters. Two of them give the time that a process could have
+ * used, which excludes the share that went to other processes or to waiting for the disk. Time
+ * limits measured this way do not fail because the machine is busy.
  *
- * @param nanos of the monotonic clock
- * @param ticks of all processors, whatever they did
- * @param forProcess those in which they worked for the process or had nothing to do
+ * @param nanos the monotonic clock
+ * @param ticks total ticks of all processors, in any state
+ * @param forProcess ticks in which the processors ran the process or were idle
  */
 record FairTime(long nanos, long ticks, long forProcess) {
   private static final Path MACHINE = Path.of("/proc/stat");
 
-  /** In /proc/stat: user, nice, system, idle, iowait, irq, softirq, steal. */
+  /**
+   * Number of counters used from /proc/stat: user, nice, system, idle, iowait, irq, softirq, steal.
+   */
   private static final int KINDS_OF_TICKS = 8;
 
   private static final int IDLE = 4;
 
-  /** In /proc/PID/stat, behind the name: the time in user and in system mode. */
+  /** Position of the user time in /proc/PID/stat, after the name. The system time follows it. */
   private static final int USER = 11;
 
-  /** The moment of the call; of a process that has ended, what the others did is unknown. */
+  /** Returns the current timestamp. If the process has ended, the CPU counters are 0 (unknown). */
   static FairTime now(long pid) {
     long nanos = System.nanoTime();
     try {
@@ -43,7 +45,7 @@ record FairTime(long nanos, long ticks, long forProcess) {
     }
   }
 
-  /** How much of the time from then to {@code later} the process could have used. */
+  /** Returns how much of the time until {@code later} the process could have used. */
   Duration until(FairTime later) {
     long all = later.nanos - nanos;
     boolean known = ticks > 0 && later.ticks > ticks;

@@ -6,8 +6,8 @@ import io.conclave.raft.core.Bytes;
 import java.nio.charset.StandardCharsets;
 
 /**
- * HTTP/2 and gRPC as a client may write them who minds no limit and reads nothing: text of one byte
- * a character.
+ * Builds raw HTTP/2 and gRPC frames for a client that ignores flow control and reads nothing.
+ * Frames are strings with one byte per character.
  */
 final class Http2Text {
   static final int DATA = 0;
@@ -22,16 +22,16 @@ final class Http2Text {
   private static final int END_STREAM = 1;
   private static final int END_HEADERS = 4;
 
-  /** What a connection begins with. */
+  /** The connection preface with empty settings. */
   static final String BEGIN = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, "");
 
-  /** The same, of a client that says it can take any amount. */
+  /** The connection preface of a client that announces the largest flow control windows. */
   static final String BEGIN_WITHOUT_LIMIT =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
           + frame(SETTINGS, 0, 0, "\0\4\177\377\377\377")
           + frame(WINDOW_UPDATE, 0, 0, "\177\377\0\0");
 
-  /** Most bytes of a frame, as the member wants it. */
+  /** The largest frame payload that the member accepts. */
   private static final int FRAME_BYTES_MAX = 1 << 14;
 
   private Http2Text() {}
@@ -44,10 +44,10 @@ final class Http2Text {
   }
 
   /**
-   * A whole call.
+   * Returns the frames of a complete unary call.
    *
-   * @param method such as {@code KV/Range}
-   * @param number of the call on its connection, from 0
+   * @param method the service and method, such as {@code KV/Range}
+   * @param number number of the call on its connection, from 0
    */
   static String call(int number, String method, Message request) {
     return open(number, method) + send(number, request, true);
@@ -78,7 +78,7 @@ final class Http2Text {
     return 2 * number + 1;
   }
 
-  /** A header that nobody needs to remember. */
+  /** Encodes a header as an HPACK literal without indexing. */
   static String field(String name, String value) {
     return "\0%c%s%c%s".formatted(name.length(), name, value.length(), value);
   }

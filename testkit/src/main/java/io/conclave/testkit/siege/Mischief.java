@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * The ways to be a burden to a member, each small enough to read. None needs a right or a password;
- * many are what an honest client does on a bad day.
+ * The kinds of abusive client behavior that the siege tests a member with. None needs credentials,
+ * and many also arise from ordinary clients that malfunction.
  */
 enum Mischief {
   DEEP_KEYS(
@@ -391,7 +391,7 @@ enum Mischief {
   private final String description;
   private final Trick trick;
 
-  /** What one client does. It may end early when a connection breaks. */
+  /** The behavior of one client. It may end early when a connection breaks. */
   private interface Trick {
     void play(Visit visit) throws IOException, InterruptedException;
   }
@@ -405,7 +405,7 @@ enum Mischief {
     trick.play(visit);
   }
 
-  /** As the command line has it. */
+  /** Returns the name used on the command line. */
   String word() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
@@ -415,9 +415,9 @@ enum Mischief {
   }
 
   /**
-   * Reads a list of words; none means all.
+   * Parses command line names; an empty list means all kinds.
    *
-   * @throws IllegalArgumentException naming the word that means nothing
+   * @throws IllegalArgumentException if a name is unknown
    */
   static List<Mischief> parse(List<String> words) {
     Map<String, Mischief> known = new LinkedHashMap<>();
@@ -454,7 +454,7 @@ enum Mischief {
     return "Content-Length: " + body.length() + "\r\n";
   }
 
-  /** The head of a request, whole. */
+  /** Returns the complete head of a request. */
   private static String request(String method, String target, String headers) {
     return method + " " + target + " HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n";
   }

@@ -13,7 +13,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command {@code conclave-siege}: one member with a small heap among hostile clients. */
+/**
+ * The command {@code conclave-siege}, which tests that a local member with a small heap withstands
+ * abusive clients.
+ */
 @Command(
     name = "conclave-siege",
     sortOptions = false,
@@ -74,7 +77,7 @@ public final class Siege implements Callable<Integer> {
     System.exit(new CommandLine(new Siege()).execute(arguments));
   }
 
-  /** Besieges and prints; called by the command line library. */
+  /** Runs the siege and prints the result; called by the command line library. */
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (list) {
@@ -99,11 +102,11 @@ public final class Siege implements Callable<Integer> {
   }
 
   /**
-   * Besieges a member and prints how it went.
+   * Runs a siege and prints its report.
    *
    * @param waitMax how long a small PUT may take
-   * @param home for its files; deleted unless something was found
-   * @return what was found
+   * @param home directory for the member's files; deleted unless there are findings
+   * @return the findings
    */
   static List<String> run(
       List<Mischief> kinds, Duration length, long seed, String heap, Duration waitMax, Path home)

@@ -20,9 +20,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * One member with a small heap under siege: hostile clients play all kinds of mischief in an order
- * of the seed, a {@link Canary} writes on, and once a minute the member is killed and has to start
- * again on what was written.
+ * One siege of a member with a small heap. Clients run the kinds of {@link Mischief} in an order
+ * drawn from the seed, while a {@link Canary} keeps writing. Once a minute the member is killed and
+ * must restart on its data.
  */
 final class SiegeRun {
   private static final int BESIEGERS = 6;
@@ -46,9 +46,9 @@ final class SiegeRun {
   private int starts;
 
   /**
-   * @param heap of the member, such as 192m
+   * @param heap the member's heap size, such as 192m
    * @param waitMax how long a small PUT may take
-   * @param timeline hears of findings when they happen
+   * @param timeline receives each finding when it occurs
    */
   SiegeRun(
       List<Mischief> kinds,
@@ -69,9 +69,9 @@ final class SiegeRun {
   }
 
   /**
-   * Besieges the member until the time is over or it has ended.
+   * Runs the siege until the time is over or the member has ended.
    *
-   * @return what must not happen and did, in order; empty if all was well
+   * @return the findings in order; empty if the member passed
    */
   List<String> run() throws IOException, InterruptedException {
     try (member) {
@@ -94,7 +94,7 @@ final class SiegeRun {
     return findings();
   }
 
-  /** How often each kind was played and answered, and how the member bore it. */
+  /** Returns the report lines: runs and responses per kind, latencies, memory and start times. */
   synchronized List<String> report() {
     List<String> lines = new ArrayList<>();
     times.forEach(
@@ -154,7 +154,7 @@ final class SiegeRun {
     }
   }
 
-  /** Each kind comes up before any comes up again. */
+  /** Draws the next kind. Each kind is drawn once before any is repeated. */
   private Mischief next() {
     if (deck.isEmpty()) {
       List<Mischief> shuffled = new ArrayList<>(kinds);
@@ -175,7 +175,7 @@ final class SiegeRun {
     return List.copyOf(findings);
   }
 
-  /** What the system holds for the process, at its highest. */
+  /** Returns the peak resident memory of the member's process. */
   private long residentKilobytes() throws IOException {
     return Files.readAllLines(Path.of("/proc", Long.toString(member.pid()), "status")).stream()
         .filter(line -> line.startsWith("VmHWM:"))

@@ -15,11 +15,11 @@ import io.conclave.testkit.wire.WireConnection;
 import java.io.IOException;
 import java.util.List;
 
-/** How clients of v3 are a burden to a member. They share connections among many calls. */
+/** The v3 kinds of {@link Mischief}, whose clients multiplex many calls on each connection. */
 final class V3Mischief {
   private static final String TOP = "/siege/v3/";
 
-  /** Behind all keys that begin with {@link #TOP}. */
+  /** The range end for all keys that begin with {@link #TOP}. */
   private static final String TOP_END = "/siege/v30";
 
   private V3Mischief() {}
@@ -140,7 +140,7 @@ final class V3Mischief {
   }
 
   /**
-   * @param end "" for one key
+   * @param end the range end; empty for a single key
    */
   private static Message range(String key, String end) {
     return Message.of("RangeRequest").set("key", key).set("range_end", end);

@@ -20,11 +20,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One hostile or clumsy client at work, once: what it chooses, the connections it has, and how the
- * member answered. All connections end with it. For one thread.
+ * The context in which one client runs one {@link Mischief}: its random choices, its connections,
+ * and counts of the member's responses. Closing it closes all connections. Not thread-safe.
  */
 final class Visit implements AutoCloseable {
-  /** Longer than anything takes that a member still wants to answer. */
+  /** Time after which a request without a response counts as a finding. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(20);
 
   private static final Duration POLL = Duration.ofSeconds(2);
@@ -41,7 +41,7 @@ final class Visit implements AutoCloseable {
   private final List<WireConnection> connections = new ArrayList<>();
   private final Map<String, Integer> answers = new TreeMap<>();
 
-  /** The member did something that it must not do to anybody. */
+  /** Thrown when the member behaves in a way that is wrong for any client. */
   static final class Misbehaved extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -51,7 +51,7 @@ final class Visit implements AutoCloseable {
   }
 
   /**
-   * @param endNanos of the monotonic clock; a flood begun before goes on no longer
+   * @param endNanos {@link System#nanoTime} at which running floods stop
    */
   Visit(MemberProcess member, RandomGenerator random, long endNanos) {
     this.member = member;
@@ -59,12 +59,16 @@ final class Visit implements AutoCloseable {
     this.endNanos = endNanos;
   }
 
-  /** How often which answer came: a status, with etcd's error code if it has one, or an end. */
+  /**
+   * Returns the counts by outcome: a status with etcd's error code, if any, or a connection event.
+   */
   Map<String, Integer> answers() {
     return answers;
   }
 
-  /** From {@code min} to {@code max}: of any magnitude in one half of the cases, else large. */
+  /**
+   * Draws a number from {@code min} to {@code max}, half the time log-uniformly, else uniformly.
+   */
   int number(int min, int max) {
     double magnitude = min * Math.pow((double) max / min, random.nextDouble());
     return random.nextBoolean() ? random.nextInt(min, max + 1) : (int) Math.round(magnitude);
@@ -78,7 +82,7 @@ final class Visit implements AutoCloseable {
     return connect(member.clientUrl(), 0);
   }
 
-  /** Of a client for which the system keeps next to nothing that it doesn't read. */
+  /** Connects with a tiny receive buffer, so that unread responses back up in the member. */
   WireConnection connectTight() throws IOException {
     return connect(member.clientUrl(), TIGHT_BYTES);
   }
@@ -88,9 +92,9 @@ final class Visit implements AutoCloseable {
   }
 
   /**
-   * Sends text of one byte a character, as far as the member takes it.
+   * Sends text with one byte per character, as far as the member accepts it.
    *
-   * @return false if that was not all
+   * @return whether all of it was sent
    */
   boolean send(WireConnection connection, String text) throws InterruptedException {
     return send(connection, Bytes.adopt(text.getBytes(StandardCharsets.ISO_8859_1)));
@@ -108,12 +112,12 @@ final class Visit implements AutoCloseable {
     }
   }
 
-  /** Sends a request and reads its answer, as anybody would. */
+  /** Sends a request and reads its response, like an ordinary client. */
   void ask(WireConnection connection, String request) throws IOException, InterruptedException {
     flood(connection, 1, i -> request);
   }
 
-  /** Sends many requests, small ones some at a time, and reads all answers. */
+  /** Sends many requests, pipelining small ones, and reads all responses. */
   void flood(WireConnection connection, int times, IntFunction<String> request)
       throws IOException, InterruptedException {
     int sent = 0;
@@ -133,7 +137,7 @@ final class Visit implements AutoCloseable {
     }
   }
 
-  /** Ends early, with false, if the member answers or hangs up before it has heard all. */
+  /** Sends the text. Returns false if the member responds or disconnects before all is sent. */
   private boolean sendWhole(WireConnection connection, String text)
       throws IOException, InterruptedException {
     Bytes left = Bytes.adopt(text.getBytes(StandardCharsets.ISO_8859_1));
@@ -156,10 +160,10 @@ final class Visit implements AutoCloseable {
   }
 
   /**
-   * Reads answers to their ends.
+   * Reads {@code count} complete responses.
    *
    * @return false if the connection ended before the last one
-   * @throws Misbehaved if one does not come
+   * @throws Misbehaved if a response does not arrive in time or is an internal server error
    */
   boolean read(WireConnection connection, int count) throws IOException {
     for (int i = 0; i < count; i++) {
@@ -184,7 +188,7 @@ final class Visit implements AutoCloseable {
     return true;
   }
 
-  /** Does nothing, and keeps all connections, for a few seconds at most. */
+  /** Sleeps for up to three seconds with all connections open. */
   void linger() throws InterruptedException {
     Thread.sleep(number(100, 3000));
   }

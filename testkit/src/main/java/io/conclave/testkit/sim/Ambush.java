@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Strikes at chosen moments: between a write and its sync, right after an election, while a
- * snapshot is installed. What matters in Raft happens within milliseconds, and faults that know
- * nothing of it seldom hit.
+ * Injects faults at chosen moments: between a write and its sync, right after an election, or while
+ * a snapshot is installed. Raft's critical windows last milliseconds, so the randomly timed faults
+ * of {@link FaultPlan} seldom hit them.
  */
 final class Ambush {
   private final SimCluster cluster;
@@ -25,12 +25,12 @@ final class Ambush {
     this.random = random;
   }
 
-  /** No more of it. */
+  /** Stops injecting faults. */
   void end() {
     off = true;
   }
 
-  /** {@code host} has just carried out {@code effect}. */
+  /** May schedule a fault after {@code host} has carried out {@code effect}. */
   void witnessed(SimHost host, Effect effect) {
     if (!isLaid(likelihood(host, effect))) {
       return;
@@ -43,13 +43,13 @@ final class Ambush {
     long election = cluster.plan.electionMicros();
     if (effect instanceof Effect.OfferSnapshot offer) {
       SimHost victim = receiver(host, offer);
-      cluster.clock.after(reach(), () -> strike(victim, election / 2)); // the offer still stands
+      cluster.clock.after(reach(), () -> strike(victim, election / 2)); // while the offer is valid
     } else {
       cluster.clock.after(reach(), () -> strike(host, 2 * election));
     }
   }
 
-  /** {@code host} has begun to write other entries over some that may be on their way still. */
+  /** May schedule a fault when {@code host} begins to overwrite possibly unsynced entries. */
   void overwrites(SimHost host) {
     if (isLaid(0.3)) {
       cluster.clock.after(reach(), () -> strike(host, 2 * cluster.plan.electionMicros()));
@@ -64,7 +64,7 @@ final class Ambush {
     return true;
   }
 
-  /** Mostly it is not the sender of a snapshot that falls, but who fetches it. */
+  /** Picks the host to fail during a snapshot transfer: usually the receiver, else the sender. */
   private SimHost receiver(SimHost sender, Effect.OfferSnapshot offer) {
     SimHost receiver = cluster.home(offer.peer());
     return receiver == null || random.nextInt(4) == 0 ? sender : receiver;
@@ -94,12 +94,18 @@ final class Ambush {
     };
   }
 
-  /** Mostly within the time of a sync or a message, sometimes within that of a few. */
+  /**
+   * Draws the delay of a fault in microseconds: usually within one sync or message, sometimes
+   * within a few.
+   */
   private long reach() {
     return random.nextInt(3) == 0 ? random.nextLong(100_000) : random.nextLong(15_000);
   }
 
-  /** A new leader, or one with new members, reaches only a few, for a while. */
+  /**
+   * Temporarily cuts the links from a host to all but at most two peers, after its role or its
+   * membership has changed.
+   */
   private void leaveAlone(SimHost leader) {
     List<SimHost> peers = new ArrayList<>(cluster.homes());
     peers.remove(leader);

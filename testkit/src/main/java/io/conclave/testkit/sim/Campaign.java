@@ -9,7 +9,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Many seeds, one after the other on each of several threads, until one fails. */
+/**
+ * Runs simulations for consecutive seeds on several threads, until one fails or a limit is reached.
+ */
 public final class Campaign {
   private final long firstSeed;
   private final long seedsMax;
@@ -23,8 +25,8 @@ public final class Campaign {
   private long digest;
 
   /**
-   * @param seedsMax how many seeds at most
-   * @param deadlineNanos on {@link System#nanoTime}'s scale; no seed is begun after it
+   * @param seedsMax maximum number of seeds to run
+   * @param deadlineNanos {@link System#nanoTime} after which no further seed is started
    */
   public Campaign(long firstSeed, long seedsMax, long deadlineNanos) {
     this.firstSeed = firstSeed;
@@ -75,27 +77,29 @@ public final class Campaign {
     }
   }
 
-  /** The lowest seed that failed. */
+  /** Returns the violation of the lowest seed that failed. */
   public synchronized Optional<SafetyViolation> violation() {
     return violation;
   }
 
-  /** Seeds that ended well. */
+  /** Returns the number of seeds that passed. */
   public synchronized long seeds() {
     return seeds;
   }
 
-  /** Of all seeds that ended well; to be read when they are done. */
+  /**
+   * Returns the summed counts of all seeds that passed. Read it only after {@link #run} returns.
+   */
   public Tally tally() {
     return tally;
   }
 
-  /** Of all that was applied; equal for equal seeds that ended well. */
+  /** Returns a digest of the applied logs of all seeds that passed. It is reproducible. */
   public synchronized long digest() {
     return digest;
   }
 
-  /** In one line. */
+  /** Returns the numbers of seeds, events and entries as one line. */
   public synchronized String summary() {
     return "%,d seeds, %,d events, %,d entries".formatted(seeds, events, entries);
   }

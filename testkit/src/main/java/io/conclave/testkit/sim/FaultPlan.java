@@ -3,7 +3,7 @@ package io.conclave.testkit.sim;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Draws from the seed which fault comes next. */
+/** Chooses the next fault at random, reproducibly from the seed, and ends all faults on request. */
 final class FaultPlan {
   private final SimCluster cluster;
   private final Mishaps mishaps;
@@ -20,7 +20,7 @@ final class FaultPlan {
     mishaps.changeWeather();
   }
 
-  /** One fault, now. */
+  /** Injects one random fault now. */
   void strike() {
     List<SimHost> up = cluster.up();
     if (up.isEmpty()) {
@@ -45,7 +45,7 @@ final class FaultPlan {
     }
   }
 
-  /** Some time, up to so many election timeouts. */
+  /** Draws a duration of up to {@code timeouts} election timeouts, in microseconds. */
   private long a(int timeouts) {
     return random.nextLong(timeouts * electionMicros);
   }
@@ -57,7 +57,7 @@ final class FaultPlan {
     }
   }
 
-  /** No more faults: whoever can run does, reaches everybody and has a good disk. */
+  /** Ends all faults: repairs the network and the disks, and starts every host that can run. */
   void heal() {
     cluster.ambush.end();
     cluster.network.healAll();

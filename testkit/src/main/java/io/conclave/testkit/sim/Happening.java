@@ -1,8 +1,8 @@
 package io.conclave.testkit.sim;
 
 /**
- * What a run counts: the faults that it made, and the paths that are seldom taken. One that never
- * happens in all runs together has not been tested.
+ * The events that a run counts: injected faults and rarely taken code paths. An event that occurs
+ * in none of the runs has not been tested.
  */
 public enum Happening {
   PROCESS_KILLED("fault: process killed"),

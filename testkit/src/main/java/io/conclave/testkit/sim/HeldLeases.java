@@ -22,12 +22,12 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * The leases that clients hold, and what they may rely on: from the moment when a renewal was asked
- * for, a lease and its keys are there for as long as it was granted; a revoked one is gone with all
- * its keys, except for those that v2 or the client's next lease has taken since.
+ * Generates the lease operations of {@link SimClient}s and checks their guarantees. A lease and its
+ * keys exist for one TTL from the moment when a renewal was requested. A revoked lease is gone with
+ * all its keys, except for those that v2 or the client's next lease has overwritten since.
  */
 final class HeldLeases {
-  /** Cluster time has whole milliseconds. */
+  /** Tolerance for the rounding of cluster time to whole milliseconds. */
   private static final long TOLERANCE_MICROS = 2_000;
 
   private static final long NOT_YET = Long.MAX_VALUE;
@@ -42,18 +42,18 @@ final class HeldLeases {
   }
 
   /**
-   * What a client does next.
+   * A client's next command, with the callback that checks its outcome.
    *
    * @param unique whether no other command has the same bytes
    */
   record Step(Command command, boolean unique, Consumer<Outcome> answered) {}
 
-  /** One lease as its client knows it; each moment is that of an answer. */
+  /** One lease as its client knows it. The {@code ...At} fields are the times of responses. */
   private final class Held {
     private final long id;
     private final long seconds;
 
-    /** Those that are put with this lease. */
+    /** The keys that are attached to this lease. */
     private final List<String> keys = new ArrayList<>();
 
     private long grantedAt = NOT_YET;
@@ -67,7 +67,7 @@ final class HeldLeases {
     private boolean left;
 
     /**
-     * @param before the lease that the client had until now; the new one takes a key from it
+     * @param before the client's previous lease, from which the new one takes over a key
      */
     private Held(long id, long seconds, Optional<Held> before) {
       this.id = id;
@@ -202,19 +202,21 @@ final class HeldLeases {
     } else if (draw == 1 && held.keysAt != NOT_YET && !held.takeAsked) {
       return held.take();
     } else if (draw == 2) {
-      held.left = true; // it ends by itself
+      held.left = true; // it is left to expire
     }
     return held.renew();
   }
 
   /**
-   * @param begunMicros when a linearizable read was asked for, which has found {@code tree}
+   * Checks all leases against the result of a linearizable read.
+   *
+   * @param begunMicros when the read that returned {@code tree} was requested
    */
   void check(long begunMicros, KeySpace tree) {
     all.forEach(held -> held.check(begunMicros, tree));
   }
 
-  /** Nobody renews anything any more, and all deadlines have passed. */
+  /** Checks that no lease is left. Call it when renewals have stopped and all TTLs have passed. */
   void expectEnd(KeySpace tree) {
     SafetyChecker.check(!tree.allLeases().iterator().hasNext(), "leases never end");
     check(clock.nowMicros(), tree);

@@ -12,9 +12,10 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Data dirs that are not what they were: wiped, copied, cut back, with a hole. Made only where the
- * others can notice: whoever has never met a member believes any data dir of it, and a cluster that
- * has lost more than a minority can't be well again.
+ * Injects faults that falsify a data directory: it is wiped, copied, truncated or loses a record. A
+ * fault is injected only if the other members can detect it and keep a majority: a peer that has
+ * never had a handshake with a member accepts any data directory for it, and a cluster that has
+ * lost its majority cannot recover.
  */
 final class IdentityFaults {
   private final SimCluster cluster;
@@ -41,8 +42,8 @@ final class IdentityFaults {
   }
 
   /**
-   * The cluster has and keeps a majority without it, whatever else was lost before, and also if its
-   * learners become voters the moment after.
+   * Whether the cluster keeps a majority without {@code victim}, given earlier losses, even if its
+   * learners are promoted right afterwards.
    */
   private boolean isDispensable(SimHost victim) {
     if (cluster.isChangeOpen()) {
@@ -63,7 +64,7 @@ final class IdentityFaults {
     return left >= members.size() / 2 + 1;
   }
 
-  /** Everybody has its present boot on disk. */
+  /** Whether all other members have saved the current boot of {@code victim} on disk. */
   private boolean isKnownToAll(SimHost victim) {
     Boot boot = victim.member().directory().origin().boot();
     return cluster.homes().stream()
@@ -84,7 +85,7 @@ final class IdentityFaults {
     startAgain(victim);
   }
 
-  /** A copy from before two starts, the later of which everybody has seen. */
+  /** Restarts the victim on a disk copy that is two boots old. All peers know the later boot. */
   private void bringBack(SimHost victim, SimDisk copy) {
     cluster.tally.count(Happening.OLD_COPY_STARTED);
     victim.crash(false);
@@ -92,7 +93,7 @@ final class IdentityFaults {
     startAgain(victim);
   }
 
-  /** Beside the original, which everybody has met. */
+  /** Starts a clone beside the original, whose boot all peers know. */
   private void startClone(SimHost victim) {
     cluster.tally.count(Happening.CLONE_STARTED);
     SimHost clone = cluster.impostor(victim.id, victim.diskBeforeBoot().copy());
@@ -100,7 +101,7 @@ final class IdentityFaults {
     clone.start();
   }
 
-  /** A hole in the journal, where the note tells what should be there. */
+  /** Removes a journal record that the witness note proves to have been synced. */
   private void loseRecord(SimHost victim) {
     victim.crash(false);
     if (victim.disk().loseRecord(random)) {
@@ -111,8 +112,9 @@ final class IdentityFaults {
   }
 
   /**
-   * Takes back what all others know to be on its disk, together with the note that could tell. They
-   * only have that in memory, so nobody else falls before it has come out.
+   * Truncates records that all peers know to be durable, and removes the witness note that would
+   * reveal it. The peers have that knowledge only in memory, so crashes are suspended until the
+   * loss is detected.
    */
   private void loseTail(SimHost victim) {
     OptionalLong known = knownToAll(victim);
@@ -137,7 +139,7 @@ final class IdentityFaults {
     startAgain(victim);
   }
 
-  /** A sequence number that all others have heard to be durable; empty if some have not. */
+  /** Returns a sequence number that all peers know to be durable at the victim, if there is one. */
   private OptionalLong knownToAll(SimHost victim) {
     Boot boot = victim.member().directory().origin().boot();
     long least = Long.MAX_VALUE;
@@ -159,7 +161,10 @@ final class IdentityFaults {
     return least > 1 && least < Long.MAX_VALUE ? OptionalLong.of(least) : OptionalLong.empty();
   }
 
-  /** Of what a start would find; empty if it would notice the damage itself. */
+  /**
+   * Returns the last sequence number that recovery would find after a truncation before {@code
+   * seq}, or empty if recovery would detect the damage itself.
+   */
   private OptionalLong lastSeqAfterCut(SimDisk copy, long seq) {
     copy.cutBack(seq - 1);
     try {

@@ -12,21 +12,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Every change of a key that any member has ever applied: what watchers must be told of. */
+/** Records every key change that any member has applied: the reference for checking watches. */
 final class KnownChanges {
   private static final int TREES_MAX = 100;
 
   private final TreeMap<Long, RevisionChanges> byRevision = new TreeMap<>();
 
-  /** By their revisions, the latest that were seen. */
+  /** The most recent trees, by revision. */
   private final TreeMap<Long, KeySpace> trees = new TreeMap<>();
 
-  /** From here on nothing is missing, though members forget. */
+  /** The revision from which this record is complete, although members drop their history. */
   private long first;
 
   private long newest;
 
-  /** Somebody has applied a little more. */
+  /** Records the new changes in a tree that a member has just published. */
   void applied(KeySpace tree) {
     ChangeHistory changes = tree.changes();
     trees.putIfAbsent(tree.revision(), tree);
@@ -70,7 +70,7 @@ final class KnownChanges {
     return newest;
   }
 
-  /** As it was at this revision, if somebody stopped there. */
+  /** Returns the tree at {@code revision}, if a member published it and it is still kept. */
   Optional<KeySpace> treeAt(long revision) {
     return Optional.ofNullable(trees.get(revision));
   }
@@ -80,7 +80,7 @@ final class KnownChanges {
     return revision >= first;
   }
 
-  /** Of keys in {@code range}, between two revisions, these included. */
+  /** Returns the changes of keys in {@code range} between two revisions, both inclusive. */
   List<KeyChange> between(long from, long to, KeyRange range) {
     List<KeyChange> found = new ArrayList<>();
     if (from <= to) {

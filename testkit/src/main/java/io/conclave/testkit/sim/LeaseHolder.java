@@ -35,7 +35,7 @@ final class LeaseHolder {
   private boolean stopped;
 
   /**
-   * @param number from 1
+   * @param number the holder's number, starting at 1
    */
   LeaseHolder(int number, SimCluster cluster, LeaseRules rules, RandomGenerator random) {
     this.cluster = cluster;
@@ -62,7 +62,9 @@ final class LeaseHolder {
     return rules.exists(lease);
   }
 
-  /** From now on it knows only one member, and needs a response from it in every TTL. */
+  /**
+   * Stops reconnecting. From now on the holder's member must respond at least once in every TTL.
+   */
   void stayConnected() {
     reconnects = false;
     respondedMillis = cluster.clock.nowMillis();

@@ -22,7 +22,7 @@ import java.util.Set;
  * </ul>
  */
 final class LeaseRules {
-  /** Cluster time has whole milliseconds. */
+  /** Tolerance for the rounding of cluster time to whole milliseconds. */
   private static final long TOLERANCE_MILLIS = 2;
 
   private final SimClock clock;
@@ -31,7 +31,7 @@ final class LeaseRules {
   private final Map<Long, Long> promisedMillisByLease = new HashMap<>();
   private final Set<Long> held = new HashSet<>();
 
-  /** Applies the log entry by entry, when the first member does. */
+  /** A reference tree that applies each entry when the first member does. */
   private final AppliedTree log;
 
   /** The cluster time of the first entry of the newest applied term. */
@@ -43,7 +43,10 @@ final class LeaseRules {
     this.log = new AppliedTree(KeySpace.initial(plan.history()), LogPosition.ORIGIN);
   }
 
-  /** The time in which a lease can be renewed that no number of elections lets it exceed. */
+  /**
+   * Returns the longest life of an unrenewed lease, whatever the number of elections. Only time in
+   * which it could have been renewed counts.
+   */
   long lifeMillisMax(long ttlMillis) {
     return ttlMillis + 2 * (ttlMillis + electionMillis);
   }
@@ -68,7 +71,7 @@ final class LeaseRules {
     return log.tree().lease(lease).isPresent();
   }
 
-  /** Some member applies {@code entry}. */
+  /** Checks the expiries caused by {@code entry}. Called whenever a member applies an entry. */
   void applies(LogEntry entry) {
     if (entry.index() <= log.position().index()) {
       return;

@@ -13,16 +13,16 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * The {@link LeaseHolder}s of a run. They renew through all faults. When the faults have ended,
- * three more phases check that leases outlive a frozen cluster, that elections do not keep an
- * abandoned lease, and that renewals get responses while disks are full.
+ * Drives the {@link LeaseHolder}s of a run, which renew through all faults. When the faults have
+ * ended, three more phases check that leases outlive a frozen cluster, that elections do not keep
+ * an abandoned lease alive, and that renewals get responses while disks are full.
  */
 final class LeaseTrial {
   private static final int HOLDERS = 3;
   private static final long TTL_MICROS = LeaseHolder.SECONDS * 1_000_000;
   private static final long STEP_MICROS = 100_000;
 
-  /** Elections take time, and the end of each term is missing from the log. */
+  /** Allowance for the duration of elections, and for the end of each term, which the log omits. */
   private static final int LIFE_FACTOR = 3;
 
   private final SimCluster cluster;
@@ -32,7 +32,7 @@ final class LeaseTrial {
   private final List<LeaseHolder> holders;
 
   /**
-   * @param run lets so many microseconds pass
+   * @param run advances the simulation by the given number of microseconds
    */
   LeaseTrial(SimCluster cluster, LeaseRules rules, RandomGenerator random, LongConsumer run) {
     this.cluster = cluster;
@@ -70,7 +70,7 @@ final class LeaseTrial {
     run.accept(TTL_MICROS);
   }
 
-  /** No member notices, so the leader stays the same. */
+  /** Pauses all members at once, so that none detects it and the leader stays the same. */
   private void freezeAll() {
     long micros = random.nextLong(2 * TTL_MICROS);
     cluster.up().forEach(host -> cluster.mishaps.pause(host, micros));

@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * One life of a process. What it put off never happens after its end, and waits while the process
- * is paused; then all of it happens in its order.
+ * Schedules the actions of one simulated process, from its start to its end. Actions never run
+ * after the end. During a pause they are queued, and afterwards they run in order.
  */
 final class Life {
   private final SimClock clock;
@@ -21,7 +21,7 @@ final class Life {
     clock.after(micros, () -> run(action));
   }
 
-  /** At once, unless it is paused or over. */
+  /** Runs the action now, queues it if the process is paused, or drops it if it has ended. */
   void run(Runnable action) {
     if (isPaused() || !deferred.isEmpty()) {
       deferred.add(action);
@@ -35,7 +35,7 @@ final class Life {
   }
 
   /**
-   * @param micros 0 to go on
+   * @param micros duration of the pause; 0 resumes the process
    */
   void pause(long micros) {
     pausedUntilMicros = clock.nowMicros() + micros;

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** What can go wrong from one moment to the next, each as one call. */
+/**
+ * Injects single faults into a simulated cluster, one method per fault. {@link FaultPlan} and
+ * {@link Ambush} decide when.
+ */
 final class Mishaps {
   private static final long HOLD_OFF_MICROS = 20_000_000;
 
@@ -21,7 +24,7 @@ final class Mishaps {
     this.random = random;
   }
 
-  /** Until {@code host} is refused, or for a while, nobody falls. */
+  /** Suspends crashes until the peers refuse {@code host}, or until a timeout. */
   void holdOffUntilRefused(SimHost host) {
     awaited = Optional.of(host);
     heldOffUntilMicros = cluster.clock.nowMicros() + HOLD_OFF_MICROS;
@@ -33,7 +36,7 @@ final class Mishaps {
         && awaited.filter(host -> host.standing() == SimHost.Standing.GOOD).isPresent();
   }
 
-  /** Network, disks and clocks get better or worse. */
+  /** Draws new delays, failure rates and skews for the network, the disks and the clocks. */
   void changeWeather() {
     if (isHeldOff()) {
       return;
@@ -77,7 +80,7 @@ final class Mishaps {
     return cluster.plan.electionMicros() / 5;
   }
 
-  /** The process ends and is started again after {@code downMicros}. */
+  /** Crashes the process and restarts it after {@code downMicros}. */
   void fell(SimHost host, boolean powerLost, long downMicros) {
     if (host.isUp() && !isHeldOff()) {
       cluster.tally.count(powerLost ? Happening.POWER_LOST : Happening.PROCESS_KILLED);
@@ -99,7 +102,7 @@ final class Mishaps {
     host.pause(micros);
   }
 
-  /** Cuts one off from all others, in one direction or in both. */
+  /** Cuts a host off from all others, in one direction or in both. */
   void isolate(SimHost host, long micros) {
     cluster.tally.count(Happening.ISOLATED);
     boolean deaf = random.nextInt(3) > 0;
@@ -119,7 +122,7 @@ final class Mishaps {
     cluster.clock.after(micros, () -> cluster.network.join(from.address(), to.address()));
   }
 
-  /** Divides all hosts into two sides; sometimes one side still hears the other. */
+  /** Partitions the hosts into two sides. Sometimes only one direction is cut. */
   void split(long micros) {
     cluster.tally.count(Happening.PARTITIONED);
     long sides = random.nextLong();
@@ -136,7 +139,7 @@ final class Mishaps {
     }
   }
 
-  /** Asks whoever leads to hand over to somebody, who may be anybody. */
+  /** Requests a leadership transfer at every running member, to a random or unspecified target. */
   void transfer() {
     cluster.tally.count(Happening.TRANSFER_ORDERED);
     List<SimHost> hosts = cluster.homes();
@@ -149,7 +152,7 @@ final class Mishaps {
     }
   }
 
-  /** Whoever was told to hand over has told how it ended. */
+  /** Whether every leadership transfer request has completed. */
   boolean isAnswered() {
     return unanswered == 0;
   }
@@ -159,7 +162,7 @@ final class Mishaps {
     host.member().take(new Request.ConnectionLost());
   }
 
-  /** Often to the last byte; which is drawn with the time. */
+  /** Fills a disk for {@code micros}. If that number is even, the reserve is filled too. */
   void fillDisk(SimHost host, long micros) {
     cluster.tally.count(Happening.DISK_FULL);
     if (micros % 2 == 0) {
@@ -170,7 +173,7 @@ final class Mishaps {
     cluster.clock.after(micros, host::freeDisk);
   }
 
-  /** A bit of the newest snapshot file flips, unless nothing could stand in for it. */
+  /** Corrupts the newest snapshot file of a stopped host, unless there is no fallback for it. */
   void damageSnapshot(SimHost host) {
     if (!host.isUp() && host.disk().snapshots.damageNewest()) {
       cluster.tally.count(Happening.SNAPSHOT_DAMAGED);

@@ -15,13 +15,13 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Somebody who changes the configuration: for the sake of change, and to replace members whose disk
- * is lost.
+ * A simulated administrator that makes random membership changes and removes members whose disk is
+ * lost.
  */
 final class Operator {
   private static final int MEMBERS_MAX = 7;
 
-  /** Whoever does not want to know. */
+  /** A proposer that ignores the result. */
   static final Proposer IGNORED =
       new Proposer() {
         @Override
@@ -40,7 +40,9 @@ final class Operator {
     this.random = random;
   }
 
-  /** Does one thing, if there is somebody to tell; in haste another one at once. */
+  /**
+   * Proposes a repair or a random change, sometimes two changes at once, if a member is running.
+   */
   void act() {
     if (repair()) {
       return;
@@ -51,14 +53,14 @@ final class Operator {
     }
   }
 
-  /** Removes a member that can't come back; false if there is none. */
+  /** Proposes to remove a member that cannot recover. Returns false if there is none. */
   boolean repair() {
     Optional<SimHost> lost = lost().stream().findFirst();
     lost.ifPresent(host -> toAny(Optional.of(new Change.Remove(host.id))));
     return lost.isPresent();
   }
 
-  /** Members of the configuration that are not sound any more. */
+  /** Returns the members of the configuration whose disk was wiped, replaced or damaged. */
   List<SimHost> lost() {
     return cluster.homes().stream()
         .filter(host -> !host.isSound())
@@ -82,7 +84,7 @@ final class Operator {
         : Optional.empty();
   }
 
-  /** Gives a member another address besides its own, at which nobody is. */
+  /** Returns a change that gives a member a second peer URL, at which nothing listens. */
   private Optional<Change> rename() {
     List<MemberId> ids = new ArrayList<>(cluster.applied().members().keySet());
     MemberId id = ids.get(random.nextInt(ids.size()));

@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What members have promised each other: one vote in a term, and that neither it nor an
- * acknowledged entry is forgotten in a crash (§5.1). Whoever asks for votes has voted for himself.
- * Only what a peer accepted counts.
+ * Checks the durability that members guarantee to each other: a member votes once per term, and a
+ * crash loses neither that vote nor an acknowledged entry (§5.1). A vote request counts as a vote
+ * for its sender. Only messages that a peer accepted count.
  */
 final class PromiseChecker {
   private record Ballot(MemberId voter, long term) {}
@@ -35,7 +35,7 @@ final class PromiseChecker {
   private final Map<MemberId, Acknowledged> acknowledged = new HashMap<>();
   private final Set<Ballot> asked = new HashSet<>();
 
-  /** {@code to} has accepted what {@code from} sent. */
+  /** Records that {@code to} has accepted a message from {@code from}. */
   void accepted(MemberId from, MemberId to, RaftMessage message) {
     switch (message) {
       case RequestVote(long term, LogPosition ignored, boolean transfer) -> {
@@ -66,9 +66,9 @@ final class PromiseChecker {
   }
 
   /**
-   * The log of {@code member} will end at {@code lastIndex}, as a leader of {@code term} wants it.
-   * If that is a later one than heard the acknowledgements, what is behind may be gone; and what
-   * stands there instead may be of an older term.
+   * Records that a leader of {@code term} overwrites the log of {@code member}, which will end at
+   * {@code lastIndex}. If that term is later than that of the acknowledgements, acknowledged
+   * entries beyond the index may be lost, and their replacements may be of an older term.
    */
   void overwrites(MemberId member, long term, long lastIndex) {
     Acknowledged before = acknowledged.getOrDefault(member, Acknowledged.NOTHING);
@@ -77,7 +77,7 @@ final class PromiseChecker {
     }
   }
 
-  /** A member starts with what was on its disk. */
+  /** Checks that a restarted member has recovered its votes and acknowledged entries. */
   void recovered(MemberId member, long term, LogPosition last) {
     long voted = lastVoted.getOrDefault(member, 0L);
     SafetyChecker.check(
@@ -92,7 +92,7 @@ final class PromiseChecker {
         promised.term());
   }
 
-  /** Whether the leader before asked {@code candidate} to campaign in this term. */
+  /** Whether {@code candidate} campaigned in this term because of a leadership transfer. */
   boolean wasAsked(MemberId candidate, long term) {
     return asked.contains(new Ballot(candidate, term));
   }

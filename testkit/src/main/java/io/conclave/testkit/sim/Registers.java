@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * The keys that clients of both APIs share as registers: what can be done with them, as commands of
- * the real key space and as operations of a history. They are replaced by others after a while, so
- * that each history stays short.
+ * The keys that v2 and v3 clients share as registers. Generates operations on them, and translates
+ * between operations of a {@code History} and the commands and outcomes of the real key space. New
+ * keys replace the old ones periodically, so that each history stays short.
  */
 final class Registers {
   private static final int KEYS = 3;
@@ -32,8 +32,8 @@ final class Registers {
   private long nextValue = 1;
 
   /**
-   * @param epochMicros after which other keys take their place
-   * @param bothApis whether clients of v3 write them, too; to Raft it makes no difference
+   * @param epochMicros interval after which new keys are used
+   * @param bothApis whether v3 clients write the keys too; this makes no difference to Raft
    */
   Registers(RandomGenerator random, long epochMicros, boolean bothApis) {
     this.bothApis = bothApis;
@@ -61,7 +61,7 @@ final class Registers {
     return "v" + nextValue++;
   }
 
-  /** Only a read is none. */
+  /** Returns the command for an action, which must not be a read. */
   Command command(String key, Action action) {
     KeyPath path = KeyPath.of(key);
     String value =

@@ -8,14 +8,14 @@ import io.conclave.raft.core.RaftOptions.Timing;
 import java.util.random.RandomGenerator;
 
 /**
- * What a seed makes of a run before it begins. Each kind leans towards other trouble, because what
- * is equally likely everywhere hardly ever happens three times in a row.
+ * The parameters of a run, drawn from its seed. Each {@link Kind} favors different faults, because
+ * with uniform probabilities the same fault hardly ever happens three times in a row.
  *
- * @param voters at the beginning
- * @param lateFounders so many of them start for the first time while the others already work
- * @param votersMin the operator removes no voter below this number
- * @param historyMax events that the key space remembers
- * @param ambushes how often a chosen moment is struck, 1 for as often as it is sensible
+ * @param voters initial number of voters
+ * @param lateFounders number of initial members that first start when the others already run
+ * @param votersMin number of voters below which the operator removes none
+ * @param historyMax number of events that the key space retains
+ * @param ambushes factor on the probabilities of {@link Ambush}; 1 is the normal rate
  */
 record RunPlan(
     Kind kind,
@@ -27,15 +27,15 @@ record RunPlan(
     int historyMax,
     double ambushes) {
   enum Kind {
-    /** A little of everything. */
+    /** A mix of all ordinary faults and operations. */
     MIXED,
-    /** Leaders fall as soon as they have replicated a little (figure 8 of the paper). */
+    /** Leaders crash after replicating a few entries (figure 8 of the paper). */
     SHORT_REIGNS,
-    /** Members come and go. */
+    /** Members are frequently added and removed. */
     RECONFIGURATION,
-    /** The log is short, followers fall behind it. */
+    /** The log is short, so followers fall behind it and need snapshots. */
     SNAPSHOTS,
-    /** Values that travel in pieces, snapshots of several chunks. */
+    /** Large values are sent in pieces, and snapshots have several chunks. */
     BULK,
     /** Disks are wiped, copied and damaged. */
     IDENTITY,
@@ -44,13 +44,15 @@ record RunPlan(
   }
 
   /**
-   * @param tickMicros between two ticks of a core
-   * @param faultsMicros how long there are faults
-   * @param faultEveryMicros mean time between two
-   * @param recoveryMicros how long everything may take to be well again
-   * @param changeEveryMicros mean time between two changes of the configuration
-   * @param greetingMicros between two looks for silent peers
-   * @param noteMicros between two witness notes
+   * The intervals and durations of a run.
+   *
+   * @param tickMicros interval between ticks of a core
+   * @param faultsMicros duration of the phase with faults
+   * @param faultEveryMicros mean interval between faults
+   * @param recoveryMicros time that the cluster may take to recover
+   * @param changeEveryMicros mean interval between membership changes
+   * @param greetingMicros interval between checks for silent peers
+   * @param noteMicros interval between witness notes
    */
   record Pace(
       long tickMicros,
@@ -95,7 +97,10 @@ record RunPlan(
     return draw < 18 ? Kind.BULK : Kind.IDENTITY;
   }
 
-  /** Also even numbers, where the majorities of two configurations in a row meet only just. */
+  /**
+   * Draws the number of voters, including even numbers, where the majorities of consecutive
+   * configurations barely overlap.
+   */
   private static int voters(Kind kind, RandomGenerator random) {
     return switch (kind) {
       case SHORT_REIGNS -> random.nextInt(4) == 0 ? 3 : 5;
@@ -176,7 +181,7 @@ record RunPlan(
     return new HistoryLimits(historyMax, (kind == Kind.BULK ? 100_000L : 1_000L) * historyMax);
   }
 
-  /** An election timeout, without what chance adds to it. */
+  /** Returns the election timeout without its random part. */
   long electionMicros() {
     return options.timing().electionTicks() * pace.tickMicros();
   }

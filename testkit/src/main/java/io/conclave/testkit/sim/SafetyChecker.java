@@ -15,11 +15,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Watches all members at once for what Raft promises (figure 3 of the paper) and for what we
- * promise our clients. It keeps what it saw first, and everything later must agree.
+ * Checks Raft's safety properties (figure 3 of the paper) and the guarantees to clients across all
+ * members. It records the first observation of each fact, and all later ones must agree.
  */
 final class SafetyChecker {
-  /** Both clocks show whole milliseconds; a time that gains more expires keys early. */
+  /** Tolerance for rounding to milliseconds. Cluster time that gains more expires keys early. */
   private static final long CLUSTER_TIME_TOLERANCE_MILLIS = 2;
 
   private record Seen(LogEntry entry, LogPosition before) {}
@@ -48,7 +48,7 @@ final class SafetyChecker {
     return member.equals(leaders.get(term));
   }
 
-  /** A leader appended entries of its own up to {@code last}; this is when. */
+  /** Records when a leader appended entries of its own term up to {@code last}. */
   void appends(LogPosition last, long nowMillis) {
     appendedMillis.putIfAbsent(last, nowMillis);
   }
@@ -70,7 +70,7 @@ final class SafetyChecker {
     }
   }
 
-  /** There is only one command with these bytes, so it must not be applied twice. */
+  /** Records that a command is unique, so it must not be applied twice. */
   void proposes(Bytes command) {
     unique.add(command);
   }
@@ -117,7 +117,7 @@ final class SafetyChecker {
     }
   }
 
-  /** Equal trees at equal positions, whether applied, recovered or installed. */
+  /** Checks that trees at the same position are equal, whether applied, recovered or installed. */
   void restored(MemberId member, LogPosition position, KeySpace tree) {
     KeySpace first = trees.putIfAbsent(position, tree);
     check(
@@ -127,7 +127,7 @@ final class SafetyChecker {
         position);
   }
 
-  /** A client was told that the entry at {@code position} is its command. */
+  /** Checks that the entry at {@code position}, whose outcome a client received, is its command. */
   void acknowledges(Bytes command, LogPosition position) {
     LogEntry entry = applied.get(position.index()).entry();
     check(
@@ -139,7 +139,7 @@ final class SafetyChecker {
     acknowledged = Math.max(acknowledged, entry.index());
   }
 
-  /** A client was told that its command was not and will not be applied. */
+  /** Records that a client's command was refused, so it must never be applied. */
   void refuses(Bytes command) {
     if (unique.contains(command)) {
       check(!appliedAt.containsKey(command), "a command was applied, then refused");
@@ -147,7 +147,7 @@ final class SafetyChecker {
     }
   }
 
-  /** Every write acknowledged, and every state read, by now: a read that begins must see it. */
+  /** Returns the highest index acknowledged or read so far. A read that begins now must see it. */
   long horizon() {
     return acknowledged;
   }
@@ -157,7 +157,7 @@ final class SafetyChecker {
     acknowledged = Math.max(acknowledged, index);
   }
 
-  /** How many different ones were applied. */
+  /** Returns the number of distinct commands applied. */
   int commands() {
     return appliedAt.size();
   }
@@ -166,7 +166,7 @@ final class SafetyChecker {
     return applied.isEmpty() ? 0 : applied.lastKey();
   }
 
-  /** Of everything that was applied; equal runs have equal ones. */
+  /** Returns a digest of all applied entries, which is equal for equal runs. */
   long digest() {
     return digest;
   }

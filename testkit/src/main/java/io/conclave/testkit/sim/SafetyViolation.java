@@ -1,6 +1,6 @@
 package io.conclave.testkit.sim;
 
-/** Something happened that must never happen. */
+/** Thrown when a check of the simulation fails. */
 public final class SafetyViolation extends AssertionError {
   private static final long serialVersionUID = 1;
 
@@ -19,12 +19,12 @@ public final class SafetyViolation extends AssertionError {
     this.trace = trace;
   }
 
-  /** The run in which it happened. */
+  /** Returns the seed of the failed run. */
   public long seed() {
     return seed;
   }
 
-  /** What happened last, one a line. */
+  /** Returns the last events before the failure, one per line. */
   public String trace() {
     return trace;
   }

@@ -4,11 +4,11 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 
 /**
- * Runs seeds, known to its caller only by types of the JDK: so the caller can be of another class
- * loader.
+ * Runs a simulation behind an interface of JDK types only, so that it can be called from another
+ * class loader.
  */
 public final class SeedRunner implements LongFunction<Optional<String>> {
-  /** Runs {@code seed}; what was found wrong, or empty. */
+  /** Runs {@code seed} and returns the message of its violation, or empty if it passed. */
   @Override
   public Optional<String> apply(long seed) {
     try {

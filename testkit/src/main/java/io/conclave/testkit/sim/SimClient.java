@@ -24,8 +24,8 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * A client that does one thing at a time, with whichever member it likes. A result is ok, refused
- * or unknown, and is held to that.
+ * A simulated client that sends one request at a time to a random member. Each result is success,
+ * refusal or unknown, and is checked against what the cluster really did.
  */
 final class SimClient {
   private static final long THINK_MICROS = 50_000;
@@ -42,8 +42,8 @@ final class SimClient {
   private int unanswered;
 
   /**
-   * One request. It ends with its answer, or as unknown when the client has waited long enough and
-   * turns to another member. An answer that comes after that is still checked.
+   * One request. It ends with its response, or as unknown when the client times out and moves on. A
+   * response that arrives after that is still checked.
    */
   private final class Turn {
     private final Optional<History.Pending> pending;
@@ -96,12 +96,14 @@ final class SimClient {
     cluster.clock.after(random.nextLong(THINK_MICROS), this::next);
   }
 
-  /** The run is over; what it still waits for may have happened. */
+  /** Ends the outstanding request as unknown, at the end of the run. */
   void end() {
     turn.ifPresent(open -> open.end(new Result.Unknown()));
   }
 
-  /** Every request gets its answer by its deadline, or when its process ends. */
+  /**
+   * Whether all requests have a response. Each gets one by its deadline or when its member ends.
+   */
   boolean isAnswered() {
     return unanswered == 0;
   }
@@ -152,7 +154,7 @@ final class SimClient {
     return next;
   }
 
-  /** The member gives up earlier or later than the client. */
+  /** Draws the member's deadline, which may be earlier or later than the client's timeout. */
   private long deadlineNanos() {
     long election = cluster.plan.electionMicros();
     return (cluster.clock.nowMicros() + election / 2 + random.nextLong(4 * election)) * 1000;
@@ -173,7 +175,7 @@ final class SimClient {
           public void failed(Failure failure) {
             boolean stopped = failure instanceof Failure.Stopped;
             if (stopped && asked.answered) {
-              return; // the process has died right behind the answer
+              return; // the process died right after responding
             }
             SafetyChecker.check(
                 !(failure instanceof Failure.NotYet), "members of one release say: %s", failure);
@@ -212,7 +214,9 @@ final class SimClient {
     host.member().take(new Request.Read(deadlineNanos(), reader));
   }
 
-  /** What only makes the tree more interesting; no two are alike. */
+  /**
+   * Returns a unique command that is not a register operation and only adds variety to the tree.
+   */
   private Command other() {
     Bytes value = Bytes.utf8("c" + number + "-" + cluster.clock.nowMicros());
     int draw = random.nextInt(10);
@@ -234,7 +238,7 @@ final class SimClient {
     return new Command.Create(KeyPath.of("/d/" + value.utf8()), value, false, new Ttl.Seconds(1));
   }
 
-  /** Users and roles that several clients change; some of it is refused. */
+  /** Returns a change of a user or role that several clients share. Some of these are refused. */
   private AuthChange authChange(Bytes unique) {
     Bytes name = Bytes.utf8("n" + number / 2);
     List<Bytes> once = List.of(unique);

@@ -2,7 +2,7 @@ package io.conclave.testkit.sim;
 
 import java.util.PriorityQueue;
 
-/** Virtual time: what is due next happens next, and nothing else makes time pass. */
+/** A virtual clock with an event queue. Time advances only in {@link #runUntil}. */
 final class SimClock {
   private record Event(long atMicros, long order, Runnable action) implements Comparable<Event> {
     @Override
@@ -28,7 +28,7 @@ final class SimClock {
     events.add(new Event(nowMicros + Math.max(0, micros), nextOrder++, action));
   }
 
-  /** Lets everything happen that is due until {@code micros}; returns how many events that was. */
+  /** Runs all events that are due until {@code micros}, and returns their number. */
   int runUntil(long micros) {
     int count = 0;
     while (!events.isEmpty() && events.peek().atMicros() <= micros) {

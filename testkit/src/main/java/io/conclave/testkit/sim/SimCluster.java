@@ -23,13 +23,13 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** All hosts, and what is between them: time, network, clients, and the eye on all of it. */
+/** The state of one simulation: the hosts, the clock, the network, fault injection and checkers. */
 final class SimCluster {
   static final long ID = 0xc0de;
   private static final long CHANGE_ON_ITS_WAY_MICROS = 100_000;
   private static final int TRACE_LINES_MAX = 500;
 
-  /** Kept as it is, because nearly no run needs its text. */
+  /** A trace entry. It is formatted lazily, because few runs need the text. */
   private record Happened(long atMicros, String where, Object event) {
     @Override
     public String toString() {
@@ -40,7 +40,7 @@ final class SimCluster {
   final RunPlan plan;
   final SplittableRandom random;
 
-  /** For those who watch, so that they change nothing. */
+  /** A separate generator for watches, so that they do not alter the rest of the run. */
   final SplittableRandom watching;
 
   final SimClock clock = new SimClock();
@@ -105,7 +105,7 @@ final class SimCluster {
     return host;
   }
 
-  /** Another process that claims to be {@code id}. */
+  /** Adds another host that claims to be member {@code id}. */
   SimHost impostor(MemberId id, SimDisk disk) {
     String address = "copy" + others.size() + "-of-m" + id + ":2380";
     SimHost host = new SimHost(this, id, address, disk);
@@ -117,12 +117,12 @@ final class SimCluster {
     return emptyTree;
   }
 
-  /** The first configuration. */
+  /** Returns the initial membership. */
   Membership founders() {
     return founders;
   }
 
-  /** Where the members live, by id. */
+  /** Returns the original host of each member, ordered by id. */
   List<SimHost> homes() {
     return List.copyOf(homes.values());
   }
@@ -131,7 +131,7 @@ final class SimCluster {
     return homes.get(id);
   }
 
-  /** Hosts with a process, impostors too. */
+  /** Returns the hosts with a running process, including impostors. */
   List<SimHost> up() {
     List<SimHost> up = new ArrayList<>(homes.values());
     up.addAll(others);
@@ -140,8 +140,8 @@ final class SimCluster {
   }
 
   /**
-   * Addresses of processes that run on a data dir that is not what it was. Who has no configuration
-   * greets nobody, and does no harm.
+   * Returns the addresses of processes that still run on a falsified data directory. Those without
+   * a membership are omitted: they start no handshake and do no harm.
    */
   List<String> unrefused() {
     return up().stream()
@@ -151,17 +151,17 @@ final class SimCluster {
         .toList();
   }
 
-  /** The configuration that was applied last, by anybody. */
+  /** Returns the newest membership that any member has applied. */
   Membership applied() {
     return applied;
   }
 
-  /** Somebody was asked for a change of the configuration, and tries until the deadline. */
+  /** Records that a membership change was requested and may be retried until the deadline. */
   void changeAsked(long deadlineMicros) {
     changesOpenUntilMicros = Math.max(changesOpenUntilMicros, deadlineMicros);
   }
 
-  /** A change may be under way: asked for, or in a log without being applied. */
+  /** Whether a membership change may be in progress: requested, or logged but not applied. */
   boolean isChangeOpen() {
     return clock.nowMicros() < changesOpenUntilMicros + CHANGE_ON_ITS_WAY_MICROS
         || homes.values().stream()
@@ -170,7 +170,7 @@ final class SimCluster {
             .anyMatch(inForce -> !inForce.members().equals(applied.members()));
   }
 
-  /** A batch reaches the tree of {@code host}. */
+  /** Applies a batch to the tree of {@code host}, checks it, and reports the outcomes. */
   void applied(SimHost host, AppliedTree tree, List<Attached<Proposer>> batch) {
     List<LogEntry> entries = batch.stream().map(Attached::entry).toList();
     for (int done = 0; done < entries.size(); ) {
@@ -199,7 +199,7 @@ final class SimCluster {
     }
   }
 
-  /** Applied for the first time. */
+  /** Handles a membership change when the first member applies it. */
   private void changed(LogEntry entry, Change change) {
     switch (change) {
       case Change.Add(Membership.Member added) -> {
@@ -225,7 +225,7 @@ final class SimCluster {
     }
   }
 
-  /** The last things that happened, one a line. */
+  /** Returns the most recent events, one per line. */
   String trace() {
     return trace.stream().map(Happened::toString).collect(Collectors.joining("\n"));
   }

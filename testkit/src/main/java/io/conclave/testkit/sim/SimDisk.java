@@ -5,7 +5,7 @@ import io.conclave.raft.peer.Incarnation;
 import io.conclave.raft.peer.Pins;
 import java.util.random.RandomGenerator;
 
-/** A data dir: what a process finds at its start, as far as it was synced before. */
+/** A simulated data directory. It outlives a process, and a crash may lose what was not synced. */
 final class SimDisk {
   /**
    * The witness note beside the journal.
@@ -50,7 +50,7 @@ final class SimDisk {
     return copy;
   }
 
-  /** Counts a start; durable at once. */
+  /** Begins a boot and returns its number, which is durable at once. */
   long begin() {
     journal.begin();
     snapshots.begin();
@@ -69,7 +69,7 @@ final class SimDisk {
     return note;
   }
 
-  /** Not synced: a loss of power may bring back the one before. */
+  /** Replaces the note without a sync, so a power loss may restore the previous one. */
   void replace(Note next) {
     if (!next.equals(note)) {
       noteBefore = note;
@@ -78,9 +78,9 @@ final class SimDisk {
   }
 
   /**
-   * The process died: some of what was on its way to the disk has made it.
+   * Simulates a crash, which keeps a random part of the unsynced writes.
    *
-   * @param powerLost nothing that was not synced is safe, not even the note
+   * @param powerLost whether power was lost too, which may also roll back the note
    */
   void crash(boolean powerLost, RandomGenerator random) {
     int written = journal.onTheWay();
@@ -95,7 +95,7 @@ final class SimDisk {
     }
   }
 
-  /** Forgets an event that the next start needs and the note knows of; false if there is none. */
+  /** Drops an event that recovery needs and the note covers. Returns false if there is none. */
   boolean loseRecord(RandomGenerator random) {
     long cut = snapshots.newest().map(file -> file.owner().cut()).orElse(0L);
     if (note.seq() <= cut) {
@@ -105,7 +105,7 @@ final class SimDisk {
     return true;
   }
 
-  /** Forgets every event behind {@code seq}, and the note that could tell. */
+  /** Drops every event after {@code seq}, and the note that would reveal the loss. */
   void cutBack(long seq) {
     journal.cutBack(seq);
     note = Note.NONE;

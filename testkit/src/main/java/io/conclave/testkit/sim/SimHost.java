@@ -13,18 +13,18 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * A machine on which a member can run: its disk, its address, its clocks, and the process, if there
- * is one. A copy of a disk that somebody starts elsewhere is another host with the same id.
+ * A simulated machine: its disk, address and clocks, and its member process while that runs. A disk
+ * copy that is started elsewhere is another host with the same member id.
  */
 final class SimHost {
-  /** Why its process won't start again. */
+  /** Whether the process can start again ({@code GOOD}), or why not. */
   enum Standing {
     GOOD,
     /** The member was removed: exit code 0. */
     REMOVED,
-    /** Its peers refuse its data dir: exit code 13. */
+    /** The peers refused the data directory: exit code 13. */
     REFUSED,
-    /** Its disk has lost something: exit code 11. */
+    /** The disk has lost data: exit code 11. */
     DAMAGED
   }
 
@@ -43,7 +43,10 @@ final class SimHost {
   private boolean damageExpected;
   private Set<IdentityRefusal> refusalsExpected = Set.of();
 
-  /** A false data dir gets one start: each raises its counter, until nobody can tell any more. */
+  /**
+   * Whether a falsified data directory has had its one start. Each further start would raise its
+   * boot counter, until the peers could no longer detect it.
+   */
   private boolean spent;
 
   private long wallSkewMillis;
@@ -71,12 +74,12 @@ final class SimHost {
     return disk;
   }
 
-  /** A copy made right before the present start. */
+  /** Returns a copy of the disk from right before the current boot. */
   SimDisk diskBeforeBoot() {
     return beforeBoot;
   }
 
-  /** A copy made right before the start before; empty at the first start. */
+  /** Returns a copy of the disk from right before the previous boot, if there was one. */
   Optional<SimDisk> diskBeforeLastBoot() {
     return Optional.ofNullable(beforeBootBefore);
   }
@@ -161,7 +164,7 @@ final class SimHost {
     }
   }
 
-  /** The member applied its own removal. */
+  /** Ends the process because the member applied its own removal. */
   void removed() {
     if (standing == Standing.GOOD) {
       trace("stops, it is removed");
@@ -170,7 +173,7 @@ final class SimHost {
     }
   }
 
-  /** A peer refuses the running process, which therefore ends. */
+  /** Ends the process because a peer refused it, and checks that the reason was expected. */
   void refused(IdentityRefusal why, String text) {
     if (why == IdentityRefusal.REMOVED) {
       count(Happening.REMOVAL_TOLD);
@@ -190,18 +193,18 @@ final class SimHost {
     end(Standing.REFUSED);
   }
 
-  /** Somebody puts another disk into the stopped host; its peers will refuse it as one of these. */
+  /** Replaces the disk of the stopped host. Peers must refuse it for an {@code expected} reason. */
   void replaceDisk(SimDisk other, Set<IdentityRefusal> expected) {
     disk = other;
     refusalsExpected = Set.copyOf(expected);
   }
 
-  /** The disk has lost what the next start has to notice. */
+  /** Records that the next start must detect lost data. */
   void expectDamage() {
     damageExpected = true;
   }
 
-  /** Neither wiped nor copied nor damaged. */
+  /** Whether the member may still run and its disk was not wiped, replaced or damaged. */
   boolean isSound() {
     return standing == Standing.GOOD && refusalsExpected.isEmpty() && !damageExpected;
   }
@@ -210,12 +213,12 @@ final class SimHost {
     return diskHasSpace;
   }
 
-  /** Room for terms and votes is left, but entries are not taken. */
+  /** Fills the disk up to its reserve: terms and votes still fit, but entries are refused. */
   void fillDisk() {
     diskHasSpace = false;
   }
 
-  /** Not a byte is left. */
+  /** Fills the disk completely, including the reserve. */
   void fillDiskUp() {
     fillDisk();
     quality.full = true;

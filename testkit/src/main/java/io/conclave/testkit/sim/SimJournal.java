@@ -20,25 +20,26 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * What the journal actor does in one life of a process, on a {@link SimDisk}: it recovers, appends,
- * saves and installs snapshots, and lets go of segments. The meaning of its events is told by the
- * real {@link JournalFold}.
+ * Simulates the journal actor of one process on a {@link SimDisk}: it recovers, appends, saves and
+ * installs snapshots, and deletes segments. The real {@link JournalFold} interprets the events.
  */
 final class SimJournal {
-  /** How good a disk is at the moment. */
+  /** The current latency and failure rates of a disk. */
   static final class Quality {
     long delayMicrosMax = 2000;
     double syncFailureRate;
     double saveFailureRate;
 
-    /** Nothing can be written. */
+    /** Whether the disk is too full for any write. */
     boolean full;
   }
 
-  /** What a start finds. */
+  /** The result of recovery. */
   record Recovered(RecoveredState state, AppliedTree tree, long lastSeq) {}
 
-  /** As the real one tries again each second, for what is an election timeout there. */
+  /**
+   * Retry interval on a full disk. The real journal's is a second, which is its election timeout.
+   */
   private static final long RETRY_MICROS = 100_000;
 
   private record Waiting(JournalEvent event, SimMember owner) {}
@@ -64,10 +65,10 @@ final class SimJournal {
   }
 
   /**
-   * Reads everything back.
+   * Recovers the state from the snapshot and the journal.
    *
-   * @param empty the tree of a cluster that has not begun
-   * @throws JournalDamage if something is missing
+   * @param empty the initial tree, used if there is no snapshot
+   * @throws JournalDamage if data is missing
    */
   Recovered recover(KeySpace empty) {
     Optional<SimSnapshotFiles.File> file = disk.snapshots.load();
@@ -98,7 +99,7 @@ final class SimJournal {
     return new Recovered(state, new AppliedTree(tree, position), fold.lastSeq());
   }
 
-  /** Waits while the disk is full; what follows waits behind it. */
+  /** Appends an event. While the disk is full, it and all later events are queued. */
   void append(JournalEvent event, SimMember owner) {
     Waiting next = new Waiting(event, owner);
     if (!quality.full && waiting.isEmpty()) {
@@ -170,7 +171,7 @@ final class SimJournal {
         });
   }
 
-  /** Replaces the witness note: it only rises, and nothing in it may be beyond what is on disk. */
+  /** Replaces the witness note. Its values only rise, and never exceed what is on disk. */
   void note(long commit) {
     long highest = Math.max(commit, disk.note().commit());
     disk.replace(new SimDisk.Note(fold.lastSeq(), Math.min(highest, fold.lastIndex())));

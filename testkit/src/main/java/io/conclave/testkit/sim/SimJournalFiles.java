@@ -8,8 +8,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Encoded journal events in segments, with the rules of the real files: events become durable in
- * order, a crash takes some of those that were not, whole segments are deleted.
+ * Simulated journal segments of encoded events, with the rules of the real files: events become
+ * durable in order, a crash loses some unsynced ones, and only whole segments are deleted.
  */
 final class SimJournalFiles {
   record Stored(long seq, Bytes event) {}
@@ -26,13 +26,13 @@ final class SimJournalFiles {
   private long nextNumber = 1;
 
   /**
-   * @param segmentEventsMax events of one segment
+   * @param segmentEventsMax maximum number of events in one segment
    */
   SimJournalFiles(int segmentEventsMax) {
     this.segmentEventsMax = segmentEventsMax;
   }
 
-  /** What another process would find in a copy made now: only what is durable. */
+  /** Returns a copy that contains only the durable events. */
   SimJournalFiles copy() {
     SimJournalFiles copy = new SimJournalFiles(segmentEventsMax);
     segments.forEach(s -> copy.segments.add(new Segment(s.number(), new ArrayList<>(s.events()))));
@@ -40,7 +40,7 @@ final class SimJournalFiles {
     return copy;
   }
 
-  /** A start closes the segment that was written last. */
+  /** Closes the current segment and opens a new one, as every start does. */
   void begin() {
     segments.add(new Segment(nextNumber++, new ArrayList<>()));
     segments.removeIf(s -> s.events().isEmpty() && s != segments.getLast());
@@ -50,7 +50,7 @@ final class SimJournalFiles {
     onTheWay.add(new Stored(seq, event));
   }
 
-  /** The oldest event on its way is durable. */
+  /** Makes the oldest unsynced event durable. */
   void sync() {
     Stored stored = onTheWay.remove();
     if (segments.getLast().events().size() >= segmentEventsMax) {
@@ -63,7 +63,7 @@ final class SimJournalFiles {
     return onTheWay.size();
   }
 
-  /** The process died; so many of those on their way have made it. */
+  /** Simulates a crash that keeps the first {@code survivors} unsynced events. */
   void crash(int survivors) {
     for (int i = 0; i < survivors; i++) {
       sync();
@@ -86,7 +86,7 @@ final class SimJournalFiles {
     return 0;
   }
 
-  /** Returns how many segments that was. */
+  /** Deletes the segments that recovery no longer needs, and returns their number. */
   int deleteNeedless(long olderVerifiedCut) {
     long newest = last();
     int before = segments.size();
@@ -97,13 +97,13 @@ final class SimJournalFiles {
     return before - segments.size();
   }
 
-  /** The disk forgets one event. */
+  /** Drops one event, to simulate damage. */
   void lose(long seq) {
     segments.forEach(segment -> segment.events().removeIf(stored -> stored.seq() == seq));
     segments.removeIf(segment -> segment.events().isEmpty());
   }
 
-  /** The disk forgets everything behind {@code seq}. */
+  /** Drops all events after {@code seq}, to simulate damage. */
   void cutBack(long seq) {
     segments.forEach(segment -> segment.events().removeIf(stored -> stored.seq() > seq));
     segments.removeIf(segment -> segment.events().isEmpty());

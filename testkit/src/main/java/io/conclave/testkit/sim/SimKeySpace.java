@@ -7,11 +7,11 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * The key space actor in one life of a process: what is sent to it waits in a mailbox and is done
- * one after the other, a little later; the member hears of it later still.
+ * Simulates the key space actor of one process. Messages are handled in order after a random delay,
+ * and the member is notified after a further delay.
  */
 final class SimKeySpace {
-  /** How quick it is at the moment. */
+  /** The current latency of the key space. */
   static final class Pace {
     long delayMicrosMax = 300;
   }
@@ -42,14 +42,16 @@ final class SimKeySpace {
     this.member = member;
   }
 
-  /** Has something done to the tree when all that was sent before is done. */
+  /** Queues an action on the tree behind all earlier ones. */
   void send(Consumer<AppliedTree> message) {
     busyUntilMicros =
         Math.max(busyUntilMicros, clock.nowMicros()) + random.nextLong(pace.delayMicrosMax);
     life.after(busyUntilMicros - clock.nowMicros(), () -> handle(message));
   }
 
-  /** Answers keep their order. */
+  /**
+   * Runs the action, publishes the tree, and notifies the member. Notifications keep their order.
+   */
   private void handle(Consumer<AppliedTree> message) {
     message.accept(applied);
     KeySpace tree = applied.tree();

@@ -36,8 +36,8 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * One life of a member: the {@link MemberLoop} that the process runs, in virtual time. It is
- * flushed a little after what happened, so that several things share a flush.
+ * One boot of a simulated member: runs the real {@link MemberLoop} in virtual time. The loop is
+ * flushed after a short delay, so that several inputs share a flush.
  */
 final class SimMember implements MemberPort {
   private static final long FIND_MICROS_MAX = 100_000;
@@ -55,7 +55,7 @@ final class SimMember implements MemberPort {
   private final SimPeers peers;
   private final MemberLoop loop;
 
-  /** Commands of which there is only one, and that the core was given. */
+  /** The unique commands that were proposed to the core, for counting repeated proposals. */
   private final Set<Bytes> attempted = new HashSet<>();
 
   /** Index of the last entry that was handed to the journal. */
@@ -71,7 +71,7 @@ final class SimMember implements MemberPort {
   /**
    * Starts a process on the host's disk.
    *
-   * @throws io.conclave.raft.core.JournalDamage if the disk does not hold what it should
+   * @throws io.conclave.raft.core.JournalDamage if the disk has lost data
    */
   SimMember(SimHost host, SimCluster cluster, Life life) {
     this.host = host;
@@ -129,7 +129,7 @@ final class SimMember implements MemberPort {
     }
   }
 
-  /** Lets time run for it. */
+  /** Checks the recovered state and starts the ticks. */
   void begin() {
     lastWritten = core().lastPosition().index();
     host.trace("starts with " + core().lastPosition() + " in term " + core().term());
@@ -169,7 +169,7 @@ final class SimMember implements MemberPort {
     readsAwaited = readsWaiting;
   }
 
-  /** Something has happened to the member. */
+  /** Passes an input to the loop and schedules a flush. */
   void tell(Consumer<MemberLoop> news) {
     news.accept(loop);
     flushSoon();
@@ -199,12 +199,12 @@ final class SimMember implements MemberPort {
         host.id);
   }
 
-  /** Somebody asks for something. */
+  /** Submits a request to the member. */
   void take(Request request) {
     tell(member -> member.take(request instanceof Request.Read read ? counted(read) : request));
   }
 
-  /** The same for a client whose request a paused process does not read. */
+  /** Submits a request, or drops it if the process is paused. */
   void takeUnlessPaused(Request request) {
     if (!life.isPaused()) {
       take(request);
@@ -232,17 +232,17 @@ final class SimMember implements MemberPort {
     return new Request.Read(read.deadlineNanos(), counting);
   }
 
-  /** Something came from the network. */
+  /** Receives an encoded envelope from the network. */
   void arrived(SimNetwork.Channel channel, Bytes envelope) {
     peers.arrived(channel, envelope);
   }
 
-  /** A write or sync failed. */
+  /** Crashes the process after a failed write or sync. */
   void diskFailed() {
     host.crash(false);
   }
 
-  /** The process has died: everything that was asked of it is unknown now. */
+  /** Fails all outstanding requests with an unknown outcome, after the process has died. */
   void abandon() {
     loop.stop();
   }
@@ -264,7 +264,7 @@ final class SimMember implements MemberPort {
     return watches;
   }
 
-  /** Its process has not ended. */
+  /** Whether this boot is still running. */
   boolean isRunning() {
     return host.isUp() && host.member() == this;
   }
@@ -294,7 +294,7 @@ final class SimMember implements MemberPort {
     host.disk().snapshots.discard(arrived);
   }
 
-  /** A large file on a slow disk takes longer than an offer waits for its answer. */
+  /** Looks up a snapshot file. Sometimes this outlasts the offer's timeout, as on a slow disk. */
   @Override
   public void find(SnapshotMeta saved, MemberId to) {
     boolean slow = cluster.random.nextInt(20) == 0;

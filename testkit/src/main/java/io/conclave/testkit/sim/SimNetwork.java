@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * A network between addresses that loses, delays and reorders encoded envelopes, but repeats none,
- * as Pekko promises. Whoever listens at an address when one arrives gets it, also a later life than
- * it was meant for.
+ * A simulated network that loses, delays and reorders encoded envelopes. Like Pekko, it never
+ * duplicates them. An envelope goes to the process at its address on arrival, which may be a later
+ * boot than the intended one.
  */
 final class SimNetwork {
   /** The actor that a message is for; {@link #GREETINGS} is the same for all boots. */
@@ -40,7 +40,7 @@ final class SimNetwork {
     }
   }
 
-  /** Where an address ends. */
+  /** Receives the envelopes for one address. */
   @FunctionalInterface
   interface Door {
     void arrive(Channel channel, Bytes envelope);
@@ -49,17 +49,18 @@ final class SimNetwork {
   private record Link(String from, String to) {}
 
   /**
-   * Messages in it may overtake those in another one, and each other only if the weather is bad.
+   * A connection. Its messages may overtake those of other streams, but each other only while
+   * {@code reorders} is set.
    */
   private record Stream(String from, String to, boolean large) {}
 
   /** The ordered lane of entries from one boot of a leader to a follower. */
   private record Lane(Boot leader, String from, String to) {}
 
-  /** Of connections for large messages, unless their receiver is slow. */
+  /** Bandwidth of connections for large messages, unless the receiver is slowed down. */
   private static final long BYTES_PER_SECOND = 100_000_000;
 
-  /** What stands around the entries of all messages that a lane may hold. */
+  /** Allowance for the framing of all messages in flight in one lane. */
   private static final long FRAMES_BYTES_MAX = 32 << 10;
 
   private final SimClock clock;
@@ -78,8 +79,8 @@ final class SimNetwork {
   boolean reorders;
 
   /**
-   * @param laneBytesMax entries that a leader may have on their way to one follower, unless it is a
-   *     single one
+   * @param laneBytesMax maximum size of the entries that a leader may have in flight to one
+   *     follower; a single entry may be larger
    */
   SimNetwork(SimClock clock, RandomGenerator random, Tally tally, long laneBytesMax) {
     this.clock = clock;
@@ -88,7 +89,7 @@ final class SimNetwork {
     this.tally = tally;
   }
 
-  /** Whatever arrives at {@code address} from now on goes through {@code door}. */
+  /** Delivers all further envelopes for {@code address} to {@code door}. */
   void attach(String address, Door door) {
     doors.put(address, door);
   }
@@ -120,7 +121,8 @@ final class SimNetwork {
   }
 
   /**
-   * @param entries a leader sends them, within its limit
+   * @param entries whether the envelope has a leader's entries, which count towards its in-flight
+   *     limit
    */
   void send(String from, String to, Channel channel, PeerEnvelope envelope, boolean entries) {
     messages++;
@@ -135,7 +137,7 @@ final class SimNetwork {
     if (!reorders) {
       delay = behindOthers(stream, delay);
     }
-    // What is overtaken on the way is nothing that a leader can know of.
+    // With reordering, a leader cannot know what is still in flight, so the limit is not checked.
     long counted = entries && !reorders ? bytes.length() : 0;
     enter(lane, counted);
     clock.after(
@@ -146,7 +148,7 @@ final class SimNetwork {
         });
   }
 
-  /** How many were sent so far. */
+  /** Returns the number of messages sent so far. */
   long messages() {
     return messages;
   }
@@ -163,7 +165,9 @@ final class SimNetwork {
     onTheirWay.put(lane, before + bytes);
   }
 
-  /** Until it has left; large messages wait for those before them. */
+  /**
+   * Returns the microseconds until a message is transmitted. Large ones queue behind each other.
+   */
   private long transmission(Stream stream, long bytes) {
     if (!stream.large()) {
       return 0;
@@ -183,7 +187,7 @@ final class SimNetwork {
     return arrival - now;
   }
 
-  /** Most messages are quick, some take long enough to arrive in another term. */
+  /** Draws a latency in microseconds. Most are short, but some span a change of term. */
   private long delay(Channel channel) {
     long delay = 50 + random.nextLong(delayMicrosMax);
     if (channel.isLarge()) {

@@ -19,8 +19,8 @@ import java.io.UncheckedIOException;
 import java.util.function.BiConsumer;
 
 /**
- * What stands between a member and the network in one life of a process: the way out, sender and
- * receiver of snapshots. What they decide is the real code.
+ * Connects one boot of a member to the {@link SimNetwork}, for handshakes, Raft messages and
+ * snapshot transfers. All decisions are made by the production code.
  */
 final class SimPeers implements Acquaintances.Effects {
   private final SimHost host;
@@ -42,7 +42,7 @@ final class SimPeers implements Acquaintances.Effects {
             peer -> member.tell(loop -> loop.fetched(peer)));
   }
 
-  /** Something came for an actor of this process. */
+  /** Decodes a received envelope and dispatches it by its channel. */
   void arrived(Channel channel, Bytes bytes) {
     PeerEnvelope envelope = PeerEnvelopeCodec.decode(bytes);
     MemberId from = envelope.origin().member();
@@ -109,7 +109,9 @@ final class SimPeers implements Acquaintances.Effects {
     };
   }
 
-  /** Of what leaders send, only entries are so large that they are cut. */
+  /**
+   * Whether a leader's envelope has entries. Only entries are large enough to be sent in pieces.
+   */
   private static boolean holdsEntries(PeerEnvelope envelope) {
     return switch (envelope.message()) {
       case PeerMessage.Piece _ -> true;

@@ -20,14 +20,14 @@ import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 
 /**
- * The snapshot files of a data dir, and the one that is arriving from another member. A file has a
- * part that is sent to others, and one that concerns only its owner.
+ * The simulated snapshot files of a data directory, including one that is being fetched from
+ * another member. A file has a part that is sent to peers, and a part that is local to its owner.
  */
 final class SimSnapshotFiles implements SnapshotFiles {
   /**
-   * A finished file.
+   * A complete snapshot file.
    *
-   * @param part what can be sent: meta data and tree
+   * @param part the part that is sent to peers: metadata and tree
    */
   record File(SnapshotMeta meta, Bytes part, SnapshotOwner owner, boolean damaged) {
     int crc32c() {
@@ -42,7 +42,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
   private static final Comparator<File> BY_INDEX =
       Comparator.comparingLong(file -> file.meta().position().index());
 
-  /** What has come of another member's; once it is whole, nothing can happen to it. */
+  /** A snapshot that is being fetched. Once complete and synced, it survives crashes. */
   private static final class Arriving {
     private final SnapshotOffer offer;
     private Bytes bytes = Bytes.EMPTY;
@@ -56,19 +56,21 @@ final class SimSnapshotFiles implements SnapshotFiles {
   private final int kept;
   private final Tally tally;
 
-  /** Oldest first. */
+  /** The complete files, oldest first. */
   private final List<File> files = new ArrayList<>();
 
-  /** Read back in the present life, so that an older one can be let go of. */
+  /** The files that were verified in this boot. Only these allow older ones to be deleted. */
   private final List<File> verified = new ArrayList<>();
 
   private Optional<Arriving> arriving = Optional.empty();
 
-  /** Complete and checked in the present life, not installed yet. */
+  /**
+   * The tree of a snapshot that was fetched and verified in this boot, but is not installed yet.
+   */
   private Optional<KeySpace> arrived = Optional.empty();
 
   /**
-   * @param kept verified files, at least 2
+   * @param kept number of verified files to keep, at least 2
    */
   SimSnapshotFiles(int kept, Tally tally) {
     this.kept = kept;
@@ -109,7 +111,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
     return (int) crc.getValue();
   }
 
-  /** A process starts: nothing is verified, and what arrived without being installed is gone. */
+  /** Resets the in-memory state at a start: the verified files and the uninstalled tree. */
   void begin() {
     verified.clear();
     arrived = Optional.empty();
@@ -122,9 +124,9 @@ final class SimSnapshotFiles implements SnapshotFiles {
   }
 
   /**
-   * The newest file that verifies.
+   * Returns the newest undamaged file.
    *
-   * @throws JournalDamage if a damaged one came from another member
+   * @throws JournalDamage if a newer, damaged file was installed from another member
    */
   Optional<File> load() {
     for (File file : files.reversed()) {
@@ -144,7 +146,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
     File file = new File(meta, part, owner, false);
     files.add(file);
     verified.add(file);
-    files.sort(BY_INDEX); // one from another member may have overtaken it
+    files.sort(BY_INDEX); // a fetched snapshot may be newer
     verified.sort(BY_INDEX);
     if (verified.size() >= kept) {
       long oldestKept = verified.get(verified.size() - kept).meta().position().index();
@@ -153,7 +155,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
     }
   }
 
-  /** Flips a bit of the newest file; false if no older one could stand in for it. */
+  /** Marks the newest file as damaged. Returns false if recovery would have no fallback. */
   boolean damageNewest() {
     if (files.size() < 2 || files.getLast().owner().installed() || files.getLast().damaged()) {
       return false;
@@ -245,9 +247,9 @@ final class SimSnapshotFiles implements SnapshotFiles {
   }
 
   /**
-   * The journal names the one that came: it is a snapshot of this member now.
+   * Makes the fetched snapshot one of this member's own, once the journal refers to it.
    *
-   * @throws JournalDamage if there is none
+   * @throws JournalDamage if that snapshot is missing
    */
   File adopt(SnapshotMeta meta, SnapshotOwner owner) {
     Arriving named =

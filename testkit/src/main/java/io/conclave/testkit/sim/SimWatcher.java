@@ -24,8 +24,8 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * A client of v3 that wants to know of each change of some keys, once and in order, whatever
- * happens to the members that tell it. It goes on at another one where it was.
+ * A simulated v3 client that watches a key range and checks that it receives every change once and
+ * in order, whatever happens to the members. After a disconnect it resumes at a random member.
  */
 final class SimWatcher {
   private static final long TURN_MICROS = 30_000;
@@ -42,27 +42,27 @@ final class SimWatcher {
   private final KeyRange keys;
   private final boolean compacts;
 
-  /** Where it is connected. */
+  /** The member to which the client is connected. */
   private Optional<SimMember> member = Optional.empty();
 
   private WatchStream stream;
   private boolean woken;
 
-  /** The watch has caught up with its member at least once. */
+  /** Whether the watch has caught up with its member at least once. */
   private boolean synced;
 
-  /** The first revision that it was not told of; 0 before it was told anything. */
+  /** The first revision not received yet; 0 before the first response. */
   private long next;
 
-  /** The keys as it knows them by their changes; empty if some changes were lost to it. */
+  /** The keys as rebuilt from the received changes; empty if some changes were missed. */
   private Optional<TreeMap<Bytes, KeyValue>> copy = Optional.empty();
 
-  /** Of an answer in parts. */
+  /** The changes received so far of a fragmented response. */
   private final List<KeyChange> parts = new ArrayList<>();
 
   /**
-   * @param random of its own: who watches must not change what happens
-   * @param compacts it has the members forget now and then
+   * @param random a separate generator, so that watching does not alter the rest of the run
+   * @param compacts whether the client occasionally compacts the history
    */
   SimWatcher(SimCluster cluster, RandomGenerator random, int number, boolean compacts) {
     this.cluster = cluster;
@@ -75,7 +75,7 @@ final class SimWatcher {
     cluster.clock.after(1 + random.nextLong(2 * TURN_MICROS), this::turn);
   }
 
-  /** It knows all that there is. */
+  /** Whether the client has received everything up to the newest revision. */
   boolean isUpToDate() {
     return next > cluster.changes.newest();
   }
@@ -84,7 +84,7 @@ final class SimWatcher {
     begin();
     if (member.isEmpty() || !member.get().isRunning() || random.nextInt(50) == 0) {
       connect();
-    } else if (random.nextInt(4) > 0) { // else it has no time to read
+    } else if (random.nextInt(4) > 0) { // else simulate a slow reader
       read();
     }
   }
@@ -117,7 +117,7 @@ final class SimWatcher {
     }
   }
 
-  /** As clients do that begin, or have lost something: then they watch from there on. */
+  /** Lists the keys and watches from that revision on, as clients do at first or after a gap. */
   private void readAll(KeySpace tree) {
     copy = Optional.of(new TreeMap<>());
     keys(tree).forEach(found -> copy.get().put(found.key(), found));
@@ -129,7 +129,7 @@ final class SimWatcher {
     return ((KeyResult.Found) read.result()).keys();
   }
 
-  /** As far as it likes. */
+  /** Reads a random number of responses. */
   private void read() {
     if (random.nextInt(5) == 0) {
       stream.askForProgress();
@@ -186,7 +186,7 @@ final class SimWatcher {
         compacted);
   }
 
-  /** It was told of everything up to {@code revision} by now. */
+  /** Checks and applies a response that covers all changes up to {@code revision}. */
   private void hear(List<KeyChange> changes, long revision) {
     check(
         changes.stream().allMatch(change -> change.revision() <= revision),

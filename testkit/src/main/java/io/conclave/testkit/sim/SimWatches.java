@@ -5,7 +5,7 @@ import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchStream;
 import java.util.random.RandomGenerator;
 
-/** The watches that one life of a process serves, on a thread that hears of new trees later. */
+/** Serves the v3 watches of one simulated process, as a thread that sees new trees with a delay. */
 final class SimWatches {
   private static final int WAKE_MICROS_MAX = 2_000;
 
@@ -25,7 +25,7 @@ final class SimWatches {
   private boolean installing;
 
   /**
-   * @param random of its own: who watches must not change what happens
+   * @param random a separate generator, so that watching does not alter the rest of the run
    */
   SimWatches(Life life, RandomGenerator random, KeySpace recovered, KnownChanges known) {
     this.known = known;
@@ -35,7 +35,9 @@ final class SimWatches {
     this.published = recovered;
   }
 
-  /** However many trees follow each other, it looks once, at the last. */
+  /**
+   * Schedules an advance of the watches. Trees published meanwhile are merged into the last one.
+   */
   void publish(KeySpace tree) {
     published = tree;
     if (installing) {
@@ -53,7 +55,7 @@ final class SimWatches {
     }
   }
 
-  /** The next tree comes from a snapshot. */
+  /** Records that the next published tree comes from a snapshot. */
   void snapshotFollows() {
     installing = true;
   }
@@ -75,7 +77,7 @@ final class SimWatches {
     return published;
   }
 
-  /** For a client that begins a watch. */
+  /** Opens a watch stream for a client. */
   WatchStream open(Runnable wakeUp) {
     advance();
     return new WatchStream(watches, wakeUp);

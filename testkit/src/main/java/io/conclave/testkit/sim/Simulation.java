@@ -23,8 +23,8 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
 /**
- * One run from one seed: a cluster under faults and load, then without faults. Everything in it
- * follows from the seed, so a failure is found again with it.
+ * One deterministic simulation: runs a cluster under faults and load, then checks that it recovers
+ * without faults. The seed determines everything, so it reproduces a failure.
  */
 public final class Simulation {
   private static final int CLIENTS = 10;
@@ -56,19 +56,19 @@ public final class Simulation {
   }
 
   /**
-   * What a run did.
+   * The statistics of a run that passed.
    *
-   * @param events that happened
-   * @param entries that were applied
-   * @param digest of the applied log; equal for equal runs
+   * @param events number of simulated events
+   * @param entries number of applied log entries
+   * @param digest digest of the applied log; equal for equal runs
    */
   public record Result(long events, long entries, long digest, Tally tally) {}
 
   /**
    * Runs {@code seed} to its end.
    *
-   * @throws SafetyViolation if a promise was broken, or if the cluster does not come back; the
-   *     message tells the seed and what happened last
+   * @throws SafetyViolation if a check fails or the cluster does not recover; it carries the seed
+   *     and the last events
    */
   public static Result run(long seed) {
     Simulation simulation = new Simulation(seed);
@@ -141,8 +141,8 @@ public final class Simulation {
   }
 
   /**
-   * False data dirs are refused, and members that can't come back are replaced; then each member
-   * takes a write and has it applied, and all trees are equal.
+   * Checks recovery: falsified data directories are refused and lost members are removed. Then a
+   * write succeeds at each member, and all trees are equal.
    */
   private void expectProgress(long deadline) {
     runUntil(deadline, () -> cluster.unrefused().isEmpty());
@@ -170,7 +170,7 @@ public final class Simulation {
   }
 
   /**
-   * When all TTLs have run out and nobody asks for anything, nothing is written, and little said.
+   * Checks that all TTLs expire, and that the idle cluster writes nothing and sends few messages.
    */
   private void expectQuiet(long deadline) {
     BooleanSupplier allExpired =
@@ -189,7 +189,10 @@ public final class Simulation {
     }
   }
 
-  /** Some heartbeats pass; a change of the members may still be on its way. */
+  /**
+   * Runs for some heartbeats and returns whether the cluster was idle. A membership change may
+   * still be in progress.
+   */
   private boolean isQuiet() {
     long beat = cluster.plan.options().timing().heartbeatTicks() * cluster.plan.pace().tickMicros();
     long entries = cluster.checker.lastApplied();
@@ -200,14 +203,17 @@ public final class Simulation {
         && cluster.network.messages() - messages <= 2 * QUIET_BEATS * pairs;
   }
 
-  /** Nothing more happens, so who watches knows all of it soon. */
+  /** Checks that all watchers catch up with the idle cluster. */
   private void expectAllTold(long deadline) {
     BooleanSupplier allTold = () -> watchers.stream().allMatch(SimWatcher::isUpToDate);
     runUntil(deadline, allTold);
     SafetyChecker.check(allTold.getAsBoolean(), "watchers are not told how far they are");
   }
 
-  /** With all disks nearly full nobody writes, but who has the log reads, whoever leads next. */
+  /**
+   * Checks that nearly full disks refuse writes, but that members with the complete log still serve
+   * reads, even after the leader crashes.
+   */
   private void expectReadsWithoutSpace(long deadline) {
     cluster.tally.count(Happening.ALL_DISKS_FULL);
     List<SimHost> readers = members().stream().filter(this::hasAll).toList();
@@ -231,7 +237,10 @@ public final class Simulation {
         allRead.getAsBoolean(), "with full disks only %s of %s read", served, readers);
   }
 
-  /** It is gone, or others committed a command that was on its way when there was no more room. */
+  /**
+   * Whether a host need not serve reads: it was removed, or it lacks a command that was in flight
+   * when the disks filled and that the others committed.
+   */
   private boolean isExcused(SimHost host) {
     return host.isRemoved()
         || host.isUp()
@@ -282,7 +291,9 @@ public final class Simulation {
     return cluster.applied().members().keySet().stream().map(cluster::home).toList();
   }
 
-  /** It runs, has had its write applied, and everything else. */
+  /**
+   * Whether a host runs and has applied its test write and all else. Starts that write if needed.
+   */
   private boolean isWell(SimHost host, long deadline) {
     if (host.isUp() && asked.add(host.id)) {
       write(host, deadline);
@@ -296,7 +307,7 @@ public final class Simulation {
         && host.member().core().lastPosition().equals(host.member().keySpace().position());
   }
 
-  /** As a client who does not give up. */
+  /** Writes a key at {@code host}, retrying until the deadline. */
   private void write(SimHost host, long deadline) {
     Command command =
         new Command.Set(

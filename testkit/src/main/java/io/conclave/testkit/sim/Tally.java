@@ -3,7 +3,7 @@ package io.conclave.testkit.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How often each {@link Happening} was seen. Not thread-safe. */
+/** Counts how often each {@link Happening} occurred. Not thread-safe. */
 public final class Tally {
   private final long[] counts = new long[Happening.values().length];
 
@@ -21,7 +21,7 @@ public final class Tally {
     return counts[happening.ordinal()];
   }
 
-  /** What was never seen. */
+  /** Returns the events that never occurred. */
   public List<Happening> missing() {
     List<Happening> missing = new ArrayList<>();
     for (Happening happening : Happening.values()) {
@@ -32,7 +32,7 @@ public final class Tally {
     return missing;
   }
 
-  /** One line for each. */
+  /** Returns one line per event, with its count. */
   @Override
   public String toString() {
     StringBuilder lines = new StringBuilder();

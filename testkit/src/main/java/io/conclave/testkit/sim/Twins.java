@@ -22,15 +22,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The same registers as v3 writes them: in one transaction with a twin, which v2 can't name. Who
- * sees one without the other sees half a transaction.
+ * Writes registers through v3: each transaction also writes a twin key, which v2 cannot name. A
+ * read that finds one without the other has seen half a transaction.
  */
 final class Twins {
   private static final int THIRDS = 4;
 
   private Twins() {}
 
-  /** Every other value is written by v3, and so tells who wrote it. */
+  /** Whether a value is written through v3, which is the case for even-numbered values. */
   static boolean wrote(String value) {
     return number(value) % 2 == 0;
   }
@@ -60,7 +60,10 @@ final class Twins {
         });
   }
 
-  /** Some touch a third key, which must exist and is made by others: else nothing may happen. */
+  /**
+   * Builds the transaction for a set. Some also put a third key, which other transactions create;
+   * if it is missing, the whole transaction must have no effect.
+   */
   private static KeyOperation set(String key, String value) {
     List<KeyOperation> puts = new ArrayList<>();
     puts.add(put(key, value));
@@ -100,7 +103,7 @@ final class Twins {
   }
 
   /**
-   * Whoever reads {@code key}, by whatever API, finds the same value, and its twin beside it.
+   * Checks that v3 finds the same value at {@code key} as v2 did, and that its twin matches.
    *
    * @param hasTwins whether v3 writes in this run
    */

@@ -15,7 +15,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command {@code conclave-simulate}: whole clusters in virtual time, seed after seed. */
+/**
+ * The command {@code conclave-simulate}, which simulates clusters for a range of seeds, or searches
+ * for seeds that detect deliberate bugs.
+ */
 @Command(
     name = "conclave-simulate",
     sortOptions = false,

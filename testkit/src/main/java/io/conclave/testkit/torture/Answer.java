@@ -6,10 +6,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.testkit.wire.WireResponse;
 
 /**
- * What a member answered to a request about keys.
+ * A member's response, with its body parsed as JSON.
  *
- * @param index X-Etcd-Index, 0 where the answer has none
- * @param body missing where the answer is no JSON
+ * @param index the X-Etcd-Index header; 0 if there is none
+ * @param body the parsed body; a missing node if it is not JSON
  */
 record Answer(int status, long index, JsonNode body) {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -40,7 +40,7 @@ record Answer(int status, long index, JsonNode body) {
     return status == 200 || status == 201;
   }
 
-  /** Whether the member can't tell, or won't now: the request may still take effect. */
+  /** Whether this is a server error, after which the request may still take effect. */
   boolean isInDoubt() {
     return status >= 500;
   }

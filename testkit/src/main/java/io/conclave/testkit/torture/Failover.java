@@ -15,9 +15,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * Measures how long nobody can write when the leader is killed: from the signal until a survivor
- * acknowledges a write. A new attempt begins all the time, at the survivors in turn, so that no
- * server gains or loses by what it does with requests that came too early.
+ * Measures the write outage after the leader is killed: from the signal until a survivor
+ * acknowledges a write. New attempts start continually, at the survivors in rotation, so that the
+ * result does not depend on how a server treats requests that arrive before the election.
  */
 final class Failover {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -34,10 +34,10 @@ final class Failover {
   }
 
   /**
-   * Kills the leader so many times, and starts it again each time.
+   * Kills and restarts the leader {@code kills} times.
    *
-   * @return how long each took, in milliseconds, ascending
-   * @throws TimeoutException when the cluster does not serve again
+   * @return the outages in milliseconds, ascending
+   * @throws TimeoutException when the cluster does not recover
    */
   List<Long> measure(int kills) throws IOException, InterruptedException, TimeoutException {
     Recovery recovery = new Recovery(cluster, LIMIT);
@@ -57,7 +57,7 @@ final class Failover {
     return millis.stream().sorted().toList();
   }
 
-  /** When the first write was acknowledged. */
+  /** Writes at the survivors, and returns the {@link System#nanoTime} of the first success. */
   private long firstWrite(int dead) throws InterruptedException, TimeoutException {
     List<URI> survivors = new ArrayList<>(cluster.clientUrls());
     survivors.remove(dead);

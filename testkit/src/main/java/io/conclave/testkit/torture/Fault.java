@@ -5,38 +5,38 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** What is done to members and to the network between them. */
+/** The faults that the torture test injects into members and the network between them. */
 enum Fault {
   /** One member is killed (SIGKILL), and started again on its data. */
   KILL,
-  /** The same with the leader. */
+  /** The leader is killed and restarted. */
   LEADER_KILL,
   /** All members are killed one right after the other. */
   KILL_ALL,
-  /** One member is asked to end (SIGTERM), and started again. */
+  /** One member is stopped gracefully (SIGTERM), and started again. */
   STOP,
-  /** One member stands still (SIGSTOP) and goes on. */
+  /** One member is suspended (SIGSTOP) and later resumed. */
   PAUSE,
-  /** The same with the leader. */
+  /** The leader is suspended and later resumed. */
   LEADER_PAUSE,
   /** A minority and the others don't reach each other; connections break. */
   PARTITION,
-  /** The same, and the minority is the leader. */
+  /** The leader alone is partitioned from the others. */
   LEADER_PARTITION,
-  /** What one member sends to others is lost; what they send arrives. */
+  /** One member's links to some others are cut; the opposite direction still works. */
   ONE_WAY,
-  /** What a member and the others send to each other arrives when it is over. */
+  /** Traffic between a minority and the others is delayed until the fault ends. */
   STALL,
-  /** The connections between a member and the others stay, and lead nowhere from now on. */
+  /** Existing connections between a minority and the others stay open but drop all data. */
   FORGET,
   /** One member is removed from the cluster, loses its data, and is added again under a new id. */
   REPLACE,
-  /** The same with the leader. */
+  /** The leader is replaced as in {@link #REPLACE}. */
   LEADER_REPLACE,
   /** The removal is requested during a partition, on either side of it. */
   PARTITION_REPLACE;
 
-  /** Whether members have to start again after it. */
+  /** Whether members must be restarted after this fault. */
   boolean endsProcesses() {
     return switch (this) {
       case KILL, LEADER_KILL, KILL_ALL, STOP, REPLACE, LEADER_REPLACE, PARTITION_REPLACE -> true;
@@ -44,15 +44,15 @@ enum Fault {
     };
   }
 
-  /** As the command line has it. */
+  /** Returns the name used on the command line. */
   String word() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /**
-   * Reads a list of words; {@code all} means all.
+   * Parses command line names; {@code all} means all faults.
    *
-   * @throws IllegalArgumentException naming the word that means nothing
+   * @throws IllegalArgumentException if a name is unknown
    */
   static List<Fault> parse(List<String> words) {
     return words.contains("all")

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * Deals faults like cards: each kind comes up before any comes up again, in an order that the seed
- * decides, so that no kind is missing from a run of some length.
+ * Draws faults in a shuffled order that the seed determines. Each kind is drawn once before any is
+ * repeated, so a long enough run covers all kinds.
  */
 final class FaultDeck {
   private final List<Fault> kinds;
@@ -22,7 +22,7 @@ final class FaultDeck {
     this.random = random;
   }
 
-  /** Empty if there are no kinds. */
+  /** Returns the next fault, or empty if no kinds are enabled. */
   Optional<Fault> next() {
     if (left.isEmpty()) {
       List<Fault> shuffled = new ArrayList<>(kinds);

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Disturbs a cluster, as its seed decides, and counts what it did. */
+/** Injects faults into a {@link TortureCluster}, choosing the victims by seed, and counts them. */
 final class FaultInjector {
   private static final int STOPPED = 143;
 
@@ -26,9 +26,9 @@ final class FaultInjector {
   }
 
   /**
-   * Makes a fault happen that lasts until the cluster is healed.
+   * Injects a fault that lasts until the cluster is healed.
    *
-   * @return what happened, to whom
+   * @return a description of the fault and the affected members
    */
   String inject(Fault fault) throws IOException, InterruptedException, TimeoutException {
     counts.merge(fault, 1, Integer::sum);
@@ -52,7 +52,7 @@ final class FaultInjector {
     return counts.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  /** Such as {@code kill 3, pause 2}. */
+  /** Returns the counts by fault, such as {@code kill 3, pause 2}. */
   String summary() {
     return counts.entrySet().stream()
         .map(entry -> entry.getKey().word() + " " + entry.getValue())

@@ -16,9 +16,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Measures how long a write waits when the leader is asked to stop (SIGTERM): clients write one
- * after another through all other members, from before the signal until after the end of its
- * process.
+ * Measures write latency while the leader stops gracefully (SIGTERM). Clients write continuously
+ * through all other members, from before the signal until after the leader's process has ended.
  */
 final class GracefulStop {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -34,11 +33,11 @@ final class GracefulStop {
   private final Consumer<String> progress;
 
   /**
-   * One stop.
+   * The measurements of one stop.
    *
-   * @param worstMillis the longest wait of a write that had not ended at the signal or began later
-   * @param undisturbedMillis the longest wait before, for comparison
-   * @param failed how many writes were not acknowledged
+   * @param worstMillis highest latency of a write that ended after the signal
+   * @param undisturbedMillis highest latency before the signal, for comparison
+   * @param failed number of writes that were not acknowledged
    */
   record Round(long worstMillis, long undisturbedMillis, int failed) {}
 
@@ -54,9 +53,9 @@ final class GracefulStop {
   }
 
   /**
-   * Stops the leader so many times, and starts it again each time.
+   * Stops and restarts the leader {@code stops} times.
    *
-   * @throws TimeoutException when the cluster does not serve again
+   * @throws TimeoutException when the cluster does not recover
    */
   List<Round> measure(int stops) throws IOException, InterruptedException, TimeoutException {
     Recovery recovery = new Recovery(cluster, LIMIT);

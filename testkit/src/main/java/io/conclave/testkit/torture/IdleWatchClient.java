@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
- * Watches a key that nobody writes, at one member. Such a watch is never behind, so a compaction
+ * Watches a key that is never written, at one member. Such a watch is never behind, so a compaction
  * must not cancel it. The exception is a member that installs a snapshot, because it skips
  * revisions.
  */
@@ -28,7 +28,7 @@ final class IdleWatchClient implements Runnable {
   private final Queue<Cancellation> cancellations = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param snapshotsBefore how many the member had installed before the watch was created
+   * @param snapshotsBefore number of snapshots that the member had installed before the watch began
    */
   private record Cancellation(long snapshotsBefore, JsonNode response) {}
 

@@ -18,9 +18,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Directories to which clients add in-order keys (POST). In the end each acknowledged element is
- * there exactly once under the key of its answer, one of unknown outcome at most once, and an
- * element begun after another's answer is behind it.
+ * A workload that adds in-order keys (POST) to directories. At the end, each acknowledged element
+ * must exist exactly once under the key of its response, and one of unknown outcome at most once.
+ * An element requested after another's response must be sorted after it.
  */
 final class InOrderSets implements Workload {
   private static final int ELEMENTS_EACH = 1_000;
@@ -35,7 +35,7 @@ final class InOrderSets implements Workload {
   private final AtomicLong acknowledged = new AtomicLong();
   private final Queue<Addition> additions = new ConcurrentLinkedQueue<>();
 
-  /** What became of an addition. */
+  /** The outcome of an addition, as far as its client knows. */
   enum Outcome {
     DONE,
     FAILED,
@@ -43,9 +43,9 @@ final class InOrderSets implements Workload {
   }
 
   /**
-   * One POST.
+   * One POST request.
    *
-   * @param key of the answer, empty without one
+   * @param key the key in the response; empty if the request was not acknowledged
    */
   record Addition(
       String directory, String value, long invoked, long returned, Outcome outcome, String key) {}
@@ -135,7 +135,7 @@ final class InOrderSets implements Workload {
     additions.add(new Addition(directory, value, invoked, clock.incrementAndGet(), outcome, key));
   }
 
-  /** The values by their keys, in order. */
+  /** Reads a directory and returns its values by key, in key order. */
   private Map<String, List<String>> stored(String directory) throws IOException {
     Map<String, List<String>> stored = new TreeMap<>();
     WireRequest get = WireRequest.get("/v2/keys" + directory + "?quorum=true&sorted=true");

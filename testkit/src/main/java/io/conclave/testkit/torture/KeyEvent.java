@@ -2,7 +2,7 @@ package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-/** A change of a key, as the answer to its request and every watch tell it. */
+/** A change of a key, as reported by the response to its write and by every watch. */
 record KeyEvent(long index, String action, String key, String value) {
   static KeyEvent of(JsonNode event) {
     JsonNode node = event.path("node");

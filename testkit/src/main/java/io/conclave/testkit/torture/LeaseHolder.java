@@ -24,7 +24,7 @@ final class LeaseHolder implements Runnable {
   /** How long after the last fault an abandoned lease may still exist. */
   private static final Duration END_LIMIT = Duration.ofSeconds(60);
 
-  /** A holder without acknowledgements tries every member so many times within the TTL. */
+  /** How often within one TTL a holder without acknowledgements tries every member. */
   private static final int ROUNDS_PER_TTL = 4;
 
   private final Leases leases;

@@ -26,7 +26,7 @@ final class MemberChanges {
   private final List<URI> members;
   private final Runnable requireAlive;
 
-  /** A member that lags behind still lists these. */
+  /** The ids of removed members, which a lagging member may still list. */
   private final Set<String> removedIds = new HashSet<>();
 
   private int turn;
@@ -103,7 +103,7 @@ final class MemberChanges {
           return result.get();
         }
       } catch (IOException unknown) {
-        // The next member is asked.
+        // Retry at the next member.
       }
       Thread.sleep(RETRY);
     }

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** The kept connections of one client to all members. For one thread. */
+/** One client's keep-alive connections to all members. Not thread-safe. */
 final class MemberConnections implements AutoCloseable {
   private static final int ATTEMPTS_MAX = 30;
 
@@ -17,7 +17,7 @@ final class MemberConnections implements AutoCloseable {
   private final WireConnection[] open;
 
   /**
-   * @param timeout after which an answer is not waited for any longer
+   * @param timeout how long to wait for a response
    */
   MemberConnections(List<URI> members, Duration timeout) {
     this.members = List.copyOf(members);
@@ -30,10 +30,10 @@ final class MemberConnections implements AutoCloseable {
   }
 
   /**
-   * Asks a member.
+   * Sends a request to a member and returns the response.
    *
-   * @throws NotSent when it surely did not get the request
-   * @throws IOException when it may have got it
+   * @throws NotSent if the member certainly did not receive the request
+   * @throws IOException if it may have received it
    */
   Answer exchange(int member, WireRequest request) throws IOException {
     WireConnection connection = connection(member);
@@ -50,10 +50,10 @@ final class MemberConnections implements AutoCloseable {
   }
 
   /**
-   * Asks one member after the other until one has an answer: each may be held up for longer than a
-   * request may take.
+   * Retries a request at one member after another, since each may be stalled for longer than the
+   * timeout. Stops at a success, at "key not found", or after the last attempt.
    *
-   * @param request for each attempt, of which any may have been carried out
+   * @param request builds the request for each attempt; any attempt may have taken effect
    */
   Answer insist(IntFunction<WireRequest> request) throws IOException {
     for (int attempt = 0; ; attempt++) {

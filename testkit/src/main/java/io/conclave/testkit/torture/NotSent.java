@@ -2,7 +2,7 @@ package io.conclave.testkit.torture;
 
 import java.io.IOException;
 
-/** A request that no member can have got, because there was no connection for it. */
+/** Thrown when no connection could be made, so no member can have received the request. */
 final class NotSent extends IOException {
   private static final long serialVersionUID = 1L;
 

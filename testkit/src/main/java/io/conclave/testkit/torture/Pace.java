@@ -5,8 +5,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * How fast one client works and until when. A rate that the event history can follow keeps watches
- * continuable after an outage; a history that nobody outruns would test nothing but its end.
+ * Limits the request rate of each client and signals the end of the run. The rate must be low
+ * enough for the event history to cover an outage; otherwise watches could never resume, and only
+ * the error for a lost history would be tested.
  */
 final class Pace {
   private final long intervalNanos;
@@ -14,18 +15,18 @@ final class Pace {
   private volatile long endedNanos;
 
   /**
-   * @param perSecond operations of one client
+   * @param perSecond mean operations per second of one client
    */
   Pace(double perSecond) {
     this.intervalNanos = Math.round(TimeUnit.SECONDS.toNanos(1) / perSecond);
   }
 
-  /** Waits for the next turn; false when there is none. */
+  /** Waits until the next operation is due. Returns false when the client must stop. */
   boolean next(RandomGenerator random) {
     return !ended && sleep(Duration.ofNanos(random.nextLong(2 * intervalNanos))) && !ended;
   }
 
-  /** Lets clients finish what they do and begin nothing more. */
+  /** Makes clients stop after their current operation. */
   void end() {
     endedNanos = System.nanoTime();
     ended = true;
@@ -35,7 +36,7 @@ final class Pace {
     return hasEndedFor(Duration.ZERO);
   }
 
-  /** Whether the end is at least so long ago, or the calling thread was interrupted. */
+  /** Whether the run ended at least {@code time} ago, or the calling thread was interrupted. */
   boolean hasEndedFor(Duration time) {
     return ended && System.nanoTime() - endedNanos >= time.toNanos()
         || Thread.currentThread().isInterrupted();

@@ -16,21 +16,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The network before one member's peer port: other members connect here, and what they send is
- * passed on unless the link is disturbed. A member is known by its own loopback address, from which
- * it connects. Members send in one direction per connection, so a link is one direction.
+ * A TCP relay in front of one member's peer port, for injecting network faults. Other members
+ * connect to it, and it forwards their bytes unless the link is faulty. A sender is identified by
+ * the loopback address from which it connects. Members send in one direction per connection, so a
+ * link is one direction.
  */
 final class PeerRelay implements AutoCloseable {
   private static final int BACKLOG = 64;
   private static final int BUFFER_BYTES = 64 * 1024;
   private static final int FIRST_ADDRESS = 11;
 
-  /** The last byte of their magic: Artery's connections, and the streams of messages. */
+  /** The last magic byte of Artery's connections, which distinguishes them from message streams. */
   private static final byte ARTERY = '1';
 
   private static final int MAGIC_BYTES = 4;
 
-  /** Behind the magic, two numbers, and the length of the first frame. */
+  /** Offset of a stream's lane: after the magic, two numbers, and the first frame's length. */
   private static final int LANE_AT = 24;
 
   private final ServerSocket listener;
@@ -39,7 +40,7 @@ final class PeerRelay implements AutoCloseable {
   private final Link[] links;
   private final List<Passage> passages = new ArrayList<>();
 
-  /** What happens to what a member sends to another. */
+  /** The state of the link from one member to another. */
   enum Link {
     OPEN,
     /** Bytes wait and arrive late; connections stay. */
@@ -47,23 +48,23 @@ final class PeerRelay implements AutoCloseable {
     /** Connections are closed and new ones refused. */
     CUT,
     /**
-     * Connections that exist stay and lead nowhere, for ever; new ones are open. So it is when a
-     * machine without power comes back at another address, or a router starts again.
+     * Existing connections stay open but drop all data for ever; new ones work. This happens when a
+     * machine loses power and returns at another address, or when a router restarts.
      */
     FORGOTTEN
   }
 
-  /** What a member's connections to another are for; without TLS their first bytes tell. */
+  /** The purpose of a peer connection. Without TLS, its first bytes identify it. */
   enum Stream {
     CONTROL,
     ORDINARY,
-    /** Artery's, of which members make no use while they have {@link #ENTRIES}. */
+    /** Artery's stream for large messages, which is unused while {@link #ENTRIES} is connected. */
     LARGE,
     HEARTBEATS,
     ENTRIES
   }
 
-  /** Two sockets whose bytes are passed on until it is forgotten. */
+  /** A relayed connection: two sockets whose bytes are forwarded until {@code forgotten} is set. */
   private record Passage(
       int from,
       Socket sender,
@@ -71,7 +72,9 @@ final class PeerRelay implements AutoCloseable {
       ByteBuffer first,
       AtomicReference<Stream> stream,
       AtomicBoolean forgotten) {
-    /** Called with all that comes from the sender, by one thread. */
+    /**
+     * Identifies the stream from its first bytes. One thread calls it with all the sender's data.
+     */
     void note(byte[] bytes, int count) {
       if (stream.get() == null) {
         first.put(bytes, 0, Math.min(count, first.remaining()));
@@ -112,12 +115,12 @@ final class PeerRelay implements AutoCloseable {
     return "127.0.0." + (FIRST_ADDRESS + member);
   }
 
-  /** What others take for the member's peer URL. */
+  /** Returns the relay's URL, which the member advertises as its peer URL. */
   URI url() {
     return URI.create(scheme + "://127.0.0.1:" + listener.getLocalPort());
   }
 
-  /** Sets what happens to all that {@code from} sends. */
+  /** Sets the state of the link from member {@code from}. */
   synchronized void set(int from, Link link) throws IOException {
     links[from] = link;
     for (Passage passage : List.copyOf(passages)) {
@@ -130,7 +133,7 @@ final class PeerRelay implements AutoCloseable {
     notifyAll();
   }
 
-  /** As {@link Link#FORGOTTEN}, for one of the connections; false if there is none. */
+  /** Applies {@link Link#FORGOTTEN} to one stream. Returns false if it has no live connection. */
   synchronized boolean forget(int from, Stream stream) {
     boolean found = false;
     for (Passage passage : passages) {
@@ -192,7 +195,7 @@ final class PeerRelay implements AutoCloseable {
     }
   }
 
-  /** Copies until an end, and ends both then. */
+  /** Copies bytes until either socket ends, then closes both. */
   private void pass(Socket source, Socket sink, Passage passage) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try (source;
@@ -233,7 +236,7 @@ final class PeerRelay implements AutoCloseable {
     }
   }
 
-  /** Requests to the peer port's HTTP come from elsewhere. */
+  /** Whether the sender is a member. HTTP requests to the peer port come from other addresses. */
   private boolean isMember(int from) {
     return from >= 0 && from < links.length;
   }

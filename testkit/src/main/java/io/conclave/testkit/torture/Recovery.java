@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 
-/** How long a healed cluster takes until each member writes and reads again. */
+/** Waits until every member of a healed cluster serves writes and reads, and records the time. */
 final class Recovery {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
   private static final int POLL_MILLIS = 20;
@@ -19,7 +19,7 @@ final class Recovery {
   private final List<Long> millis = new ArrayList<>();
 
   /**
-   * @param limit after which the cluster counts as wedged
+   * @param limit time after which the cluster counts as stuck
    */
   Recovery(TortureCluster cluster, Duration limit) {
     this.cluster = cluster;
@@ -27,9 +27,9 @@ final class Recovery {
   }
 
   /**
-   * Waits for all members.
+   * Waits for all members, and returns how long that took.
    *
-   * @throws TimeoutException when one does not come back in time, with what it said last
+   * @throws TimeoutException if one does not recover in time; the message has its last response
    */
   Duration await() throws TimeoutException, InterruptedException {
     long begun = System.nanoTime();
@@ -45,7 +45,7 @@ final class Recovery {
     return took;
   }
 
-  /** Median and worst of all, in milliseconds. */
+  /** Returns the median and worst recovery time as text. */
   String summary() {
     return millis.isEmpty() ? "none" : Torture.spread(millis);
   }

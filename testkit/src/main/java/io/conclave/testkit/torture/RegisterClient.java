@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * Works on the registers of one slot, at any member, one operation at a time: linearizable reads,
- * sets, deletes, and sets that compare the value or its index. Every value is written once, so that
- * its index names it as well as the value itself.
+ * A v2 client of the registers in one slot. It sends one request at a time to a random member:
+ * linearizable reads, sets, deletes, and sets that compare the value or its index. Every value is
+ * written once, so comparing the index is equivalent to comparing the value.
  */
 final class RegisterClient implements Runnable {
   private final Registers registers;

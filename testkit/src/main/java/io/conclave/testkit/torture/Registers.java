@@ -19,8 +19,9 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Keys that several clients read and write at once; each must behave as one register. A key gives
- * way to the next after {@link #OPERATIONS_EACH} operations, so that its history can be checked.
+ * A workload of keys that several clients read and write concurrently; each key must be a
+ * linearizable register. A slot moves to a new key after {@link #OPERATIONS_EACH} operations, so
+ * that each history stays short enough to check.
  */
 final class Registers implements Workload {
   private static final int OPERATIONS_EACH = 1_000;
@@ -29,7 +30,7 @@ final class Registers implements Workload {
   private static final int V3_SLOTS = 2;
   private static final int CLIENTS_PER_SLOT = 3;
 
-  /** Of both APIs together. */
+  /** Number of register clients of both APIs together. */
   static final int CLIENTS = CLIENTS_PER_SLOT * (V2_SLOTS + V3_SLOTS);
 
   private final String name;
@@ -121,7 +122,7 @@ final class Registers implements Workload {
     acknowledged.incrementAndGet();
   }
 
-  /** A value is written once, so all answers must agree about the index of that write. */
+  /** Checks that all responses report the same index for a value, which is written only once. */
   void sawIndex(String value, long index) {
     Long before = indexes.putIfAbsent(value, index);
     if (before != null && before != index) {

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Whose members a cluster is made of. */
+/** The server implementation that the members of a {@link TortureCluster} run. */
 enum Server {
   CONCLAVE {
     @Override
@@ -34,6 +34,6 @@ enum Server {
     }
   };
 
-  /** How to start one. */
+  /** Returns the command that starts the member with this number. */
   abstract LaunchCommand command(int member, List<String> jvmFlags) throws IOException;
 }

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Compares what was added to a directory with what it holds. */
+/** Compares the additions of {@link InOrderSets} with the final contents of their directory. */
 final class SetCheck {
   private SetCheck() {}
 
   /**
-   * @param stored the values by their keys, in the order of the keys
-   * @return what is wrong, empty if nothing is
+   * @param stored the values by key, in key order
+   * @return the violations; empty if there are none
    */
   static List<String> check(List<Addition> additions, Map<String, List<String>> stored) {
     List<String> wrong = new ArrayList<>();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** What all members do at this moment, for whoever has to find out why they do nothing. */
+/** Saves thread dumps of all members, for diagnosing a stuck cluster. */
 final class ThreadDumps {
   private static final int DUMP_SECONDS = 20;
 

@@ -15,7 +15,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The command {@code conclave-torture}: a local cluster under faults, and whether it kept its word.
+ * The command {@code conclave-torture}, which runs a local cluster under faults and checks its
+ * consistency guarantees.
  */
 @Command(
     name = "conclave-torture",
@@ -137,7 +138,7 @@ public final class Torture implements Callable<Integer> {
       description = "show this text")
   private boolean helpRequested;
 
-  /** What can be measured. */
+  /** The measurements that {@code --measure} can make instead of a torture run. */
   enum Measure {
     FAILOVER,
     STOP
@@ -151,7 +152,7 @@ public final class Torture implements Callable<Integer> {
     System.exit(command.execute(arguments));
   }
 
-  /** Tortures and prints; called by the command line library. */
+  /** Runs the test or measurement and prints the result; called by the command line library. */
   @Override
   public Integer call() throws IOException, InterruptedException {
     TorturePlan plan;
@@ -222,7 +223,7 @@ public final class Torture implements Callable<Integer> {
         "not acknowledged: " + rounds.stream().mapToInt(GracefulStop.Round::failed).sum());
   }
 
-  /** Median and worst of at least one. */
+  /** Formats the median and the maximum of a non-empty list. */
   static String spread(List<Long> millis) {
     List<Long> sorted = millis.stream().sorted().toList();
     return "median %d ms, worst %d ms".formatted(sorted.get(sorted.size() / 2), sorted.getLast());

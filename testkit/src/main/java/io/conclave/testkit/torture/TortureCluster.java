@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Real members of one cluster, numbered from 0, whose peer traffic goes through relays of this
- * process. For one thread.
+ * A cluster of real member processes, numbered from 0, whose peer traffic goes through {@link
+ * PeerRelay}s in this process. Not thread-safe.
  */
 final class TortureCluster implements AutoCloseable {
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(1);
@@ -52,7 +52,7 @@ final class TortureCluster implements AutoCloseable {
     Arrays.fill(clusterStates, "new");
   }
 
-  /** Makes members that are not started; all files lie below {@code home}. */
+  /** Creates the members without starting them. All files will be below {@code home}. */
   static TortureCluster prepare(Server server, TorturePlan plan, Path home)
       throws IOException, InterruptedException {
     int size = plan.members();
@@ -90,7 +90,7 @@ final class TortureCluster implements AutoCloseable {
     return members.get(member).pid();
   }
 
-  /** Starts it on what data it has. */
+  /** Starts a member on its existing data. */
   void start(int member) throws IOException {
     String all =
         IntStream.range(0, size())
@@ -110,7 +110,7 @@ final class TortureCluster implements AutoCloseable {
     running[member] = true;
   }
 
-  /** Starts all and waits until clients can use them. */
+  /** Starts all members and waits until they serve clients. */
   void form() throws IOException, TimeoutException, InterruptedException {
     for (int member = 0; member < size(); member++) {
       start(member);
@@ -125,7 +125,7 @@ final class TortureCluster implements AutoCloseable {
     members.get(member).kill();
   }
 
-  /** Ends it in order; its exit code. */
+  /** Stops a member gracefully and returns its exit code. */
   int terminate(int member) throws InterruptedException {
     running[member] = false;
     return members.get(member).terminate();
@@ -150,17 +150,19 @@ final class TortureCluster implements AutoCloseable {
     return changes.tryRemove(leaving.get(member), clientUrls().get(asked));
   }
 
-  /** How many snapshots of a leader it has installed, over all its starts. For any thread. */
+  /**
+   * Returns how many snapshots a member has installed from leaders, over all starts. Thread-safe.
+   */
   long snapshotsInstalled(int member) {
     return countLogLines(member, "installed a snapshot");
   }
 
-  /** Sets what happens to what one sends to another. */
+  /** Sets the state of the link from one member to another. */
   void link(int from, int to, Link link) throws IOException {
     relays.get(to).set(from, link);
   }
 
-  /** One of the connections that exist leads nowhere from now on; false if there is none. */
+  /** Makes one existing connection drop all data. Returns false if there is no such connection. */
   boolean forget(int from, int to, PeerRelay.Stream stream) {
     return relays.get(to).forget(from, stream);
   }
@@ -219,7 +221,7 @@ final class TortureCluster implements AutoCloseable {
     return members.get(member).log().lines().filter(line -> line.contains(part)).count();
   }
 
-  /** Complains when a member has ended that nobody ended. */
+  /** Throws if a member has exited unexpectedly. */
   void requireAlive() {
     for (int member = 0; member < size(); member++) {
       if (isRunning(member)) {
@@ -228,7 +230,7 @@ final class TortureCluster implements AutoCloseable {
     }
   }
 
-  /** A member that says it leads. */
+  /** Returns a member that reports itself as the leader, if there is one. */
   OptionalInt leader() {
     return IntStream.range(0, size())
         .filter(this::isRunning)

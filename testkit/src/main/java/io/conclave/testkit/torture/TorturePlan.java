@@ -5,17 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Everything one run does, within stated limits.
+ * The validated parameters of a torture run.
  *
- * @param members 3 to 9
- * @param length of the time in which faults happen; recovery and checks come on top
- * @param faults which ones; empty for none
+ * @param members number of members, 3 to 9
+ * @param length duration of the phase with faults; recovery and checks take extra time
+ * @param faults the kinds of fault to inject; empty for none
  * @param rate operations of all clients together, per second
- * @param seed decides what faults and clients choose; when things happen is not repeatable
- * @param faultsMin fewer count as a failure
- * @param acknowledgedMin the same for acknowledged operations
- * @param tls between members and towards clients, with certificates of all
- * @param jvmFlags of every member, besides its usual ones
+ * @param seed seed of the choices of faults and clients; the timing is not reproducible
+ * @param faultsMin minimum number of faults for the run to pass
+ * @param acknowledgedMin minimum number of acknowledged operations for the run to pass
+ * @param tls whether peer and client connections use mutual TLS
+ * @param jvmFlags additional JVM flags for every member
  */
 record TorturePlan(
     int members,

@@ -16,23 +16,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** One run: a cluster, clients that work on it, faults one after another, and the verdict. */
+/**
+ * One torture run: starts a cluster, runs the {@link Workload}s while injecting one fault after
+ * another, and collects the violations.
+ */
 final class TortureRun {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
-  /** So long a start may take on a machine that is busy with much else; a wedge takes for ever. */
+  /**
+   * Time limit for recovery. It allows for slow starts on a busy machine; a stuck cluster never
+   * recovers.
+   */
   private static final Duration RECOVERY_LIMIT = Duration.ofSeconds(120);
 
   private static final Duration AGREEMENT_LIMIT = Duration.ofSeconds(60);
   private static final int CLIENTS = Registers.CLIENTS + InOrderSets.CLIENTS + Watches.WRITERS;
   private static final int SECOND_FAULT_PERCENT = 30;
 
-  /** So often the next fault comes while members may still be catching up, or starting. */
+  /** Probability that the next fault does not wait until the members have recovered. */
   private static final int UNRECOVERED_PERCENT = 50;
 
   private static final int UNRECOVERED_WHILE_STARTING_PERCENT = 90;
 
-  /** So often such a fault may hit a member that is starting with another start. */
+  /**
+   * Probability that such an early fault may be of any kind, including one that restarts members.
+   */
   private static final int START_AGAIN_PERCENT = 15;
 
   private final TorturePlan plan;
@@ -42,8 +50,9 @@ final class TortureRun {
   private final FaultDeck faults;
 
   /**
-   * Happen besides another and while members are starting: a stop waits for the member's end, and
-   * members that are killed all the time never come back.
+   * The faults that end no process, for use beside another fault and while members start. The
+   * others do not suit: a stop waits for the member to exit, and members that are killed constantly
+   * never recover.
    */
   private final FaultDeck gentle;
 
@@ -52,12 +61,12 @@ final class TortureRun {
   private long begunNanos;
 
   /**
-   * What a run showed.
+   * The result of a run.
    *
-   * @param faults how many happened
-   * @param acknowledged how many operations clients know the outcome of
-   * @param violations empty if the cluster kept its word
-   * @param summary lines to print
+   * @param faults number of injected faults
+   * @param acknowledged number of operations whose outcome the clients know
+   * @param violations the violated guarantees; empty if the run passed
+   * @param summary report lines to print
    */
   record Outcome(int faults, long acknowledged, List<String> violations, List<String> summary) {}
 
@@ -75,7 +84,7 @@ final class TortureRun {
             plan.faults().stream().filter(fault -> !fault.endsProcesses()).toList(), random);
   }
 
-  /** Runs to the end; a violation is no exception. Histories are kept if there is one. */
+  /** Runs the test. Violations are returned, not thrown; if there are any, histories are saved. */
   Outcome run() throws IOException, InterruptedException {
     try (TortureCluster cluster = TortureCluster.prepare(Server.CONCLAVE, plan, home)) {
       cluster.form();
@@ -129,7 +138,7 @@ final class TortureRun {
     return outcome(injector, recovery, workloads);
   }
 
-  /** Lets faults happen until the time is over; false when the cluster did not survive one. */
+  /** Injects faults until the time is over. Returns false if the cluster did not recover. */
   private boolean disturb(TortureCluster cluster, FaultInjector injector, Recovery recovery)
       throws IOException, InterruptedException {
     try {
@@ -162,7 +171,7 @@ final class TortureRun {
     }
   }
 
-  /** Whether a member has to start again now. */
+  /** Injects the fault, if any, and lets it last a while. Returns whether a member must restart. */
   private boolean happen(Optional<Fault> fault, String before, FaultInjector injector)
       throws IOException, InterruptedException, TimeoutException {
     if (fault.isEmpty()) {
@@ -204,7 +213,7 @@ final class TortureRun {
     return workloads.stream().mapToLong(Workload::acknowledged).sum();
   }
 
-  /** A run that tried too little shows nothing. */
+  /** Records a violation if a count is below its minimum, since such a run proves nothing. */
   private void expect(long count, long countMin, String what) {
     if (count < countMin) {
       violations.add("only %d %s, wanted at least %d".formatted(count, what, countMin));

@@ -13,7 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 
-/** Whether all members hold the same keys once nobody writes any more. */
+/** Checks that all members hold the same keys after the writes have stopped. */
 final class TreeAgreement {
   private static final WireRequest EVERYTHING =
       WireRequest.get("/v2/keys/torture?quorum=true&recursive=true&sorted=true");
@@ -26,7 +26,7 @@ final class TreeAgreement {
   private final Duration limit;
 
   /**
-   * @param limit in which writes that nobody waits for any longer come to an end
+   * @param limit how long to wait for timed-out writes that are still in flight
    */
   TreeAgreement(List<URI> members, Duration limit) {
     this.members = List.copyOf(members);
@@ -34,10 +34,10 @@ final class TreeAgreement {
   }
 
   /**
-   * Waits until all answer the same.
+   * Waits until all members return the same keys.
    *
-   * @param home gets what each answered if they don't
-   * @return what is wrong
+   * @param home directory in which the responses are saved if they differ
+   * @return the violation, if they still differ after the time limit
    */
   Optional<String> check(Path home) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();

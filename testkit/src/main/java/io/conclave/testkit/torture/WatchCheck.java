@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Compares what watchers saw with each other and with what was acknowledged. */
+/** Compares the events that watchers received with each other and with the acknowledged writes. */
 final class WatchCheck {
   private WatchCheck() {}
 
   /**
-   * @param acknowledged events that clients were told of
-   * @return what is wrong, empty if nothing is
+   * @param acknowledged the events of the acknowledged writes
+   * @return the violations; empty if there are none
    */
   static List<String> check(List<KeyEvent> acknowledged, List<Run> runs) {
     List<String> wrong = new ArrayList<>();

@@ -11,16 +11,17 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Watches the directory at one member until that is silent for a while, and goes on at another with
- * the index where it is. When the history does not reach back so far it begins a new run.
+ * A v2 client that watches the directory of {@link Watches}. When its member is silent for a while,
+ * it resumes at its index on a random member. If the history no longer has that index, it begins a
+ * new {@link WatchLog.Run}.
  */
 final class WatchClient implements Runnable {
-  /** Somebody writes all the time, so this long a silence means that something is broken. */
+  /** Read timeout. Writers are always active, so a silence this long indicates a fault. */
   private static final Duration SILENCE = Duration.ofSeconds(1);
 
   private static final Duration RETRY = Duration.ofMillis(20);
 
-  /** Moves also without need, so that going on elsewhere is no rare thing. */
+  /** Most events before the client reconnects without need, so that resuming is tested often. */
   private static final int EVENTS_AT_ONE_MEMBER = 200;
 
   private final List<URI> members;
@@ -80,7 +81,7 @@ final class WatchClient implements Runnable {
             + (isStream ? "&stream=true" : ""));
   }
 
-  /** Notes an event; false when this was none. */
+  /** Records an event. Returns false if the body is not an event. */
   private boolean take(JsonNode body) {
     if (body.path("errorCode").asInt() == Answer.EVENT_INDEX_CLEARED) {
       log.beginRun(body.path("index").asLong() + 1);

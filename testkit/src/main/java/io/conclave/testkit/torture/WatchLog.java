@@ -21,9 +21,9 @@ final class WatchLog {
   private boolean ended;
 
   /**
-   * Events without a gap.
+   * A sequence of events that must have no gap.
    *
-   * @param from the first index that was asked for
+   * @param from the first index that was requested
    */
   record Run(long from, List<KeyEvent> events) {}
 

@@ -15,9 +15,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 
 /**
- * A directory that clients write to and others watch, each at one member after another: by long
- * polls or by a stream, always going on at the index where they are. All must see the same events
- * in the same order, with none missing and none twice.
+ * A v2 workload in which some clients write to a directory and others watch it, by long polls or by
+ * a stream, resuming at their index on changing members. All watchers must see the same events in
+ * the same order, with none missing and none twice.
  */
 final class Watches implements Workload {
   static final String DIRECTORY = "/torture/watched";
@@ -68,7 +68,7 @@ final class Watches implements Workload {
     return Optional.of(WatchLog.summary(logs));
   }
 
-  /** Ends the watchers once all have seen an event that is written now. */
+  /** Writes a last event, and stops the watchers once all have received it. */
   @Override
   public Optional<String> settle() throws IOException, InterruptedException {
     try (var connections = new MemberConnections(members, timeout)) {

@@ -6,26 +6,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One kind of work that clients do while faults happen, and what must be true of their answers in
- * the end.
+ * One kind of client activity during a {@link TortureRun}, with the final checks of its results.
  */
 interface Workload {
   String name();
 
-  /** The clients; each runs on a thread of its own until that is interrupted or the pace ends. */
+  /** Returns the clients. Each runs on its own thread until it is interrupted or the pace ends. */
   List<Runnable> clients();
 
   /**
-   * Lets clients come to an end that don't do so by themselves when the pace ends; called when all
-   * faults are healed.
+   * Stops the clients that do not stop by themselves when the pace ends. Called after all faults
+   * are healed.
    *
-   * @return what kept them from it
+   * @return the violation, if they could not finish properly
    */
   default Optional<String> settle() throws IOException, InterruptedException {
     return Optional.empty();
   }
 
-  /** How often clients learned that a thing was done. */
+  /** Returns the number of acknowledged operations. */
   long acknowledged();
 
   /** Further figures for the report. */
@@ -34,12 +33,12 @@ interface Workload {
   }
 
   /**
-   * Looks at everything after all faults are healed and all clients have ended.
+   * Checks the results, after all faults are healed and all clients have ended.
    *
-   * @return what was violated, empty if nothing was
+   * @return the violations; empty if there are none
    */
   List<String> violations() throws IOException;
 
-  /** Writes all that clients saw into files of this directory. */
+  /** Saves the clients' histories as files in {@code directory}. */
   void keep(Path directory) throws IOException;
 }

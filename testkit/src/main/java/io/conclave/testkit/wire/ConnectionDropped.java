@@ -2,7 +2,7 @@ package io.conclave.testkit.wire;
 
 import java.io.IOException;
 
-/** The server closed the connection instead of answering. */
+/** Thrown when the server closes the connection instead of responding. */
 public final class ConnectionDropped extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Waits until a v2 server is ready for clients: it has decided its cluster version, has a leader,
- * knows whether auth is on, and its X-Etcd-Index has stopped moving. Only reads.
+ * reports whether auth is on, and its X-Etcd-Index has stopped changing. Sends only reads.
  */
 public final class Readiness {
   private static final List<String> QUESTIONS =
@@ -29,8 +29,8 @@ public final class Readiness {
   /**
    * Waits for the server.
    *
-   * @param settle how long the index must stay as it is
-   * @param alive throws when there is no point in waiting on, because the server has ended
+   * @param settle how long the index must stay unchanged
+   * @param alive a check that throws if the server has ended, which aborts the wait
    * @return the X-Etcd-Index
    * @throws TimeoutException when the server is not ready in time
    */

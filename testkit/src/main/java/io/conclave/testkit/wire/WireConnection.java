@@ -23,10 +23,9 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /**
- * A blocking HTTP/1.1 connection that sends exactly what it is told and hides nothing of the
- * answer. A read that finds nothing within the time limit throws {@link
- * java.net.SocketTimeoutException} and may be repeated: nothing that came is lost. For one thread
- * at a time.
+ * A blocking HTTP/1.1 client connection for tests, which sends requests verbatim and exposes
+ * responses unaltered. A read that times out throws {@link java.net.SocketTimeoutException} and may
+ * be repeated without losing data. Not thread-safe.
  */
 public final class WireConnection implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -63,10 +62,10 @@ public final class WireConnection implements AutoCloseable {
   }
 
   /**
-   * The same for a client that takes little.
+   * Connects with a given receive buffer size, to simulate a slow reader.
    *
-   * @param receiveBytes how much of an answer the system keeps for it, as far as it heeds that; 0
-   *     for as much as it likes
+   * @param receiveBytes requested size of the socket's receive buffer, which the OS may adjust; 0
+   *     for the default
    */
   public static WireConnection open(URI base, Duration timeout, int receiveBytes)
       throws IOException {
@@ -88,7 +87,7 @@ public final class WireConnection implements AutoCloseable {
     }
   }
 
-  /** With what the JVM trusts and shows by default. */
+  /** Wraps the socket in TLS for an https URL, using the JVM's default context. */
   private static Socket secured(Socket socket, URI base) throws IOException {
     if (!"https".equals(base.getScheme())) {
       return socket;
@@ -102,7 +101,7 @@ public final class WireConnection implements AutoCloseable {
     }
   }
 
-  /** Sends one request on a connection of its own and reads the whole answer. */
+  /** Sends one request on a new connection and reads the whole response. */
   public static WireResponse exchange(URI base, WireRequest request, Duration timeout)
       throws IOException {
     try (WireConnection connection = open(base, timeout)) {
@@ -110,7 +109,7 @@ public final class WireConnection implements AutoCloseable {
     }
   }
 
-  /** Sends one request and reads the whole answer; the connection stays open. */
+  /** Sends one request and reads the whole response; the connection stays open. */
   public WireResponse exchange(WireRequest request) throws IOException {
     send(request);
     WireHead head = readHead();
@@ -118,7 +117,7 @@ public final class WireConnection implements AutoCloseable {
     return new WireResponse(head, empty ? Bytes.EMPTY : readBody());
   }
 
-  /** How long a read waits for the next byte from now on. */
+  /** Sets how long later reads wait for the next byte. */
   public void limit(Duration timeout) throws IOException {
     socket.setSoTimeout(Math.toIntExact(Math.max(1, timeout.toMillis())));
   }
@@ -138,10 +137,10 @@ public final class WireConnection implements AutoCloseable {
   }
 
   /**
-   * Sends as much as the server takes within that time, which may be nothing: one that waits for
-   * its answers to be read takes no more.
+   * Sends as many bytes as the server accepts within {@code patience}. That may be none: a server
+   * stops reading while its responses are unread.
    *
-   * @return how many bytes that were
+   * @return the number of bytes sent
    */
   public int offer(Bytes bytes, Duration patience) throws IOException, InterruptedException {
     SocketChannel channel = socket.getChannel();
@@ -163,17 +162,17 @@ public final class WireConnection implements AutoCloseable {
     return left.position();
   }
 
-  /** Whether a read would find something at once. */
+  /** Whether response bytes can be read without blocking. */
   public boolean hasAnswer() throws IOException {
     return start < end || socket.getInputStream().available() > 0;
   }
 
-  /** Tells the server that nothing more will be sent; answers can still be read. */
+  /** Half-closes the connection; responses can still be read. */
   public void endOutput() throws IOException {
     socket.shutdownOutput();
   }
 
-  /** Closes without a farewell: the server's next write or read fails. */
+  /** Closes the connection with a TCP reset, so the server's next write or read fails. */
   public void reset() throws IOException {
     socket.setOption(StandardSocketOptions.SO_LINGER, 0);
     close();
@@ -205,7 +204,7 @@ public final class WireConnection implements AutoCloseable {
     }
   }
 
-  /** The next piece of the body, as soon as there is one; nothing at the end of the body. */
+  /** Returns the next piece of the body as soon as it arrives, or empty at the end of the body. */
   public Optional<Bytes> readSome() throws IOException {
     return switch (framing) {
       case NONE -> Optional.empty();
@@ -226,7 +225,7 @@ public final class WireConnection implements AutoCloseable {
     };
   }
 
-  /** What is left of the body, to its end. */
+  /** Reads the rest of the body. */
   public Bytes readBody() throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     for (Optional<Bytes> piece = readSome(); piece.isPresent(); piece = readSome()) {
@@ -281,7 +280,7 @@ public final class WireConnection implements AutoCloseable {
     return Optional.of(piece);
   }
 
-  /** What is there of the {@code left} bytes, at least one of them. */
+  /** Reads the available part of the {@code left} remaining bytes, waiting for at least one. */
   private Bytes piece() throws IOException {
     if (start == end && !fill()) {
       throw new ProtocolException("connection closed in the body");
@@ -315,7 +314,7 @@ public final class WireConnection implements AutoCloseable {
     }
   }
 
-  /** Reads once; false at the end of the connection. */
+  /** Reads from the socket once. Returns false at the end of the stream. */
   private boolean fill() throws IOException {
     if (start > 0) {
       System.arraycopy(buffer, start, buffer, 0, end - start);

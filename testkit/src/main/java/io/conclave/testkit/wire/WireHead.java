@@ -9,7 +9,7 @@ public record WireHead(int status, List<WireHeader> headers) {
     headers = List.copyOf(headers);
   }
 
-  /** The first field of that name, letters in either case. */
+  /** Returns the value of the first header with that name, ignoring case. */
   public Optional<String> header(String name) {
     return headers.stream()
         .filter(header -> header.name().equalsIgnoreCase(name))

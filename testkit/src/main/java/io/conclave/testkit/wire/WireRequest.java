@@ -33,7 +33,7 @@ public record WireRequest(
         Optional.of(Bytes.utf8(form)));
   }
 
-  /** The bytes to send to a server of that name. */
+  /** Encodes the request, with {@code authority} as the default Host header. */
   Bytes render(String authority) {
     StringBuilder head = new StringBuilder();
     head.append(method).append(' ').append(target).append(" HTTP/1.1\r\n");

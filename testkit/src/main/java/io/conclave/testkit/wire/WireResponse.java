@@ -2,5 +2,5 @@ package io.conclave.testkit.wire;
 
 import io.conclave.raft.core.Bytes;
 
-/** A whole response; the body is free of its transfer encoding. */
+/** A complete response, with the transfer encoding of its body removed. */
 public record WireResponse(WireHead head, Bytes body) {}
