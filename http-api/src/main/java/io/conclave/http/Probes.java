@@ -26,7 +26,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * {@code /readyz} for load balancers, which also fails when the disk is full.
  */
 public final class Probes implements RequestHandler {
-  public static final String LIVE = "/livez";
+  public static final String LIVE = HttpServer.LIVENESS_PATH;
   private static final String READY = "/readyz";
   private static final String HEALTH = "/health";
 

@@ -180,6 +180,12 @@ final class Directory extends Node {
     return entry == null ? null : node(entry);
   }
 
+  /** Returns the file of a v3 key below this root, or null if the key does not exist. */
+  FileNode keyOrNull(Bytes key) {
+    Node node = descendantOrNull(FlatKey.names(key));
+    return node == null ? null : node.fileOrNull();
+  }
+
   boolean hasChildren() {
     return !children.isEmpty();
   }

@@ -1,5 +1,6 @@
 package io.conclave.keyspace.tree;
 
+import io.conclave.keyspace.tree.KeyResult.KeyValue;
 import io.conclave.raft.core.Bytes;
 import java.util.Arrays;
 
@@ -25,14 +26,11 @@ import java.util.Arrays;
  *
  * <p>Numbers are varints: seven bits a byte, lowest first.
  *
- * <p>A value of {@link #SHARED_BYTES_MIN} bytes or more is kept outside the array and never copied.
- * It is shared by the command that wrote it, this node, the node's successor after a refresh,
- * events and errors, thousands of which may be in flight at once.
+ * <p>A value of {@link HeapBytes#SHARED_VALUE_BYTES_MIN} bytes or more is kept outside the array
+ * and never copied. It is shared by the command that wrote it, this node, the node's successor
+ * after a refresh, events and errors, thousands of which may be in flight at once.
  */
 final class FileNode extends Node {
-  /** Value size from which two extra objects cost less than a copy for each event. */
-  static final int SHARED_BYTES_MIN = 1 << 10;
-
   private static final int NUMBER_BYTES_MAX = 10;
   private static final int OTHER_CREATED = 1;
   private static final int OTHER_MODIFIED = 2;
@@ -89,7 +87,7 @@ final class FileNode extends Node {
       at = otherCreated ? writeNumber(head, at, modifiedIndex - revisions.created()) : at;
       at = otherModified ? writeNumber(head, at, modifiedIndex - revisions.modified()) : at;
     }
-    if (value.length() >= SHARED_BYTES_MIN) {
+    if (value.length() >= HeapBytes.SHARED_VALUE_BYTES_MIN) {
       return new FileNode(Arrays.copyOf(head, at), value);
     }
     byte[] packed = Arrays.copyOf(head, at + value.length());
@@ -146,6 +144,20 @@ final class FileNode extends Node {
     return sharedOrNull != null
         ? sharedOrNull
         : Bytes.adopt(Arrays.copyOfRange(packed, valueOffset(), packed.length));
+  }
+
+  /** Returns this file as v3 shows it under {@code key}. */
+  KeyValue toKeyValue(Bytes key) {
+    return toKeyValue(key, true);
+  }
+
+  KeyValue toKeyValue(Bytes key, boolean withValue) {
+    return new KeyValue(key, withValue ? value() : Bytes.EMPTY, revisions(), lease());
+  }
+
+  /** Whether this file passes the revision filters of a range. */
+  boolean matches(KeyOperation.Range range) {
+    return !range.isFiltered() || range.matches(revisions());
   }
 
   int valueLength() {

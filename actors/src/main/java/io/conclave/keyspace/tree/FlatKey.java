@@ -55,11 +55,6 @@ final class FlatKey {
     return key.slice(from, key.length()).unsafeArray();
   }
 
-  static FileNode fileOrNull(Directory root, Bytes key) {
-    Node node = root.descendantOrNull(names(key));
-    return node == null ? null : node.fileOrNull();
-  }
-
   /** Returns the v2 path of a key, or null if v2 cannot address the key. */
   static KeyPath pathOrNull(Bytes key) {
     if (key.at(0) != SLASH) {

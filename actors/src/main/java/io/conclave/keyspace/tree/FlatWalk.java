@@ -39,7 +39,7 @@ final class FlatWalk {
   FlatWalk(Directory root, KeyRange keys) {
     if (keys.isOneKey()) {
       name = keys.key().unsafeArray();
-      oneOrNull = FlatKey.fileOrNull(root, keys.key());
+      oneOrNull = root.keyOrNull(keys.key());
       return;
     }
     byte[] from = keys.key().unsafeArray();

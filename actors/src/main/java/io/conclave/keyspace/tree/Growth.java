@@ -66,7 +66,7 @@ final class Growth {
 
   private long ofPut(KeyOperation.Put put) {
     Bytes key = put.key();
-    FileNode replaced = FlatKey.fileOrNull(root, key);
+    FileNode replaced = root.keyOrNull(key);
     Bytes value = put.keepsValue() && replaced != null ? replaced.value() : put.value();
     TreeEdit tree = new TreeEdit(root);
     tree.putKey(key, file(FlatKey.name(key), value, Deadline.NEVER, put.lease(), replaced), 0);

@@ -8,6 +8,12 @@ import io.conclave.raft.core.HeapArray;
  * objects are not covered.
  */
 final class HeapBytes {
+  /**
+   * A value of this size or more is stored beside its file and shared instead of copied. Here two
+   * more objects cost less than a copy for each event.
+   */
+  static final int SHARED_VALUE_BYTES_MIN = 1 << 10;
+
   /** An entry's share of the arrays that an {@link OrderedMap} is made of. */
   private static final int PLACE_BYTES = 12;
 
@@ -42,7 +48,9 @@ final class HeapBytes {
 
   /** Returns the size that a value adds to its file. A shared value is counted in full. */
   static long ofValue(int length) {
-    return length < FileNode.SHARED_BYTES_MIN ? length : SHARED_BYTES + HeapArray.bytesOf(length);
+    return length < HeapBytes.SHARED_VALUE_BYTES_MIN
+        ? length
+        : SHARED_BYTES + HeapArray.bytesOf(length);
   }
 
   /** Returns the size of a directory without its children. */
@@ -55,13 +63,13 @@ final class HeapBytes {
     return HeapArray.bytesOf(length) + PLACE_BYTES;
   }
 
-  /** Returns the size of a node's view in a listing, including its list slots. */
-  static long ofListed(Node node) {
-    int copied =
-        node instanceof FileNode file && file.valueLength() < FileNode.SHARED_BYTES_MIN
-            ? file.valueLength()
-            : 0;
-    return VIEW_BYTES + node.nameLength() + copied;
+  /**
+   * Returns the size of a node's view in a listing, including its slot there.
+   *
+   * @param valueLength 0 for a directory
+   */
+  static long ofListed(int nameLength, int valueLength) {
+    return VIEW_BYTES + nameLength + (valueLength < SHARED_VALUE_BYTES_MIN ? valueLength : 0);
   }
 
   /** Returns the size of a node's entry in the {@link ExpiryIndex} of its directory. */

@@ -13,12 +13,4 @@ import java.util.Optional;
  *     not requested
  */
 public record KeyChange(
-    Bytes key, long revision, Optional<KeyValue> now, Optional<KeyValue> previous) {
-  static KeyChange of(long revision, Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
-    return new KeyChange(key, revision, told(key, afterOrNull), told(key, beforeOrNull));
-  }
-
-  private static Optional<KeyValue> told(Bytes key, FileNode fileOrNull) {
-    return Optional.ofNullable(fileOrNull).map(file -> KeyValue.of(key, file));
-  }
-}
+    Bytes key, long revision, Optional<KeyValue> now, Optional<KeyValue> previous) {}

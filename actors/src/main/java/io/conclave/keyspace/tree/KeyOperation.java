@@ -91,10 +91,8 @@ public sealed interface KeyOperation {
     }
 
     /** Whether the revisions of a key are within the bounds. */
-    boolean matches(FileNode file) {
-      return !isFiltered()
-          || modified.allow(file.revisions().modified())
-              && created.allow(file.revisions().created());
+    boolean matches(Revisions revisions) {
+      return modified.allow(revisions.modified()) && created.allow(revisions.created());
     }
   }
 

@@ -17,15 +17,6 @@ public sealed interface KeyResult {
    * @param lease the id of the key's lease, or 0 for none
    */
   record KeyValue(Bytes key, Bytes value, Revisions revisions, long lease) {
-    static KeyValue of(Bytes key, FileNode file) {
-      return of(key, file, true);
-    }
-
-    static KeyValue of(Bytes key, FileNode file, boolean withValue) {
-      Bytes value = withValue ? file.value() : Bytes.EMPTY;
-      return new KeyValue(key, value, file.revisions(), file.lease());
-    }
-
     private long bytes() {
       return HistoryLimits.EVENT_BYTES + key.length() + (long) value.length();
     }
@@ -38,7 +29,7 @@ public sealed interface KeyResult {
     static long copiedBytes(int keyLength, int valueLength) {
       return HistoryLimits.EVENT_BYTES
           + keyLength
-          + (valueLength < FileNode.SHARED_BYTES_MIN ? valueLength : 0L);
+          + (valueLength < HeapBytes.SHARED_VALUE_BYTES_MIN ? valueLength : 0L);
     }
   }
 

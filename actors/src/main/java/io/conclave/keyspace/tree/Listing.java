@@ -57,7 +57,8 @@ final class Listing {
       }
       Node child = open.element().next();
       if (child.isListed(hidden)) {
-        bytes += HeapBytes.ofListed(child);
+        int valueLength = child instanceof FileNode file ? file.valueLength() : 0;
+        bytes += HeapBytes.ofListed(child.nameLength(), valueLength);
         if (recursive && child instanceof Directory below) {
           open.push(below.children());
         }

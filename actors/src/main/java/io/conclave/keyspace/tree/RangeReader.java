@@ -49,17 +49,17 @@ final class RangeReader {
   }
 
   private static Found readOne(Directory root, Range range) {
-    FileNode file = FlatKey.fileOrNull(root, range.keys().key());
-    return file == null || range.countOnly() || !range.matches(file)
+    FileNode file = root.keyOrNull(range.keys().key());
+    return file == null || range.countOnly() || !file.matches(range)
         ? new Found(List.of(), false, file == null ? 0 : 1)
-        : new Found(List.of(KeyValue.of(range.keys().key(), file, !range.keysOnly())), false, 1);
+        : new Found(List.of(file.toKeyValue(range.keys().key(), !range.keysOnly())), false, 1);
   }
 
   private static long countMatches(Directory root, Range range, long matchesMax) {
     FlatWalk walk = new FlatWalk(root, range.keys());
     long matches = 0;
     while (matches < matchesMax && walk.next()) {
-      matches += range.matches(walk.file()) ? 1 : 0;
+      matches += walk.file().matches(range) ? 1 : 0;
     }
     return matches;
   }
@@ -81,9 +81,9 @@ final class RangeReader {
       @Override
       public KeyValue next() {
         while (remaining > 0 && walk.next()) {
-          if (range.matches(walk.file())) {
+          if (walk.file().matches(range)) {
             remaining--;
-            return KeyValue.of(walk.key(), walk.file(), !range.keysOnly());
+            return walk.file().toKeyValue(walk.key(), !range.keysOnly());
           }
         }
         throw new NoSuchElementException();

@@ -90,7 +90,7 @@ public final class ResultSize {
 
   private static long copiedBytesMax(KeyRange keys) {
     return keys.isOneKey()
-        ? KeyValue.copiedBytes(keys.key().length(), FileNode.SHARED_BYTES_MIN - 1)
+        ? KeyValue.copiedBytes(keys.key().length(), HeapBytes.SHARED_VALUE_BYTES_MIN - 1)
         : Transaction.COPIED_BYTES_MAX;
   }
 }

@@ -141,7 +141,7 @@ public final class RevisionChanges {
             case Changed one -> {
               if ((one.after == null ? deletes : puts) && keys.contains(one.key)) {
                 FileNode before = previous ? one.beforeOrNull() : null;
-                return KeyChange.of(revision, one.key, one.afterOrNull(), before);
+                return change(one.key, one.afterOrNull(), before);
               }
             }
             case Removed(Directory root) ->
@@ -149,7 +149,7 @@ public final class RevisionChanges {
           }
         }
         FileNode before = previous ? removedOrNull.file() : null;
-        return KeyChange.of(revision, removedOrNull.key(), null, before);
+        return change(removedOrNull.key(), null, before);
       }
 
       @Override
@@ -164,6 +164,14 @@ public final class RevisionChanges {
         return next;
       }
     };
+  }
+
+  private KeyChange change(Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
+    return new KeyChange(
+        key,
+        revision,
+        Optional.ofNullable(afterOrNull).map(file -> file.toKeyValue(key)),
+        Optional.ofNullable(beforeOrNull).map(file -> file.toKeyValue(key)));
   }
 
   /** Returns the number of elements of {@link #iterator} without visiting the deleted keys. */

@@ -89,7 +89,7 @@ final class SortedKeys implements Iterator<KeyValue> {
     lastOrNull = portion.next();
     remaining--;
     FileNode file = lastOrNull.file();
-    return KeyValue.of(Location.key(lastOrNull.locationOrNull, file), file, !range.keysOnly());
+    return file.toKeyValue(Location.key(lastOrNull.locationOrNull, file), !range.keysOnly());
   }
 
   private List<Candidate> nextPortion() {
@@ -100,7 +100,7 @@ final class SortedKeys implements Iterator<KeyValue> {
       FileNode file = walk.file();
       Candidate next =
           new Candidate(rank(file, position), position, walk.locationOrNull(), file.entry());
-      if (range.matches(file)
+      if (file.matches(range)
           && (lastOrNull == null || order.compare(next, lastOrNull) > 0)
           && (worstOrNull == null || order.compare(next, worstOrNull) < 0)) {
         best.add(next);

@@ -7,7 +7,6 @@ import io.conclave.keyspace.tree.KeyOperation.Range;
 import io.conclave.keyspace.tree.KeyOperation.Relation;
 import io.conclave.keyspace.tree.KeyOperation.Target;
 import io.conclave.keyspace.tree.KeyOperation.Txn;
-import io.conclave.keyspace.tree.KeyResult.KeyValue;
 import io.conclave.keyspace.tree.Outcome.Unfit;
 import io.conclave.raft.core.Bytes;
 import java.util.ArrayDeque;
@@ -80,7 +79,7 @@ final class Transaction {
       case DeleteRange delete -> lookAt(delete.keys());
       case Put put -> {
         boolean mustExist = put.keepsValue() || put.keepsLease();
-        if (mustExist && FlatKey.fileOrNull(writes.root(), put.key()) == null) {
+        if (mustExist && writes.root().keyOrNull(put.key()) == null) {
           return Optional.of(Unfit.KEY_NOT_FOUND);
         }
         Lease lease = put.lease() == 0 ? null : writes.leases().findOrNull(put.lease());
@@ -178,13 +177,13 @@ final class Transaction {
   }
 
   private KeyResult put(Put put) {
-    FileNode before = FlatKey.fileOrNull(writes.root(), put.key());
+    FileNode before = writes.root().keyOrNull(put.key());
     Bytes value = put.keepsValue() && before != null ? before.value() : put.value();
     long lease = put.keepsLease() && before != null ? before.lease() : put.lease();
     writes.put(put.key(), value, lease, revision);
     return new KeyResult.Written(
         put.previous() && before != null
-            ? Optional.of(KeyValue.of(put.key(), before))
+            ? Optional.of(before.toKeyValue(put.key()))
             : Optional.empty());
   }
 

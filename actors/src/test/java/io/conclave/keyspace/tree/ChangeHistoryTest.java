@@ -111,7 +111,7 @@ final class ChangeHistoryTest {
     puts("/d/a", "1");
     apply(new Command.Compact(tree.index()));
     apply(new Command.Delete(KeyPath.of("/d"), true, true));
-    puts("b", "x".repeat(FileNode.SHARED_BYTES_MIN));
+    puts("b", "x".repeat(HeapBytes.SHARED_VALUE_BYTES_MIN));
     KeySpace restored = restored();
     assertEquals(tree.changes(), restored.changes());
     assertEquals(tree.changes().bytes(), restored.changes().bytes());

@@ -8,7 +8,6 @@ import io.conclave.http.JsonBytes;
 import io.conclave.http.MemberGateways;
 import io.conclave.http.MemberUrl;
 import io.conclave.http.Responses;
-import io.conclave.http.routes.ClientRoutes.Peers;
 import io.conclave.keyspace.tree.ClusterMember;
 import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.keyspace.tree.KeySpace;
@@ -34,7 +33,7 @@ import org.apache.pekko.util.ByteString;
  * Serves {@code GET /v2/stats/cluster}: the {@link Diagnosis} of the cluster and its members, as
  * this member sees them. It fetches the metrics of the reachable members at most once a second.
  */
-final class DiagnosisRoute {
+public final class DiagnosisRoute {
   private static final long VALID_NANOS = Duration.ofSeconds(1).toNanos();
   private static final Executor ASKING = task -> Thread.ofVirtual().start(task);
 
@@ -170,5 +169,14 @@ final class DiagnosisRoute {
       json.raw(comma).string(text);
       comma = ",";
     }
+  }
+
+  /** Creates clients for the peer URLs of other members, using this member's certificate. */
+  @FunctionalInterface
+  public interface Peers {
+    /**
+     * @throws IOException if this member has no usable certificate
+     */
+    ClusterClient at(MemberUrl url) throws IOException;
   }
 }
