@@ -19,7 +19,7 @@ public final class AccessRule {
       List.of(Bytes.utf8("/v2/keys"), Bytes.utf8("/v1/keys"), Bytes.utf8("/v1/get"), V1_WATCH);
 
   /** The user whose roles apply to a request without credentials. */
-  private static final User ANYBODY = withRole(Role.GUEST);
+  private static final User GUEST_USER = withRole(Role.GUEST);
 
   private static final User OWNER = withRole(Role.ROOT);
 
@@ -44,7 +44,7 @@ public final class AccessRule {
     }
 
     /** A caller with invalid credentials. It does not even get a guest's permissions. */
-    record Stranger() implements Caller {}
+    record InvalidCredentials() implements Caller {}
 
     /**
      * A caller of a member that was configured to skip authentication. It has the role {@code
@@ -61,7 +61,7 @@ public final class AccessRule {
   }
 
   /** Returns false if the request is open to all, so that its credentials need not be checked. */
-  public static boolean asks(AuthState auth, String method, Bytes path) {
+  public static boolean requiresAuth(AuthState auth, String method, Bytes path) {
     return auth.isEnabled() && need(method, path) != Need.NOTHING;
   }
 
@@ -106,7 +106,7 @@ public final class AccessRule {
         : allows(
             auth,
             caller,
-            roles -> keys.isIn(roles.stream().flatMap(role -> role.scopes(write)).toList()));
+            roles -> keys.isCoveredBy(roles.stream().flatMap(role -> role.scopes(write)).toList()));
   }
 
   /**
@@ -140,10 +140,10 @@ public final class AccessRule {
    */
   private static Optional<User> user(AuthState auth, Caller caller) {
     return switch (caller) {
-      case Caller.Guest() -> Optional.of(ANYBODY);
+      case Caller.Guest() -> Optional.of(GUEST_USER);
       case Caller.Known(Bytes name, Bytes hash) ->
           auth.user(name).filter(user -> endsWith(user.passwordHash(), hash));
-      case Caller.Stranger() -> Optional.empty();
+      case Caller.InvalidCredentials() -> Optional.empty();
       case Caller.Owner() -> Optional.of(OWNER);
     };
   }

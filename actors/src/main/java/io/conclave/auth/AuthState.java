@@ -187,7 +187,7 @@ public record AuthState(
       return refused(400, "Role JSON contains both permissions and grant/revoke");
     }
     if (put.name().equals(Role.ROOT)) {
-      return rootRoleStays();
+      return rejectRootRoleChange();
     }
     String name = put.name().utf8();
     Role before = rolesByName.get(put.name());
@@ -206,7 +206,8 @@ public record AuthState(
     TreeSet<Bytes> read = before.permissions().read().sorted();
     TreeSet<Bytes> write = before.permissions().write().sorted();
     Optional<String> twice =
-        firstTwice(grant.read(), read, "read").or(() -> firstTwice(grant.write(), write, "write"));
+        firstDuplicate(grant.read(), read, "read")
+            .or(() -> firstDuplicate(grant.write(), write, "write"));
     if (twice.isPresent()) {
       return refused(409, twice.get());
     }
@@ -218,7 +219,7 @@ public record AuthState(
         : changed(Step.UPDATED, with(after), new Result.RolePut(after, false));
   }
 
-  private static Optional<String> firstTwice(Names granted, TreeSet<Bytes> into, String kind) {
+  private static Optional<String> firstDuplicate(Names granted, TreeSet<Bytes> into, String kind) {
     return granted.list().stream()
         .filter(pattern -> !into.add(pattern))
         .findFirst()
@@ -231,7 +232,7 @@ public record AuthState(
 
   private Applied deleteRole(Bytes name) {
     if (name.equals(Role.ROOT)) {
-      return rootRoleStays();
+      return rejectRootRoleChange();
     }
     return rolesByName.containsKey(name)
         ? changed(Step.DELETED, withRoles(roles -> roles.remove(name)), new Result.Done())
@@ -240,7 +241,7 @@ public record AuthState(
 
   private Applied permit(AuthChange.Permit permit) {
     if (permit.role().equals(Role.ROOT)) {
-      return rootRoleStays();
+      return rejectRootRoleChange();
     }
     String name = permit.role().utf8();
     Role before = rolesByName.get(permit.role());
@@ -263,7 +264,7 @@ public record AuthState(
     return changed(Step.UPDATED, with(after), new Result.RolePut(after, false));
   }
 
-  private Applied rootRoleStays() {
+  private Applied rejectRootRoleChange() {
     return refused(403, "auth: Cannot modify role root: is root role.");
   }
 

@@ -112,8 +112,8 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
       return false;
     }
     if (Scope.isRange(pattern)) {
-      Scope asked = recursive ? Scope.below(key) : Scope.only(key);
-      return asked.isIn(List.of(Scope.of(pattern)));
+      Scope requested = recursive ? Scope.below(key) : Scope.only(key);
+      return requested.isCoveredBy(List.of(Scope.of(pattern)));
     }
     return pattern.at(last) == '*'
         ? key.startsWith(pattern.slice(0, last))

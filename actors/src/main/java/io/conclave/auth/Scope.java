@@ -36,12 +36,12 @@ public record Scope(Bytes key, Bytes end) {
       return new Scope(pattern, Bytes.EMPTY);
     }
     Bytes prefix = pattern.slice(0, pattern.length() - 1);
-    return new Scope(prefix.isEmpty() ? NUL : prefix, behind(prefix));
+    return new Scope(prefix.isEmpty() ? NUL : prefix, prefixEnd(prefix));
   }
 
   /** Returns the range of all keys with the prefix {@code key}, including that key. */
   static Scope below(Bytes key) {
-    return new Scope(key, behind(key));
+    return new Scope(key, prefixEnd(key));
   }
 
   /** Returns the range that contains only {@code key}. */
@@ -56,7 +56,7 @@ public record Scope(Bytes key, Bytes end) {
         return key;
       }
       Bytes prefix = key.equals(NUL) ? Bytes.EMPTY : key;
-      if (end.equals(behind(prefix))) {
+      if (end.equals(prefixEnd(prefix))) {
         return prefix.concat(STAR);
       }
     }
@@ -70,7 +70,7 @@ public record Scope(Bytes key, Bytes end) {
   }
 
   /** Returns the first key after all keys with this prefix, or NUL if there is none. */
-  private static Bytes behind(Bytes prefix) {
+  private static Bytes prefixEnd(Bytes prefix) {
     for (int last = prefix.length() - 1; last >= 0; last--) {
       int next = Byte.toUnsignedInt(prefix.at(last)) + 1;
       if (next < 256) {
@@ -88,7 +88,7 @@ public record Scope(Bytes key, Bytes end) {
    * Returns whether the union of {@code allowed} covers this whole range. Adjacent ranges combine,
    * as in etcd 3.4.
    */
-  boolean isIn(List<Scope> allowed) {
+  boolean isCoveredBy(List<Scope> allowed) {
     List<Scope> inOrder = new ArrayList<>(allowed);
     inOrder.sort(Comparator.comparing(Scope::key));
     Bytes next = key; // all keys of the range before this one are covered

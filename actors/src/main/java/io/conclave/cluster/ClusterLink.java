@@ -50,7 +50,7 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
     TICK
   }
 
-  private record Happened(ClusterDomainEvent event) implements Command {}
+  private record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
   /**
    * @param raft the published state of the local Raft member
@@ -63,9 +63,10 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
     super(context);
     this.setup = setup;
     this.cluster = Cluster.get(context.getSystem());
-    ActorRef<MemberEvent> members = context.messageAdapter(MemberEvent.class, Happened::new);
+    ActorRef<MemberEvent> members =
+        context.messageAdapter(MemberEvent.class, ClusterEventReceived::new);
     ActorRef<ReachabilityEvent> reachability =
-        context.messageAdapter(ReachabilityEvent.class, Happened::new);
+        context.messageAdapter(ReachabilityEvent.class, ClusterEventReceived::new);
     cluster.subscriptions().tell(Subscribe.create(members, MemberEvent.class));
     cluster.subscriptions().tell(Subscribe.create(reachability, ReachabilityEvent.class));
     timers.startTimerWithFixedDelay(Clock.TICK, Duration.ZERO, INTERVAL);
@@ -88,7 +89,7 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
       case Clock.TICK -> join();
-      case Happened(ClusterDomainEvent event) -> onHappened(event);
+      case ClusterEventReceived(ClusterDomainEvent event) -> onClusterEvent(event);
     }
     return this;
   }
@@ -105,23 +106,23 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
     }
   }
 
-  private void onHappened(ClusterDomainEvent event) {
+  private void onClusterEvent(ClusterDomainEvent event) {
     if (event instanceof UnreachableMember silent) {
-      tell(silent.member(), "Pekko Cluster reaches a member no more");
+      logEvent(silent.member(), "Pekko Cluster reaches a member no more");
       id(silent.member()).ifPresent(setup.unreachable());
     } else if (event instanceof ReachabilityEvent back) {
-      tell(back.member(), "Pekko Cluster reaches a member again");
+      logEvent(back.member(), "Pekko Cluster reaches a member again");
     } else if (event instanceof MemberEvent change) {
-      tell(change.member(), "Pekko Cluster changed");
+      logEvent(change.member(), "Pekko Cluster changed");
     }
   }
 
   /** Logs at debug level only, because Raft already reports unreachable peers to the operator. */
-  private void tell(Member peer, String text) {
+  private void logEvent(Member peer, String text) {
     LOG.atDebug()
         .addKeyValue("member", setup.raft().view().get().self())
         .addKeyValue("peer", id(peer).map(MemberId::toString).orElse("unknown"))
-        .addKeyValue("address", PeerAddress.shown(peer.address().hostPort()))
+        .addKeyValue("address", PeerAddress.forDisplay(peer.address().hostPort()))
         .addKeyValue("status", peer.status())
         .log(text);
   }

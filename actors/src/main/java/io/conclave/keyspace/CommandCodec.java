@@ -57,7 +57,7 @@ public final class CommandCodec {
   private static final int SET_CLUSTER_VERSION = 10;
   private static final int PUBLISH = 11;
   private static final int CHANGE_AUTH = 12;
-  private static final int ASKED = 13;
+  private static final int WITH_CALLER = 13;
   private static final int OPERATE = 14;
   private static final int GRANT = 15;
   private static final int REVOKE = 16;
@@ -66,10 +66,10 @@ public final class CommandCodec {
   private static final int EXPIRE_LEASES = 19;
   private static final int RAISE_VERSION = 20;
 
-  /** Flags of {@link #ASKED}. */
+  /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
 
-  private static final int ASKED_RECURSIVE = 1 << 1;
+  private static final int CALLER_RECURSIVE = 1 << 1;
   private static final int USER = 1 << 2;
   private static final int OWNER = 1 << 3;
 
@@ -93,13 +93,13 @@ public final class CommandCodec {
   public static Bytes encode(Command command) {
     return switch (command) {
       case Command.Set(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) ->
-          file(SET, flags(dir, refresh, ttl), key, value, ttl).finish();
+          beginNodeWrite(SET, flags(dir, refresh, ttl), key, value, ttl).finish();
       case Command.Create(KeyPath key, Bytes value, boolean dir, Ttl ttl) ->
-          file(CREATE, flags(dir, false, ttl), key, value, ttl).finish();
+          beginNodeWrite(CREATE, flags(dir, false, ttl), key, value, ttl).finish();
       case Command.CreateInOrder(KeyPath parent, Bytes value, boolean dir, Ttl ttl) ->
-          file(CREATE_IN_ORDER, flags(dir, false, ttl), parent, value, ttl).finish();
+          beginNodeWrite(CREATE_IN_ORDER, flags(dir, false, ttl), parent, value, ttl).finish();
       case Command.Update(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) ->
-          file(UPDATE, flags(dir, refresh, ttl), key, value, ttl).finish();
+          beginNodeWrite(UPDATE, flags(dir, refresh, ttl), key, value, ttl).finish();
       case Command.CompareAndSwap swap -> encodeSwap(swap);
       case Command.Delete(KeyPath key, boolean dir, boolean recursive) ->
           begin(FIRST_VERSION, DELETE, key.bytes().length())
@@ -132,9 +132,9 @@ public final class CommandCodec {
         AuthCodec.write(out, change);
         yield out.finish();
       }
-      case Command.Asked asked -> encodeAsked(asked);
+      case Command.WithCaller withCaller -> encodeWithCaller(withCaller);
       case Command.Operate(KeyOperation operation) -> {
-        boolean leases = operation.givesLease();
+        boolean leases = operation.attachesLease();
         int version = leases ? KeySpaceBatch.LEASE_VERSION : KeySpaceBatch.OPERATE_VERSION;
         BinaryWriter out = begin(version, OPERATE, 100);
         OperationCodec.write(out, operation);
@@ -166,34 +166,35 @@ public final class CommandCodec {
     };
   }
 
-  private static Bytes encodeAsked(Command.Asked asked) {
-    Bytes command = encode(asked.command());
-    int flags = (asked.slash() ? SLASH : 0) | (asked.recursive() ? ASKED_RECURSIVE : 0);
-    int version = Math.max(KeySpaceBatch.ASKED_VERSION, command.at(0));
-    BinaryWriter out = begin(version, ASKED, 100 + command.length());
-    switch (asked.caller()) {
+  private static Bytes encodeWithCaller(Command.WithCaller withCaller) {
+    Bytes command = encode(withCaller.command());
+    int flags = (withCaller.slash() ? SLASH : 0) | (withCaller.recursive() ? CALLER_RECURSIVE : 0);
+    int version = Math.max(KeySpaceBatch.WITH_CALLER_VERSION, command.at(0));
+    BinaryWriter out = begin(version, WITH_CALLER, 100 + command.length());
+    switch (withCaller.caller()) {
       case Caller.Guest() -> out.writeByte(flags);
       case Caller.Owner() -> out.writeByte(flags | OWNER);
       case Caller.Known(Bytes name, Bytes hash) ->
           out.writeByte(flags | USER)
               .writeBytes(name)
               .writeBytes(hash.slice(Math.max(0, hash.length() - HASH_END_BYTES), hash.length()));
-      case Caller.Stranger() -> throw new IllegalArgumentException("a stranger may do nothing");
+      case Caller.InvalidCredentials() ->
+          throw new IllegalArgumentException("a stranger may do nothing");
     }
     return out.writeBytes(command).finish();
   }
 
-  private static Command readAsked(BinaryReader in) {
-    int flags = readFlags(in, SLASH | ASKED_RECURSIVE | USER | OWNER);
+  private static Command readWithCaller(BinaryReader in) {
+    int flags = readFlags(in, SLASH | CALLER_RECURSIVE | USER | OWNER);
     Caller caller =
         has(flags, USER)
             ? new Caller.Known(in.readBytes(), in.readBytes())
             : has(flags, OWNER) ? new Caller.Owner() : new Caller.Guest();
     Command command = decode(in.readBytes());
-    if (command instanceof Command.Asked) {
+    if (command instanceof Command.WithCaller) {
       throw new MalformedData("a command asked for twice");
     }
-    return new Command.Asked(caller, has(flags, SLASH), has(flags, ASKED_RECURSIVE), command);
+    return new Command.WithCaller(caller, has(flags, SLASH), has(flags, CALLER_RECURSIVE), command);
   }
 
   public static Command decode(Bytes bytes) {
@@ -224,7 +225,7 @@ public final class CommandCodec {
     int version = versionOf(command);
     return version <= tree.commandVersion()
         ? Optional.empty()
-        : Optional.of(tree.whyNotYet(version));
+        : Optional.of(tree.unsupportedVersionMessage(version));
   }
 
   /** Whether a command is too new only because a quorum of founding members has yet to start. */
@@ -239,23 +240,23 @@ public final class CommandCodec {
   private static Command read(int kind, BinaryReader in) {
     return switch (kind) {
       case SET -> {
-        File file = File.read(in, DIR | REFRESH | TTL);
+        NodeFields file = NodeFields.read(in, DIR | REFRESH | TTL);
         yield new Command.Set(file.key, file.value, file.dir(), file.ttl, file.refresh());
       }
       case CREATE -> {
-        File file = File.read(in, DIR | TTL);
+        NodeFields file = NodeFields.read(in, DIR | TTL);
         yield new Command.Create(file.key, file.value, file.dir(), file.ttl);
       }
       case CREATE_IN_ORDER -> {
-        File file = File.read(in, DIR | TTL);
+        NodeFields file = NodeFields.read(in, DIR | TTL);
         yield new Command.CreateInOrder(file.key, file.value, file.dir(), file.ttl);
       }
       case UPDATE -> {
-        File file = File.read(in, DIR | REFRESH | TTL);
+        NodeFields file = NodeFields.read(in, DIR | REFRESH | TTL);
         yield new Command.Update(file.key, file.value, file.dir(), file.ttl, file.refresh());
       }
       case COMPARE_AND_SWAP -> {
-        File file = File.read(in, DIR | REFRESH | TTL | PREV_VALUE);
+        NodeFields file = NodeFields.read(in, DIR | REFRESH | TTL | PREV_VALUE);
         yield new Command.CompareAndSwap(
             file.key,
             file.value,
@@ -284,7 +285,7 @@ public final class CommandCodec {
               new MemberId(in.readLong()), in.readText(), in.readTexts(), in.readByte());
       case SET_CLUSTER_VERSION -> new Command.SetClusterVersion(in.readText());
       case CHANGE_AUTH -> new Command.ChangeAuth(AuthCodec.readChange(in));
-      case ASKED -> readAsked(in);
+      case WITH_CALLER -> readWithCaller(in);
       case OPERATE -> new Command.Operate(OperationCodec.read(in));
       case GRANT -> new Command.Grant(in.readLong(), in.readNatural());
       case REVOKE -> new Command.Revoke(in.readLong());
@@ -300,7 +301,8 @@ public final class CommandCodec {
     Command.Condition condition = swap.condition();
     int flags =
         flags(swap.dir(), swap.refresh(), swap.ttl()) | (condition.hasPrevValue() ? PREV_VALUE : 0);
-    BinaryWriter out = file(COMPARE_AND_SWAP, flags, swap.key(), swap.value(), swap.ttl());
+    BinaryWriter out =
+        beginNodeWrite(COMPARE_AND_SWAP, flags, swap.key(), swap.value(), swap.ttl());
     write(out, condition);
     return out.finish();
   }
@@ -312,7 +314,8 @@ public final class CommandCodec {
     return new BinaryWriter(OVERHEAD_BYTES_MAX + expectedBytes).writeByte(version).writeByte(kind);
   }
 
-  private static BinaryWriter file(int kind, int flags, KeyPath key, Bytes value, Ttl ttl) {
+  private static BinaryWriter beginNodeWrite(
+      int kind, int flags, KeyPath key, Bytes value, Ttl ttl) {
     BinaryWriter out =
         begin(FIRST_VERSION, kind, key.bytes().length() + value.length())
             .writeByte(flags)
@@ -363,12 +366,12 @@ public final class CommandCodec {
   }
 
   /** The leading fields that all v2 commands that write a node have in common. */
-  private record File(int flags, KeyPath key, Bytes value, Ttl ttl) {
-    private static File read(BinaryReader in, int possible) {
+  private record NodeFields(int flags, KeyPath key, Bytes value, Ttl ttl) {
+    private static NodeFields read(BinaryReader in, int possible) {
       int flags = readFlags(in, possible);
       KeyPath key = readKey(in);
       Bytes value = in.readBytes();
-      return new File(
+      return new NodeFields(
           flags, key, value, has(flags, TTL) ? new Ttl.Seconds(in.readVarint()) : Ttl.PERMANENT);
     }
 

@@ -32,7 +32,7 @@ public final class ExpiryScheduler {
       Published<KeySpace> tree,
       LongSupplier clusterTime,
       ActorRef<SyncDue> member) {
-    Runnable look =
+    Runnable check =
         () -> {
           if (tree.get().wantsSync(clusterTime.getAsLong())) {
             member.tell(SyncDue.NOW);
@@ -41,7 +41,7 @@ public final class ExpiryScheduler {
     Behavior<Runnable> scheduler =
         Behaviors.withTimers(
             timers -> {
-              timers.startTimerWithFixedDelay(look, interval);
+              timers.startTimerWithFixedDelay(check, interval);
               return Behaviors.receiveMessage(
                   due -> {
                     due.run();

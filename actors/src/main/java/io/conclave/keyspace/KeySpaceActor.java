@@ -66,7 +66,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
     this.published = published;
     this.feed = feed;
     // After a restart, the tree may come from a snapshot that was being installed.
-    goOnFrom(published.get().index());
+    publishAndCatchUp(published.get().index());
   }
 
   /**
@@ -114,24 +114,24 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   }
 
   private Behavior<Command> onReplace(Replace replace) {
-    long told = applied.tree().index();
+    long lastSentIndex = applied.tree().index();
     applied.replace(replace.tree(), replace.position());
-    goOnFrom(told);
+    publishAndCatchUp(lastSentIndex);
     replace.replyTo().tell(new Applied(applied.tree(), applied.position()));
     return this;
   }
 
   /**
-   * Publishes the tree, and sends watches the events after index {@code told} from its history.
-   * Ends the watches if the history does not reach back that far.
+   * Publishes the tree, and sends watches the events after index {@code lastSentIndex} from its
+   * history. Ends the watches if the history does not reach back that far.
    */
-  private void goOnFrom(long told) {
+  private void publishAndCatchUp(long lastSentIndex) {
     publish();
-    if (Long.compareUnsigned(applied.tree().index(), told) > 0) {
+    if (Long.compareUnsigned(applied.tree().index(), lastSentIndex) > 0) {
       applied
           .tree()
           .history()
-          .from(told + 1)
+          .from(lastSentIndex + 1)
           .ifPresentOrElse(events -> feed.publish(events.toList()), feed::breakOff);
     }
   }

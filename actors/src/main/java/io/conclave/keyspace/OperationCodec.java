@@ -107,8 +107,8 @@ final class OperationCodec {
       case RANGE -> {
         KeyRange keys = readRange(in);
         long limit = in.readNatural();
-        Order order = one(in, Order.values());
-        SortTarget target = one(in, SortTarget.values());
+        Order order = readEnum(in, Order.values());
+        SortTarget target = readEnum(in, SortTarget.values());
         int flags = CommandCodec.readFlags(in, KEYS_ONLY | COUNT_ONLY);
         yield new Range(
             keys,
@@ -150,8 +150,8 @@ final class OperationCodec {
   private static Compare readCompare(BinaryReader in) {
     return new Compare(
         readRange(in),
-        one(in, Target.values()),
-        one(in, Relation.values()),
+        readEnum(in, Target.values()),
+        readEnum(in, Relation.values()),
         in.readSignedVarint(),
         in.readBytes());
   }
@@ -168,7 +168,7 @@ final class OperationCodec {
     return key;
   }
 
-  private static <T> T one(BinaryReader in, T[] all) {
+  private static <T> T readEnum(BinaryReader in, T[] all) {
     int number = in.readByte();
     if (number >= all.length) {
       throw new MalformedData("unknown number " + number);

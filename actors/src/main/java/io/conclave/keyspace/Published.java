@@ -6,7 +6,7 @@ package io.conclave.keyspace;
  */
 public final class Published<T> {
   private volatile T value;
-  private volatile Runnable changed = () -> {};
+  private volatile Runnable listener = () -> {};
 
   public Published(T first) {
     this.value = first;
@@ -19,7 +19,7 @@ public final class Published<T> {
   /** Replaces the value and runs the listener. Only the owning actor may call this. */
   public void set(T next) {
     value = next;
-    changed.run();
+    listener.run();
   }
 
   /**
@@ -28,6 +28,6 @@ public final class Published<T> {
    * @param told runs on the owner's thread after each change, and must return quickly
    */
   public void onChange(Runnable told) {
-    changed = told;
+    listener = told;
   }
 }

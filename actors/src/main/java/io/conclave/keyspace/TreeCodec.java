@@ -124,7 +124,7 @@ public final class TreeCodec {
       blocks.closeIfFull();
     }
     if (tree.commandVersion() >= KeySpaceBatch.LEASE_VERSION) {
-      tree.changes().tell(blocks);
+      tree.changes().writeTo(blocks);
     }
     blocks.records.writeByte(END).writeVarint(blocks.nodes).writeVarint(tree.history().size());
     blocks.close();
@@ -217,7 +217,7 @@ public final class TreeCodec {
 
   /** Rebuilds a key space from a stream, which may be cut into chunks anywhere. Not thread-safe. */
   public static final class Reader {
-    private byte[] filling = new byte[LENGTH_BYTES];
+    private byte[] buffer = new byte[LENGTH_BYTES];
     private int filled;
 
     /** Length of the block that is being read; 0 while the length prefix itself is being read. */
@@ -243,8 +243,8 @@ public final class TreeCodec {
         }
         int wanted = blockLength == 0 ? LENGTH_BYTES : blockLength;
         int part = Math.min(wanted - filled, from.length - at);
-        makeRoom(filled + part, wanted);
-        System.arraycopy(from, at, filling, filled, part);
+        ensureCapacity(filled + part, wanted);
+        System.arraycopy(from, at, buffer, filled, part);
         filled += part;
         at += part;
         if (filled == wanted) {
@@ -266,16 +266,16 @@ public final class TreeCodec {
     }
 
     /** Grows the buffer only as bytes arrive, so a corrupt length causes no large allocation. */
-    private void makeRoom(int needed, int wanted) {
-      if (needed > filling.length) {
-        filling = Arrays.copyOf(filling, (int) Math.min(wanted, 2L * needed));
+    private void ensureCapacity(int needed, int wanted) {
+      if (needed > buffer.length) {
+        buffer = Arrays.copyOf(buffer, (int) Math.min(wanted, 2L * needed));
       }
     }
 
     private void onFilled() {
       Bytes complete =
-          Bytes.adopt(filling.length == filled ? filling : Arrays.copyOf(filling, filled));
-      filling = new byte[LENGTH_BYTES];
+          Bytes.adopt(buffer.length == filled ? buffer : Arrays.copyOf(buffer, filled));
+      buffer = new byte[LENGTH_BYTES];
       filled = 0;
       if (blockLength == 0) {
         blockLength = complete.asBuffer().getInt();

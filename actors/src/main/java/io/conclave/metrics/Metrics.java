@@ -62,9 +62,9 @@ public final class Metrics implements Extension {
       gauge("etcd_http_body_bytes", "Bytes of bodies that are being read.");
   public final Value bodiesRefused =
       total("etcd_http_bodies_refused_total", "Bodies that found no room.");
-  public final Value answerBytes =
+  public final Value responseBytes =
       gauge("etcd_http_answer_bytes", "Bytes of large answers on their way.");
-  public final Value answersRefused =
+  public final Value responsesRefused =
       total("etcd_http_answers_refused_total", "Answers that found no room.");
 
   // Checks of passwords that are not cached.
@@ -226,7 +226,7 @@ public final class Metrics implements Extension {
         .name(name)
         .help(help)
         .labelNames(labels)
-        .callback(told -> value.tell(told::call))
+        .callback(callback -> value.collect(callback::call))
         .register(registry);
     return value;
   }
@@ -237,7 +237,7 @@ public final class Metrics implements Extension {
         .name(name)
         .help(help)
         .labelNames(labels)
-        .callback(told -> value.tell(told::call))
+        .callback(callback -> value.collect(callback::call))
         .register(registry);
     return value;
   }
@@ -290,17 +290,17 @@ public final class Metrics implements Extension {
       changing = byLabel;
     }
 
-    private void tell(Listener told) {
-      changing.get().forEach((label, value) -> told.hear(value, label));
+    private void collect(Listener callback) {
+      changing.get().forEach((label, value) -> callback.accept(value, label));
       values.forEach(
           (label, value) -> {
             String[] labels = label.isEmpty() ? new String[0] : new String[] {label};
-            told.hear(value.getAsLong(), labels);
+            callback.accept(value.getAsLong(), labels);
           });
     }
 
     private interface Listener {
-      void hear(double value, String... labels);
+      void accept(double value, String... labels);
     }
   }
 

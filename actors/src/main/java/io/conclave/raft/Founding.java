@@ -21,7 +21,7 @@ public interface Founding {
     record Join() implements Beginning {}
 
     /** The member has had a journal before, so an empty one means that data was lost. */
-    record Over() implements Beginning {}
+    record AlreadyBegun() implements Beginning {}
   }
 
   Beginning beginning();

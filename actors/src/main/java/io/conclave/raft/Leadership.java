@@ -39,7 +39,7 @@ final class Leadership {
   }
 
   /** Starts and stops actors to match the core's current role and configuration. */
-  void follow(RaftCore core) {
+  void update(RaftCore core) {
     boolean leads = core.role() == Role.LEADER;
     if (leads && expiry == null) {
       expiry =

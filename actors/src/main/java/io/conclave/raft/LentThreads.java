@@ -27,7 +27,7 @@ import org.apache.pekko.dispatch.ExecutorServiceFactory;
  * of the member failed. On other threads Pekko ends the process in that case.
  */
 public final class LentThreads extends ExecutorServiceConfigurator {
-  private static final ThreadLocal<Lent> HERE = new ThreadLocal<>();
+  private static final ThreadLocal<Lent> CURRENT = new ThreadLocal<>();
 
   /** Called by Pekko, which finds this class by its name in a dispatcher's settings. */
   public LentThreads(Config config, DispatcherPrerequisites prerequisites) {
@@ -58,7 +58,7 @@ public final class LentThreads extends ExecutorServiceConfigurator {
 
   /** Lends the calling thread for as long as it lives. */
   public static void lend(Loan loan) {
-    HERE.set(new Lent(loan));
+    CURRENT.set(new Lent(loan));
   }
 
   @Override
@@ -76,17 +76,17 @@ public final class LentThreads extends ExecutorServiceConfigurator {
     }
 
     @Override
-    public void execute(Runnable turn) {
-      Lent here = HERE.get();
-      if (here != null && here.running != turn) {
+    public void execute(Runnable actorRun) {
+      Lent here = CURRENT.get();
+      if (here != null && here.running != actorRun) {
         try {
-          here.loan.runSoon(() -> here.run(turn));
+          here.loan.runSoon(() -> here.run(actorRun));
           return;
         } catch (RejectedExecutionException ending) {
           // An event loop that is shutting down rejects tasks, but still sends messages to actors.
         }
       }
-      super.execute(turn);
+      super.execute(actorRun);
     }
   }
 
@@ -98,10 +98,10 @@ public final class LentThreads extends ExecutorServiceConfigurator {
       this.loan = loan;
     }
 
-    private void run(Runnable turn) {
-      running = turn;
+    private void run(Runnable actorRun) {
+      running = actorRun;
       try {
-        turn.run();
+        actorRun.run();
       } finally {
         running = null;
       }
@@ -151,22 +151,22 @@ public final class LentThreads extends ExecutorServiceConfigurator {
         }
         running = true;
       }
-      Lent here = HERE.get();
-      goOn(here == null ? own : here.loan);
+      Lent here = CURRENT.get();
+      scheduleNext(here == null ? own : here.loan);
     }
 
-    private void goOn(Loan loan) {
+    private void scheduleNext(Loan loan) {
       try {
-        loan.block(() -> runNext(loan), this::goOnAlone);
+        loan.block(() -> runNext(loan), this::scheduleOnOwnThread);
       } catch (RejectedExecutionException ending) {
-        goOnAlone();
+        scheduleOnOwnThread();
       }
     }
 
-    private void goOnAlone() {
+    private void scheduleOnOwnThread() {
       super.execute(
           () -> {
-            if (HERE.get() == null) {
+            if (CURRENT.get() == null) {
               lend(own);
             }
             runNext(own);
@@ -181,22 +181,22 @@ public final class LentThreads extends ExecutorServiceConfigurator {
       try {
         next.run();
       } finally {
-        if (isGoingOn()) {
-          goOn(loan);
+        if (keepRunning()) {
+          scheduleNext(loan);
         }
       }
     }
 
-    private boolean isGoingOn() {
+    private boolean keepRunning() {
       synchronized (tasks) {
         running = !tasks.isEmpty();
         return running;
       }
     }
 
-    private void addFirst(Runnable turn) {
+    private void addFirst(Runnable actorRun) {
       synchronized (tasks) {
-        tasks.addFirst(turn);
+        tasks.addFirst(actorRun);
       }
     }
   }

@@ -81,11 +81,14 @@ public record RaftSettings(
    * Returns the loop's intervals. The member's own proposals time out like etcd's, after 5 s and
    * two election timeouts.
    */
-  MemberLoop.Pace pace() {
-    Duration patience =
+  MemberLoop.Intervals intervals() {
+    Duration ownProposalTimeout =
         Duration.ofSeconds(5).plus(tick.multipliedBy(2L * core.timing().electionTicks()));
-    return new MemberLoop.Pace(
-        tick.toNanos(), PEERS_INTERVAL.toNanos(), noteInterval.toNanos(), patience.toNanos());
+    return new MemberLoop.Intervals(
+        tick.toNanos(),
+        PEERS_INTERVAL.toNanos(),
+        noteInterval.toNanos(),
+        ownProposalTimeout.toNanos());
   }
 
   /**
@@ -98,7 +101,7 @@ public record RaftSettings(
     Duration tick = tick(heartbeat);
     RaftOptions.Timing timing = timing(reader, heartbeat, tick);
     RaftOptions.Batching batching =
-        RaftOptions.Batching.DEFAULT.waiting(
+        RaftOptions.Batching.DEFAULT.withUncommittedLimits(
             reader.integer("pending.uncommitted-entries-max", 1, ENTRIES_MAX),
             (int) reader.bytesOrShare("pending.uncommitted-bytes-max", 1, BYTES_MAX));
     RaftOptions.Compaction compaction =

@@ -7,7 +7,7 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.peer.Boot;
 import io.conclave.raft.peer.IdentityRefusal;
-import io.conclave.raft.peer.PeerPost;
+import io.conclave.raft.peer.PeerTransport;
 import io.conclave.watch.WatchFeed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,7 +55,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   private Optional<ActorRef<Stopped>> stopping = Optional.empty();
 
   /** The state to start with once the entries that found the cluster are on disk. */
-  private Optional<FirstStep.Run> founded = Optional.empty();
+  private Optional<RecoveryOutcome.Run> founded = Optional.empty();
 
   private boolean failed;
   private int failures;
@@ -84,7 +84,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   }
 
   /** A peer refuses this very process. */
-  record SelfRefused(PeerPost.SelfRefused refusal) implements Command {}
+  record SelfRefused(PeerTransport.SelfRefused refusal) implements Command {}
 
   /** The member has applied its own removal. */
   record SelfRemoved() implements Command {}
@@ -120,7 +120,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     switch (command) {
       case FromJournal(Journal.Reply reply) -> onJournal(reply);
       case Timer.START -> start();
-      case SelfRefused(PeerPost.SelfRefused refusal) -> onSelfRefused(refusal);
+      case SelfRefused(PeerTransport.SelfRefused refusal) -> onSelfRefused(refusal);
       case SelfRemoved() -> onSelfRemoved();
       case Timer.LEAVE -> leave();
       case Timer.FORGIVE -> failures = 0;
@@ -170,7 +170,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     switch (reply) {
       case Journal.Recovered recovered when subtree.isEmpty() -> onRecovered(recovered);
       case Journal.Appended(long durableSeq) when subtree.isEmpty() -> {
-        FirstStep.Run next = founded.orElseThrow().at(durableSeq);
+        RecoveryOutcome.Run next = founded.orElseThrow().at(durableSeq);
         founded = Optional.empty(); // frees its tree and log
         run(next);
       }
@@ -189,24 +189,25 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
           .addKeyValue("index", newest.index())
           .log("recovered the journal");
     }
-    switch (FirstStep.after(recovered, setup)) {
-      case FirstStep.Run run -> run(run);
-      case FirstStep.WriteFirst(JournalEvent.Appended event, FirstStep.Run then) -> {
+    switch (RecoveryOutcome.after(recovered, setup)) {
+      case RecoveryOutcome.Run run -> run(run);
+      case RecoveryOutcome.WriteFirst(JournalEvent.Appended event, RecoveryOutcome.Run then) -> {
         founded = Optional.of(then);
         journal.orElseThrow().tell(new Journal.Append(event, fromJournal));
       }
-      case FirstStep.Refuse(ExitCode code, String reason) -> exitOnce(code, reason);
+      case RecoveryOutcome.Refuse(ExitCode code, String reason) -> exitOnce(code, reason);
     }
   }
 
-  private void run(FirstStep.Run step) {
+  private void run(RecoveryOutcome.Run step) {
     try {
       if (step.begun()) {
         setup.founding().formed();
       }
       run(setup.peers().boots().next(), step);
-    } catch (IOException | UncheckedIOException notNoted) {
-      onNotNoted("The start can't be noted in the data directory: " + notNoted.getMessage());
+    } catch (IOException | UncheckedIOException notRecorded) {
+      onBootNotRecorded(
+          "The start can't be noted in the data directory: " + notRecorded.getMessage());
     }
   }
 
@@ -214,7 +215,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
    * Handles a failure to record the boot on disk. A first start is refused; a restart is retried
    * indefinitely, until a full disk has space again.
    */
-  private void onNotNoted(String reason) {
+  private void onBootNotRecorded(String reason) {
     if (failures == 0) {
       exitOnce(ExitCode.START_REFUSED, reason);
     } else {
@@ -224,7 +225,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     }
   }
 
-  private void run(Boot boot, FirstStep.Run step) {
+  private void run(Boot boot, RecoveryOutcome.Run step) {
     RaftSubtree started =
         new RaftSubtree(getContext(), setup, feed, journals, journal.orElseThrow(), boot, step);
     for (ActorRef<?> child : started.actors()) {
@@ -235,7 +236,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     timers.startSingleTimer(Timer.FORGIVE, setup.raft().restarts().resetAfter());
   }
 
-  private void onSelfRefused(PeerPost.SelfRefused refusal) {
+  private void onSelfRefused(PeerTransport.SelfRefused refusal) {
     if (refusal.why() == IdentityRefusal.REMOVED) {
       leave();
     } else {
@@ -346,14 +347,14 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
    * program can't read, or may receive one because the cluster uses a later version. Otherwise
    * empty.
    */
-  private static Optional<FirstStep.Refuse> unreadable(Terminated ended) {
+  private static Optional<RecoveryOutcome.Refuse> unreadable(Terminated ended) {
     Throwable cause = ended instanceof ChildFailed failure ? failure.cause() : null;
     return switch (cause) {
       case LaterVersion outdated ->
-          Optional.of(new FirstStep.Refuse(ExitCode.START_REFUSED, outdated.getMessage()));
+          Optional.of(new RecoveryOutcome.Refuse(ExitCode.START_REFUSED, outdated.getMessage()));
       case MalformedData what ->
           Optional.of(
-              new FirstStep.Refuse(
+              new RecoveryOutcome.Refuse(
                   ExitCode.DAMAGED_DATA,
                   "The log can't be applied: "
                       + what.getMessage()

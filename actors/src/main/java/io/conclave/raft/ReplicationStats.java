@@ -32,7 +32,7 @@ public final class ReplicationStats {
   private final LongAdder leadersSeen = new LongAdder();
 
   /** The unacknowledged messages with entries, by follower. Used only by the member's thread. */
-  private final Map<MemberId, Deque<Sent>> onTheirWay = new HashMap<>();
+  private final Map<MemberId, Deque<Sent>> unacknowledged = new HashMap<>();
 
   private record Sent(long lastIndex, long atNanos) {}
 
@@ -66,13 +66,13 @@ public final class ReplicationStats {
   /** Resets the followers' statistics, because this member has become leader. */
   void lead() {
     followers.clear();
-    onTheirWay.clear();
+    unacknowledged.clear();
   }
 
   /** Records a message sent to a follower. */
   void sent(MemberId to, AppendEntries append, long nowNanos) {
     sent.count(PeerMessageCodec.encodedBytesMax(append), nowNanos);
-    Deque<Sent> timed = onTheirWay.computeIfAbsent(to, _ -> new ArrayDeque<>());
+    Deque<Sent> timed = unacknowledged.computeIfAbsent(to, _ -> new ArrayDeque<>());
     if (timed.size() == TIMED_MAX) {
       timed.poll();
     }
@@ -86,7 +86,7 @@ public final class ReplicationStats {
 
   /** Records the latency of each message that the follower's {@code matchIndex} covers. */
   void acknowledged(MemberId follower, long matchIndex, long nowNanos) {
-    Deque<Sent> timed = onTheirWay.getOrDefault(follower, new ArrayDeque<>());
+    Deque<Sent> timed = unacknowledged.getOrDefault(follower, new ArrayDeque<>());
     while (!timed.isEmpty() && timed.peek().lastIndex() <= matchIndex) {
       acknowledged(follower, (nowNanos - timed.poll().atNanos()) / NANOS_PER_MILLI);
     }
@@ -102,7 +102,7 @@ public final class ReplicationStats {
 
   /** Records a rejection by the follower. The messages in flight to it are no longer timed. */
   void failed(MemberId follower) {
-    onTheirWay.remove(follower);
+    unacknowledged.remove(follower);
     followers.merge(follower, FollowerStats.NONE.failed(), (old, first) -> old.failed());
   }
 }

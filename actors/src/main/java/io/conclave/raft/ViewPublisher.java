@@ -27,7 +27,7 @@ final class ViewPublisher {
 
   private final MemberSetup setup;
   private final PeerDirectory directory;
-  private final ClusterNews news;
+  private final ReachabilityMonitor reachability;
   private final Published<MemberView> published;
   private final ReplicationStats stats;
   private final long recoveredCommit;
@@ -40,7 +40,7 @@ final class ViewPublisher {
   ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
     this.setup = setup;
     this.directory = directory;
-    this.news = new ClusterNews(setup.identity().self(), nanos());
+    this.reachability = new ReachabilityMonitor(setup.identity().self(), nanos());
     this.published = setup.published().view();
     this.stats = setup.published().replication();
     RaftCore core = loop.core();
@@ -55,18 +55,18 @@ final class ViewPublisher {
     switch (input) {
       case Input.PeerMessage(MemberId _, AppendEntries append) when !append.entries().isEmpty() ->
           stats.received(append, nanos());
-      case Input.PeerMessage(MemberId from, AppendEntriesResponse answer)
-          when answer.term() == core.term() && core.role() == Role.LEADER ->
-          stats.acknowledged(from, answer.matchIndex(), nanos());
-      case Input.PeerMessage(MemberId from, AppendEntriesRejected answer)
-          when answer.term() == core.term() && core.role() == Role.LEADER ->
+      case Input.PeerMessage(MemberId from, AppendEntriesResponse response)
+          when response.term() == core.term() && core.role() == Role.LEADER ->
+          stats.acknowledged(from, response.matchIndex(), nanos());
+      case Input.PeerMessage(MemberId from, AppendEntriesRejected response)
+          when response.term() == core.term() && core.role() == Role.LEADER ->
           stats.failed(from);
       case Input.Tick() -> {
         if (++ticks % setup.raft().core().timing().heartbeatTicks() == 0) {
           setup.published().progress().set(core.peers());
         }
-        if (news.isTime(nanos())) {
-          setup.published().reachable().set(news.look(known(core), nanos()));
+        if (reachability.isCheckDue(nanos())) {
+          setup.published().reachable().set(reachability.check(known(core), nanos()));
         }
       }
       default -> {}
@@ -82,7 +82,7 @@ final class ViewPublisher {
       switch (effect) {
         case Effect.RoleChanged change -> onRoleChanged(change, loop.core());
         case Effect.MembershipChanged(Membership membership) ->
-            news.changed(known(loop.core()), membership);
+            reachability.changed(known(loop.core()), membership);
         case Effect.Send(MemberId to, AppendEntries append) when !append.entries().isEmpty() ->
             stats.sent(to, append, nanos());
         default -> {}
@@ -95,7 +95,7 @@ final class ViewPublisher {
     if (change.role() == Role.LEADER) {
       stats.lead();
     }
-    news.leader(known(core));
+    reachability.leader(known(core));
     LOG.atDebug()
         .addKeyValue("member", setup.identity().self())
         .addKeyValue("term", change.term())
@@ -104,13 +104,13 @@ final class ViewPublisher {
         .log("role changed");
   }
 
-  private ClusterNews.Known known(RaftCore core) {
-    return new ClusterNews.Known(
+  private ReachabilityMonitor.KnownState known(RaftCore core) {
+    return new ReachabilityMonitor.KnownState(
         core.leader(),
         core.term(),
         core.membership(),
         setup.published().tree().get().members(),
-        peer -> directory.peer(peer).map(PeerLink::heard).orElse(-1L));
+        peer -> directory.peer(peer).map(PeerLink::receivedCount).orElse(-1L));
   }
 
   private long nanos() {
@@ -128,8 +128,8 @@ final class ViewPublisher {
       }
     }
     MemberView old = published.get();
-    boolean news = !core.leader().equals(old.leader()) && !core.leader().isNone();
-    if (news) {
+    boolean isNewLeader = !core.leader().equals(old.leader()) && !core.leader().isNone();
+    if (isNewLeader) {
       stats.leaderSeen();
     }
     MemberView view =
@@ -139,7 +139,7 @@ final class ViewPublisher {
             core.role(),
             core.term(),
             core.leader(),
-            news ? setup.clocks().wallMillis().getAsLong() : old.leaderSinceMillis(),
+            isNewLeader ? setup.clocks().wallMillis().getAsLong() : old.leaderSinceMillis(),
             core.commitIndex(),
             appliedIndex,
             ready);

@@ -52,7 +52,7 @@ public final class WatchBacklog {
    *     #BYTES_MAX} applies even if nothing else waits, because the caller can still shrink the
    *     batch
    */
-  boolean enter(int more, long moreBytes, long bytesMax) {
+  boolean reserve(int more, long moreBytes, long bytesMax) {
     boolean full = events.get() + more > eventsMax || bytes.get() + moreBytes > bytesMax;
     if (broken.get() || full && (events.get() > 0 || bytesMax < BYTES_MAX)) {
       return false;
@@ -62,13 +62,13 @@ public final class WatchBacklog {
     return true;
   }
 
-  void leave(int fewer, long fewerBytes) {
+  void release(int fewer, long fewerBytes) {
     bytes.addAndGet(-fewerBytes);
     events.addAndGet(-fewer);
   }
 
   /**
-   * Marks the backlog as broken. Returns true for the first call since {@link #mend}, and the
+   * Marks the backlog as broken. Returns true for the first call since {@link #reset}, and the
    * caller must then notify the hub. This is atomic because the hub resets the flag on another
    * thread, and a break that it is not notified of would last for ever.
    */
@@ -77,7 +77,7 @@ public final class WatchBacklog {
   }
 
   /** Clears the broken flag, so that events are accepted again. */
-  void mend() {
+  void reset() {
     broken.set(false);
   }
 }

@@ -35,19 +35,19 @@ public final class WatchFeed {
     }
     // If space is short, omit the removed subtrees first: one large directory could fill the
     // backlog.
-    if (!isSent(events, WatchBacklog.BYTES_MAX / 2)
-        && !isSent(events.stream().map(LiveEvent::asPast).toList(), WatchBacklog.BYTES_MAX)) {
+    if (!trySend(events, WatchBacklog.BYTES_MAX / 2)
+        && !trySend(events.stream().map(LiveEvent::asPast).toList(), WatchBacklog.BYTES_MAX)) {
       breakOff();
     }
   }
 
-  private boolean isSent(List<LiveEvent> events, long bytesMax) {
+  private boolean trySend(List<LiveEvent> events, long bytesMax) {
     long bytes = events.stream().mapToLong(LiveEvent::bytes).sum();
-    boolean hasRoom = backlog.enter(events.size(), bytes, bytesMax);
-    if (hasRoom) {
+    boolean reserved = backlog.reserve(events.size(), bytes, bytesMax);
+    if (reserved) {
       hub.tell(new WatcherHub.Publish(events, bytes));
     }
-    return hasRoom;
+    return reserved;
   }
 
   /** Notifies the hub that events are lost, so that all watches end and clients watch again. */

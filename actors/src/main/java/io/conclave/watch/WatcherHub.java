@@ -45,7 +45,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   private final Map<WatchSink, Watcher> bySink = new IdentityHashMap<>();
 
   /** Index up to which events have been forwarded, or predate every watcher. */
-  private long passedOn;
+  private long forwardedIndex;
 
   private long slow;
   private long refused;
@@ -72,7 +72,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
     this.tree = tree;
     this.stats = stats;
     this.backlog = backlog;
-    this.passedOn = tree.get().index();
+    this.forwardedIndex = tree.get().index();
     backlog.watched(false);
     publishStats();
   }
@@ -104,7 +104,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
       }
       case WatchRequest.Cancel(WatchSink sink) -> forget(sink);
       case Publish(List<LiveEvent> events, long bytes) -> {
-        backlog.leave(events.size(), bytes);
+        backlog.release(events.size(), bytes);
         onPublish(events);
       }
       case Missed.EVENTS -> onMissed();
@@ -177,9 +177,9 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
     int registered = table.size();
     for (LiveEvent live : events) {
       // After a restart of the Raft subtree the same entries are applied once more.
-      if (Long.compareUnsigned(live.event().index(), passedOn) > 0) {
-        passedOn = live.event().index();
-        passOn(live);
+      if (Long.compareUnsigned(live.event().index(), forwardedIndex) > 0) {
+        forwardedIndex = live.event().index();
+        forward(live);
       }
     }
     if (table.size() != registered) {
@@ -187,7 +187,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
     }
   }
 
-  private void passOn(LiveEvent live) {
+  private void forward(LiveEvent live) {
     List<Watcher> watchers = table.matching(live);
     if (watchers.isEmpty()) {
       return;
@@ -206,11 +206,11 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   }
 
   private void onMissed() {
-    backlog.mend();
-    passedOn = tree.get().index();
+    backlog.reset();
+    forwardedIndex = tree.get().index();
     LOG.atWarn()
         .addKeyValue("watchers", table.size())
-        .addKeyValue("index", passedOn)
+        .addKeyValue("index", forwardedIndex)
         .log("watcher hub fell behind, all watches end");
     endAll();
   }

@@ -15,7 +15,7 @@ import java.util.Set;
  * watchers that the event {@linkplain LiveEvent#concerns concerns}.
  */
 final class WatcherTable {
-  private final Place root = new Place();
+  private final TrieNode root = new TrieNode();
   private int size;
 
   int size() {
@@ -23,11 +23,11 @@ final class WatcherTable {
   }
 
   void add(Watcher watcher) {
-    Place place = root;
+    TrieNode node = root;
     for (Bytes name : watcher.query().key().components()) {
-      place = place.below.computeIfAbsent(name, unseen -> new Place());
+      node = node.below.computeIfAbsent(name, unseen -> new TrieNode());
     }
-    if (place.watchers.add(watcher)) {
+    if (node.watchers.add(watcher)) {
       size++;
     }
   }
@@ -52,40 +52,40 @@ final class WatcherTable {
       return List.of(); // skip the walk: services refresh all the time
     }
     List<Watcher> found = new ArrayList<>();
-    Place place = root;
+    TrieNode node = root;
     for (Bytes name : live.event().key().components()) {
-      place.addConcerned(live, found);
-      place = place.below.get(name);
-      if (place == null) {
+      node.addConcerned(live, found);
+      node = node.below.get(name);
+      if (node == null) {
         return found;
       }
     }
     if (live.event().action().removes()) {
-      place.addAllConcerned(live, found);
+      node.addAllConcerned(live, found);
     } else {
-      place.addConcerned(live, found);
+      node.addConcerned(live, found);
     }
     return found;
   }
 
-  /** Removes the watcher from this subtree. Returns true if {@code place} is empty afterwards. */
-  private boolean remove(Place place, Watcher watcher, List<Bytes> names, int depth) {
+  /** Removes the watcher from this subtree. Returns true if {@code node} is empty afterwards. */
+  private boolean remove(TrieNode node, Watcher watcher, List<Bytes> names, int depth) {
     if (depth == names.size()) {
-      if (place.watchers.remove(watcher)) {
+      if (node.watchers.remove(watcher)) {
         size--;
       }
     } else {
-      Place next = place.below.get(names.get(depth));
+      TrieNode next = node.below.get(names.get(depth));
       if (next != null && remove(next, watcher, names, depth + 1)) {
-        place.below.remove(names.get(depth));
+        node.below.remove(names.get(depth));
       }
     }
-    return place.watchers.isEmpty() && place.below.isEmpty();
+    return node.watchers.isEmpty() && node.below.isEmpty();
   }
 
   /** A trie node: the watchers of one path, and the nodes of its children. */
-  private static final class Place {
-    private final Map<Bytes, Place> below = new HashMap<>(4);
+  private static final class TrieNode {
+    private final Map<Bytes, TrieNode> below = new HashMap<>(4);
     private final Set<Watcher> watchers = new LinkedHashSet<>(4);
 
     private void addConcerned(LiveEvent live, List<Watcher> found) {

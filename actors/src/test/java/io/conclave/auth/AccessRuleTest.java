@@ -147,7 +147,7 @@ final class AccessRuleTest {
   private static Caller caller(String who) {
     return switch (who) {
       case "-" -> new Caller.Guest();
-      case "!" -> new Caller.Stranger();
+      case "!" -> new Caller.InvalidCredentials();
       default -> new Caller.Known(Bytes.utf8(who), hash(who));
     };
   }

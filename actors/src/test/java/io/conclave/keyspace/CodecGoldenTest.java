@@ -100,13 +100,13 @@ final class CodecGoldenTest {
     Bytes name = Bytes.utf8("jürgen");
     Command delete = new Command.Delete(KEY, true, true);
     Map<String, Command> commands = new LinkedHashMap<>();
-    commands.put("guest", new Command.Asked(new Caller.Guest(), false, false, delete));
-    commands.put("owner", new Command.Asked(new Caller.Owner(), true, false, delete));
+    commands.put("guest", new Command.WithCaller(new Caller.Guest(), false, false, delete));
+    commands.put("owner", new Command.WithCaller(new Caller.Owner(), true, false, delete));
     Caller user = new Caller.Known(name, Bytes.utf8("12345678"));
-    commands.put("user", new Command.Asked(user, false, true, delete));
+    commands.put("user", new Command.WithCaller(user, false, true, delete));
     Caller certified = new Caller.Known(name, Bytes.EMPTY);
     Command on = new Command.ChangeAuth(new AuthChange.Switch(true));
-    commands.put("certified", new Command.Asked(certified, false, false, on));
+    commands.put("certified", new Command.WithCaller(certified, false, false, on));
     return commands;
   }
 
@@ -201,7 +201,7 @@ final class CodecGoldenTest {
     var other = new KeyOperation.Put(bare, Bytes.EMPTY, 0, true, false, false);
     Map<String, Command> commands = new LinkedHashMap<>();
     commands.put("grant", grant);
-    commands.put("grant-asked", new Command.Asked(new Caller.Guest(), false, true, grant));
+    commands.put("grant-asked", new Command.WithCaller(new Caller.Guest(), false, true, grant));
     commands.put("put", new Command.Operate(put));
     commands.put(
         "txn", new Command.Operate(new KeyOperation.Txn(List.of(), List.of(other), List.of(put))));

@@ -12,8 +12,8 @@ import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.keyspace.tree.Ttl;
 import io.conclave.raft.codec.MalformedData;
+import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.Bytes;
-import io.conclave.raft.core.FirstEntry;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogEntry.Payload;
 import io.conclave.raft.core.LogPosition;
@@ -108,7 +108,7 @@ final class KeySpaceActorTest {
     Membership.Member two = new Membership.Member(new MemberId(2), "", List.of("http://b:1"), true);
     Membership first = Membership.of(List.of(one));
     Membership.Change add = new Membership.Change.Add(two);
-    Payload bootstrap = FirstEntry.event(List.of(one)).entries().getFirst().payload();
+    Payload bootstrap = BootstrapEntry.event(List.of(one)).entries().getFirst().payload();
     apply(bootstrap, new Payload.Reconfigure(first.after(add), add));
     assertEquals(2, published.get().members().size());
     assertEquals(2, published.get().index());
@@ -244,7 +244,7 @@ final class KeySpaceActorTest {
           case Outcome.Refused(var error) -> "refused " + error.code().number();
           case Outcome.Done(long at) -> "done " + at;
           case Outcome.Operated operated -> "revision " + operated.revision();
-          case Outcome.Unfit unfit -> "unfit " + unfit;
+          case Outcome.Rejected unfit -> "unfit " + unfit;
           case Outcome.Renewed renewed -> "renewed " + renewed.seconds();
           case Outcome.AuthChanged(var result) -> "auth " + result;
           case Outcome.Forbidden() -> "forbidden";

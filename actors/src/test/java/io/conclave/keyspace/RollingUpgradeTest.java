@@ -13,8 +13,8 @@ import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.keyspace.tree.Ttl;
 import io.conclave.raft.codec.LaterVersion;
+import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.Bytes;
-import io.conclave.raft.core.FirstEntry;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogEntry.Payload;
 import io.conclave.raft.core.LogPosition;
@@ -136,7 +136,7 @@ final class RollingUpgradeTest {
     for (int i = 1; i <= 3; i++) {
       founders.add(member(new MemberId(i), false));
     }
-    log.addAll(FirstEntry.event(founders).entries());
+    log.addAll(BootstrapEntry.event(founders).entries());
     membership = Membership.of(founders);
     founders.forEach(founder -> starts(founder.id(), empty(), CommandCodec.VERSION));
   }
@@ -163,7 +163,8 @@ final class RollingUpgradeTest {
   @Test
   void whoAsksDoesNotHideWhatIsAskedFor() {
     Command compact = new Command.Compact(1);
-    Bytes asked = CommandCodec.encode(new Command.Asked(new Caller.Guest(), false, false, compact));
+    Bytes asked =
+        CommandCodec.encode(new Command.WithCaller(new Caller.Guest(), false, false, compact));
     KeySpace older = treeOf(KeySpaceBatch.LEASE_VERSION - 1);
     assertTrue(CommandCodec.refusal(asked, older).isPresent());
     assertTrue(CommandCodec.refusal(asked, treeOf(KeySpaceBatch.LEASE_VERSION)).isEmpty());

@@ -117,7 +117,7 @@ final class JournalDisk {
   private synchronized long append(JournalEvent event) {
     events.add(event);
     if (event instanceof JournalEvent.Restored(HardState hardState, SnapshotMeta meta)) {
-      keep(new Snapshot(meta, files.arrived(meta)), hardState, events.size());
+      keep(new Snapshot(meta, files.receivedTree(meta)), hardState, events.size());
     }
     return events.size();
   }

@@ -262,7 +262,7 @@ final class LoopbackMember implements AutoCloseable {
     @Override
     public Beginning beginning() {
       if (formed) {
-        return new Beginning.Over();
+        return new Beginning.AlreadyBegun();
       }
       return founders.<Beginning>map(Beginning.NewCluster::new).orElseGet(Beginning.Join::new);
     }

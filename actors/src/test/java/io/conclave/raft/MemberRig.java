@@ -5,7 +5,7 @@ import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Outcome;
-import io.conclave.raft.core.FirstEntry;
+import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
@@ -43,7 +43,7 @@ final class MemberRig {
     single = new SingleMember(kit, overrides);
     journal = kit.createTestProbe();
     JournalEvent.Appended first =
-        FirstEntry.event(SingleMember.NotedFounding.INITIAL.members().values());
+        BootstrapEntry.event(SingleMember.NotedFounding.INITIAL.members().values());
     RecoveredState founded =
         new RecoveredState(first.hardState(), Optional.empty(), first.before(), first.entries());
     ActorRef<KeySpaceActor.Command> keySpace =
@@ -63,7 +63,7 @@ final class MemberRig {
     member =
         kit.spawn(
             RaftMember.create(
-                environment, new FirstStep.Run(founded, 0, KeySpace.initial(1000), true)));
+                environment, new RecoveryOutcome.Run(founded, 0, KeySpace.initial(1000), true)));
   }
 
   private final class Disk implements JournalFactory {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.conclave.keyspace.tree.Outcome;
-import io.conclave.raft.core.FirstEntry;
+import io.conclave.raft.core.BootstrapEntry;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterAll;
@@ -52,7 +52,7 @@ final class MemberSnapshotTest {
     assertTrue(save.snapshot().meta().position().index() <= index);
     assertEquals(save.snapshot().meta().position().index() - 1, save.snapshot().firstKept());
     assertEquals(
-        FirstEntry.hash(SingleMember.NotedFounding.INITIAL),
+        BootstrapEntry.hash(SingleMember.NotedFounding.INITIAL),
         save.snapshot().meta().bootstrapHash());
     long inTree = save.snapshot().tree().index();
     rig.single.propose(set("/b", "v"));

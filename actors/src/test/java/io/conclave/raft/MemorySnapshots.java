@@ -89,7 +89,7 @@ final class MemorySnapshots implements SnapshotFiles {
   }
 
   @Override
-  public synchronized KeySpace arrived(SnapshotMeta meta) {
+  public synchronized KeySpace receivedTree(SnapshotMeta meta) {
     return trees.get(meta.position());
   }
 

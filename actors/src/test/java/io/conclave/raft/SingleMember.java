@@ -112,7 +112,7 @@ final class SingleMember {
 
     @Override
     public Beginning beginning() {
-      return formed ? new Beginning.Over() : new Beginning.NewCluster(INITIAL);
+      return formed ? new Beginning.AlreadyBegun() : new Beginning.NewCluster(INITIAL);
     }
 
     @Override

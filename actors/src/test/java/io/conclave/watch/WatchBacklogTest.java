@@ -15,29 +15,30 @@ final class WatchBacklogTest {
 
   @Test
   void whatIsTooMuchPassesOnlyAlone() {
-    assertTrue(backlog.enter(11, 0, WatchBacklog.BYTES_MAX));
-    assertFalse(backlog.enter(1, 0, WatchBacklog.BYTES_MAX));
-    backlog.leave(11, 0);
-    assertTrue(backlog.enter(9, 0, WatchBacklog.BYTES_MAX));
-    assertTrue(backlog.enter(1, 0, WatchBacklog.BYTES_MAX));
-    assertFalse(backlog.enter(1, 0, WatchBacklog.BYTES_MAX));
+    assertTrue(backlog.reserve(11, 0, WatchBacklog.BYTES_MAX));
+    assertFalse(backlog.reserve(1, 0, WatchBacklog.BYTES_MAX));
+    backlog.release(11, 0);
+    assertTrue(backlog.reserve(9, 0, WatchBacklog.BYTES_MAX));
+    assertTrue(backlog.reserve(1, 0, WatchBacklog.BYTES_MAX));
+    assertFalse(backlog.reserve(1, 0, WatchBacklog.BYTES_MAX));
   }
 
   @Test
   void aFewLongEventsAreTooMuchAsWell() {
-    assertTrue(backlog.enter(1, WatchBacklog.BYTES_MAX, WatchBacklog.BYTES_MAX));
-    assertFalse(backlog.enter(1, 1, WatchBacklog.BYTES_MAX));
-    backlog.leave(1, WatchBacklog.BYTES_MAX);
-    assertTrue(backlog.enter(1, 2 * WatchBacklog.BYTES_MAX, WatchBacklog.BYTES_MAX), "it is alone");
+    assertTrue(backlog.reserve(1, WatchBacklog.BYTES_MAX, WatchBacklog.BYTES_MAX));
+    assertFalse(backlog.reserve(1, 1, WatchBacklog.BYTES_MAX));
+    backlog.release(1, WatchBacklog.BYTES_MAX);
+    assertTrue(
+        backlog.reserve(1, 2 * WatchBacklog.BYTES_MAX, WatchBacklog.BYTES_MAX), "it is alone");
   }
 
   @Test
   void onlyTheFirstBreakIsToldUntilItIsMended() {
     assertTrue(backlog.breakOff());
     assertFalse(backlog.breakOff());
-    assertFalse(backlog.enter(1, 0, WatchBacklog.BYTES_MAX));
-    backlog.mend();
-    assertTrue(backlog.enter(1, 0, WatchBacklog.BYTES_MAX));
+    assertFalse(backlog.reserve(1, 0, WatchBacklog.BYTES_MAX));
+    backlog.reset();
+    assertTrue(backlog.reserve(1, 0, WatchBacklog.BYTES_MAX));
     assertTrue(backlog.breakOff());
   }
 
@@ -53,7 +54,7 @@ final class WatchBacklogTest {
                 () -> {
                   while (mended.get() >= 0) {
                     if (told.get() > mended.get()) {
-                      backlog.mend();
+                      backlog.reset();
                       mended.incrementAndGet();
                     }
                   }
@@ -69,7 +70,7 @@ final class WatchBacklogTest {
           Thread.yield();
         }
         assertTrue(
-            backlog.enter(0, 0, WatchBacklog.BYTES_MAX), "broken for ever in round " + round);
+            backlog.reserve(0, 0, WatchBacklog.BYTES_MAX), "broken for ever in round " + round);
       }
     } finally {
       mended.set(Integer.MIN_VALUE);

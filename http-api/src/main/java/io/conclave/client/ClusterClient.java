@@ -26,7 +26,7 @@ import javax.net.ssl.SSLException;
  */
 public final class ClusterClient {
   /** Default time limit for a whole response, as a multiple of the read timeout. */
-  private static final int SILENCES_MAX = 10;
+  private static final int TOTAL_TIMEOUT_FACTOR = 10;
 
   private final List<MemberUrl> endpoints;
   private final Settings settings;
@@ -38,22 +38,23 @@ public final class ClusterClient {
   /**
    * Timeouts, limits and credentials of a client.
    *
-   * @param connect the timeout for connecting to one address, and for reads in the TLS handshake
-   * @param silence the read timeout while receiving a response; zero waits for ever
-   * @param answerBytesMax the largest response body that {@link #ask} accepts
+   * @param connectTimeout the timeout for connecting to one address, and for reads in the TLS
+   *     handshake
+   * @param readTimeout the read timeout while receiving a response; zero waits for ever
+   * @param responseBytesMax the largest response body that {@link #send} accepts
    * @param tls the context for {@code https} endpoints; if empty, this machine's CAs are trusted
    * @param credentials the credentials to send to each endpoint
    */
   public record Settings(
-      Duration connect,
-      Duration silence,
-      int answerBytesMax,
+      Duration connectTimeout,
+      Duration readTimeout,
+      int responseBytesMax,
       Optional<SSLContext> tls,
       Optional<Credentials> credentials) {
 
     /** Returns settings with one timeout for everything, default TLS and no credentials. */
-    public static Settings plain(Duration patience, int answerBytesMax) {
-      return new Settings(patience, patience, answerBytesMax, Optional.empty(), Optional.empty());
+    public static Settings plain(Duration timeout, int responseBytesMax) {
+      return new Settings(timeout, timeout, responseBytesMax, Optional.empty(), Optional.empty());
     }
   }
 
@@ -108,25 +109,25 @@ public final class ClusterClient {
    *
    * @param headers the values by lower-case name; repeated headers are joined by commas
    */
-  public record Answer(MemberUrl endpoint, int status, Map<String, String> headers, Bytes body) {}
+  public record Response(MemberUrl endpoint, int status, Map<String, String> headers, Bytes body) {}
 
   /**
    * Signals that no endpoint responded. The message gives the reason for each endpoint; the cause
    * is the failure of the last one.
    */
-  public static final class Unanswered extends IOException {
+  public static final class NoResponse extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final boolean maybeDone;
 
-    private Unanswered(String message, boolean maybeDone, Throwable last) {
+    private NoResponse(String message, boolean maybeDone, Throwable last) {
       super(message, last);
       this.maybeDone = maybeDone;
     }
 
     /** Creates the exception for a response that leaves the outcome of the request unknown. */
-    public static Unanswered unusable(String message) {
-      return new Unanswered(message, true, null);
+    public static NoResponse unusable(String message) {
+      return new NoResponse(message, true, null);
     }
 
     /** Returns whether an endpoint may have executed the request; false if certainly none has. */
@@ -152,21 +153,21 @@ public final class ClusterClient {
    *
    * @throws Unanswered if no endpoint returned a complete response within the size and time limits
    */
-  public Answer ask(Request request) throws Unanswered {
-    return ask(request, settings.silence().multipliedBy(SILENCES_MAX));
+  public Response send(Request request) throws NoResponse {
+    return send(request, settings.readTimeout().multipliedBy(TOTAL_TIMEOUT_FACTOR));
   }
 
   /**
    * Sends a request and reads the whole response, with an explicit time limit.
    *
-   * @param whole the time that each endpoint gets for its whole response; zero for no limit
+   * @param totalTimeout the time that each endpoint gets for its whole response; zero for no limit
    */
-  public Answer ask(Request request, Duration whole) throws Unanswered {
-    return first(request, Optional.empty(), whole).answer();
+  public Response send(Request request, Duration totalTimeout) throws NoResponse {
+    return first(request, Optional.empty(), totalTimeout).response();
   }
 
   /** Sends a request whose response body is streamed, without a read timeout. */
-  public Exchange open(Request request) throws Unanswered {
+  public Exchange open(Request request) throws NoResponse {
     return open(request, Duration.ZERO);
   }
 
@@ -174,65 +175,65 @@ public final class ClusterClient {
    * Sends a request whose response body is streamed and may last for hours, as a watch does. TCP
    * keep-alive detects a vanished endpoint within a minute.
    *
-   * @param silence the read timeout for the body, after which a read fails with a {@link
+   * @param readTimeout the read timeout for the body, after which a read fails with a {@link
    *     java.net.SocketTimeoutException}; zero waits for ever
    * @return the open exchange, which the caller must close; closing it from any thread aborts a
    *     read
    * @throws Unanswered if no endpoint began a response
    */
-  public Exchange open(Request request, Duration silence) throws Unanswered {
-    return first(request, Optional.of(silence), Duration.ZERO);
+  public Exchange open(Request request, Duration readTimeout) throws NoResponse {
+    return first(request, Optional.of(readTimeout), Duration.ZERO);
   }
 
-  private Exchange first(Request request, Optional<Duration> silence, Duration whole)
-      throws Unanswered {
+  private Exchange first(Request request, Optional<Duration> readTimeout, Duration totalTimeout)
+      throws NoResponse {
     List<MemberUrl> inOrder = new ArrayList<>(endpoints);
     Collections.rotate(inOrder, -preferred);
     var failover = new Failover<>(inOrder, false);
     return failover
-        .first(endpoint -> exchange(endpoint, request, silence, whole))
-        .orElseThrow(() -> together(failover.failed()));
+        .first(endpoint -> exchange(endpoint, request, readTimeout, totalTimeout))
+        .orElseThrow(() -> combineFailures(failover.failed()));
   }
 
   private Exchange exchange(
-      MemberUrl endpoint, Request request, Optional<Duration> silence, Duration whole)
-      throws Unanswered {
-    Exchange exchange = new Exchange(endpoint, settings, proxy, whole);
+      MemberUrl endpoint, Request request, Optional<Duration> readTimeout, Duration totalTimeout)
+      throws NoResponse {
+    Exchange exchange = new Exchange(endpoint, settings, proxy, totalTimeout);
     try {
       exchange.send(request);
-      if (silence.isEmpty()) {
+      if (readTimeout.isEmpty()) {
         exchange.readWhole();
       } else {
-        exchange.goOn(silence.get());
+        exchange.startStreaming(readTimeout.get());
       }
       preferred = endpoints.indexOf(endpoint);
       return exchange;
     } catch (IOException failed) {
       exchange.close();
       boolean maybeDone = exchange.sent() && !Request.isSafe(request.method());
-      throw new Unanswered(endpoint + ": " + reason(failed), maybeDone, failed);
+      throw new NoResponse(endpoint + ": " + reason(failed), maybeDone, failed);
     }
   }
 
-  private static Unanswered together(List<Failover.Failed<MemberUrl>> all) {
+  private static NoResponse combineFailures(List<Failover.Failed<MemberUrl>> all) {
     if (all.isEmpty()) {
-      return new Unanswered("no endpoint is given", false, null);
+      return new NoResponse("no endpoint is given", false, null);
     }
     List<String> reasons = all.stream().map(one -> one.why().getMessage()).toList();
-    Unanswered last = all.getLast().why();
-    return new Unanswered(String.join("; ", reasons), last.maybeDone, last.getCause());
+    NoResponse last = all.getLast().why();
+    return new NoResponse(String.join("; ", reasons), last.maybeDone, last.getCause());
   }
 
-  private static boolean isOfNoCa(Throwable failure) {
+  private static boolean isUntrustedIssuer(Throwable failure) {
     return failure instanceof CertPathBuilderException
-        || failure != null && isOfNoCa(failure.getCause());
+        || failure != null && isUntrustedIssuer(failure.getCause());
   }
 
   private static String reason(IOException failure) {
     return switch (failure) {
       case SocketTimeoutException silent -> "no answer in time";
       case UnknownHostException unknown -> "no such host";
-      case SSLException refused when isOfNoCa(refused) ->
+      case SSLException refused when isUntrustedIssuer(refused) ->
           "its certificate is signed by no CA that is trusted here";
       default ->
           failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();

@@ -49,7 +49,7 @@ public record Diagnosis(State state, String headline, List<String> findings) {
     long running = voters.stream().filter(member -> reachable.contains(member.id())).count();
     long mayFail = running - (voters.size() / 2 + 1);
     boolean hasLeader =
-        members.stream().noneMatch(MemberReport::answers)
+        members.stream().noneMatch(MemberReport::responded)
             || members.stream().anyMatch(MemberReport::knowsLeader);
     for (MemberReport member : voters) {
       if (!reachable.contains(member.id())) {
@@ -58,7 +58,7 @@ public record Diagnosis(State state, String headline, List<String> findings) {
                 .formatted(member.title(), because(member)));
       }
     }
-    members.forEach(member -> lookAt(member, reachable.contains(member.id()), findings));
+    members.forEach(member -> checkMember(member, reachable.contains(member.id()), findings));
     compare(members, findings);
     if (voters.size() % 2 == 0 && running == voters.size() && voters.size() == members.size()) {
       int fewer = voters.size() - 1;
@@ -89,7 +89,7 @@ public record Diagnosis(State state, String headline, List<String> findings) {
     return count == 0 ? "no failure" : count == 1 ? "1 failure" : count + " failures";
   }
 
-  private static void lookAt(MemberReport member, boolean runs, List<String> findings) {
+  private static void checkMember(MemberReport member, boolean runs, List<String> findings) {
     String name = member.title();
     if (!member.isStarted()) {
       findings.add(
@@ -104,8 +104,8 @@ public record Diagnosis(State state, String headline, List<String> findings) {
                   + " the network are wrong. Starting it again does not help.")
               .formatted(name, because(member)));
     }
-    if (member.answers()) {
-      lookAtFigures(member, findings);
+    if (member.responded()) {
+      checkMetrics(member, findings);
     }
   }
 
@@ -113,7 +113,7 @@ public record Diagnosis(State state, String headline, List<String> findings) {
     return member.problems().isEmpty() ? "" : " (" + String.join("; ", member.problems()) + ")";
   }
 
-  private static void lookAtFigures(MemberReport member, List<String> findings) {
+  private static void checkMetrics(MemberReport member, List<String> findings) {
     String name = member.title();
     if (!member.knowsLeader()) {
       findings.add(
@@ -131,23 +131,23 @@ public record Diagnosis(State state, String headline, List<String> findings) {
                             name,
                             ahead.abs().toSeconds(),
                             ahead.isNegative() ? "behind" : "ahead of")));
-    double syncs = member.figure("etcd_wal_fsync_durations_seconds_count").orElse(0);
-    double seconds = member.figure("etcd_wal_fsync_durations_seconds_sum").orElse(0) / syncs;
+    double syncs = member.metric("etcd_wal_fsync_durations_seconds_count").orElse(0);
+    double seconds = member.metric("etcd_wal_fsync_durations_seconds_sum").orElse(0) / syncs;
     if (syncs >= SYNCS_MIN && seconds > SYNC_SECONDS_MAX) {
       findings.add(
           ("the disk of %s takes %.0f ms for a write on average: give the data directory a faster"
                   + " disk, or one of its own.")
               .formatted(name, 1000 * seconds));
     }
-    double limit = member.figure("etcd_store_tree_limit_bytes").orElse(0);
-    double keys = member.figure("etcd_store_tree_bytes").orElse(0);
+    double limit = member.metric("etcd_store_tree_limit_bytes").orElse(0);
+    double keys = member.metric("etcd_store_tree_bytes").orElse(0);
     if (limit > 0 && keys > FULL * limit) {
       findings.add(
           "the keys fill %.0f %% of what %s can hold: remove some, or give it a larger heap."
               .formatted(100 * keys / limit, name));
     }
-    if (member.figure("etcd_disk_free_bytes").orElse(1)
-        < member.figure("etcd_disk_reserve_bytes").orElse(0)) {
+    if (member.metric("etcd_disk_free_bytes").orElse(1)
+        < member.metric("etcd_disk_reserve_bytes").orElse(0)) {
       findings.add(
           "the disk of %s is full, and it refuses writes: make room, it goes on by itself."
               .formatted(name));

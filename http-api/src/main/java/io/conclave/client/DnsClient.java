@@ -83,7 +83,7 @@ final class DnsClient {
         List<List<Target>> found = new ArrayList<>();
         for (List<String> candidates : names) {
           try {
-            found.add(ask(candidates.get(domain)));
+            found.add(lookUp(candidates.get(domain)));
           } catch (Refused unknown) {
             failed = unknown;
             found.add(List.of());
@@ -102,7 +102,7 @@ final class DnsClient {
     return services.stream().map(_ -> List.<Target>of()).toList();
   }
 
-  private List<Target> ask(String name) throws IOException {
+  private List<Target> lookUp(String name) throws IOException {
     byte[] question = question(name);
     List<String> problems = new ArrayList<>();
     for (int attempt = 0; attempt < settings.attempts(); attempt++) {
@@ -149,11 +149,11 @@ final class DnsClient {
    * reject it.
    */
   private ByteBuffer exchange(InetSocketAddress server, byte[] question) throws IOException {
-    ByteBuffer answer = exchange(server, question, true);
-    int code = code(answer);
+    ByteBuffer response = exchange(server, question, true);
+    int code = code(response);
     return code == FORMAT_ERROR || code == NOT_IMPLEMENTED
         ? exchange(server, question, false)
-        : answer;
+        : response;
   }
 
   private ByteBuffer exchange(InetSocketAddress server, byte[] question, boolean extended)
@@ -164,10 +164,10 @@ final class DnsClient {
     query.putShort((short) new SecureRandom().nextInt()).putShort((short) 0x0100);
     query.putShort((short) 1).putInt(0).putShort((short) (extended ? 1 : 0));
     query.put(question).put(tail);
-    ByteBuffer answer = byDatagram(server, query.array(), question);
-    boolean isTruncated = (answer.get(2) & 2) != 0;
+    ByteBuffer response = byDatagram(server, query.array(), question);
+    boolean isTruncated = (response.get(2) & 2) != 0;
     if (!isTruncated) {
-      return answer;
+      return response;
     }
     try {
       return byStream(server, query.array(), question);
@@ -192,9 +192,9 @@ final class DnsClient {
         socket.setSoTimeout((int) left);
         packet.setLength(DATAGRAM_BYTES_MAX);
         socket.receive(packet);
-        ByteBuffer answer = ByteBuffer.wrap(packet.getData(), 0, packet.getLength()).slice();
-        if (answers(answer, query, question)) {
-          return answer;
+        ByteBuffer response = ByteBuffer.wrap(packet.getData(), 0, packet.getLength()).slice();
+        if (isResponseTo(response, query, question)) {
+          return response;
         }
       }
     }
@@ -202,10 +202,10 @@ final class DnsClient {
 
   private ByteBuffer byStream(InetSocketAddress server, byte[] query, byte[] question)
       throws IOException {
-    int patience = (int) settings.timeout().toMillis();
+    int timeoutMillis = (int) settings.timeout().toMillis();
     try (var socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(server, patience);
-      socket.setSoTimeout(patience);
+      socket.connect(server, timeoutMillis);
+      socket.setSoTimeout(timeoutMillis);
       var out = new ByteArrayOutputStream();
       new DataOutputStream(out).writeShort(query.length);
       out.write(query);
@@ -213,53 +213,53 @@ final class DnsClient {
       var in = new DataInputStream(socket.getInputStream());
       byte[] bytes = new byte[in.readUnsignedShort()];
       in.readFully(bytes);
-      ByteBuffer answer = ByteBuffer.wrap(bytes);
-      if (!answers(answer, query, question)) {
+      ByteBuffer response = ByteBuffer.wrap(bytes);
+      if (!isResponseTo(response, query, question)) {
         throw new IOException("it answers something else");
       }
-      return answer;
+      return response;
     }
   }
 
   /** Returns whether the message responds to this query, and is neither stale nor spoofed. */
-  private static boolean answers(ByteBuffer answer, byte[] query, byte[] question) {
+  private static boolean isResponseTo(ByteBuffer response, byte[] query, byte[] question) {
     int end = HEAD_BYTES + question.length;
-    return answer.remaining() >= HEAD_BYTES
-        && answer.get(0) == query[0]
-        && answer.get(1) == query[1]
-        && answer.get(2) < 0
-        && (code(answer) == FORMAT_ERROR
-            || answer.remaining() >= end
-                && Arrays.equals(answer.array(), HEAD_BYTES, end, query, HEAD_BYTES, end));
+    return response.remaining() >= HEAD_BYTES
+        && response.get(0) == query[0]
+        && response.get(1) == query[1]
+        && response.get(2) < 0
+        && (code(response) == FORMAT_ERROR
+            || response.remaining() >= end
+                && Arrays.equals(response.array(), HEAD_BYTES, end, query, HEAD_BYTES, end));
   }
 
-  private static int code(ByteBuffer answer) {
-    return answer.get(3) & 15;
+  private static int code(ByteBuffer response) {
+    return response.get(3) & 15;
   }
 
-  private static List<Target> targets(ByteBuffer answer, byte[] question) throws IOException {
-    int code = code(answer);
+  private static List<Target> targets(ByteBuffer response, byte[] question) throws IOException {
+    int code = code(response);
     if (code != NO_ERROR && code != NO_SUCH_NAME) {
       throw new IOException(code < CODES.size() ? CODES.get(code) : "error " + code);
     }
     List<Target> targets = new ArrayList<>();
     try {
-      int count = Short.toUnsignedInt(answer.getShort(6));
-      answer.position(HEAD_BYTES + question.length);
+      int count = Short.toUnsignedInt(response.getShort(6));
+      response.position(HEAD_BYTES + question.length);
       for (int i = 0; i < count; i++) {
-        name(answer);
-        int type = answer.getShort();
-        answer.position(answer.position() + 6); // class and time to live
-        int end = Short.toUnsignedInt(answer.getShort()) + answer.position();
+        name(response);
+        int type = response.getShort();
+        response.position(response.position() + 6); // class and time to live
+        int end = Short.toUnsignedInt(response.getShort()) + response.position();
         if (type == SRV) { // a CNAME may come first
-          answer.getInt(); // priority and weight
-          int port = Short.toUnsignedInt(answer.getShort());
-          String host = name(answer);
+          response.getInt(); // priority and weight
+          int port = Short.toUnsignedInt(response.getShort());
+          String host = name(response);
           if (!host.isEmpty()) { // an empty target means "no such service"
             targets.add(new Target(host, port));
           }
         }
-        answer.position(end);
+        response.position(end);
       }
     } catch (BufferUnderflowException | IllegalArgumentException broken) {
       throw new IOException("its answer is broken", broken);

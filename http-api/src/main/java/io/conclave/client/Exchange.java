@@ -44,7 +44,7 @@ public final class Exchange implements AutoCloseable {
    * Hint added to errors: in TLS 1.3 a client finishes its handshake before it learns whether the
    * server accepts its certificate.
    */
-  private static final String NOT_TAKEN =
+  private static final String CLIENT_CERTIFICATE_HINT =
       " (if the server has ended the connection, it may want a client's certificate, or another)";
 
   private final MemberUrl endpoint;
@@ -52,40 +52,41 @@ public final class Exchange implements AutoCloseable {
   private final Optional<HttpProxy> proxy;
   private final Map<String, String> headers = new HashMap<>();
   private Socket socket = new Socket(Proxy.NO_PROXY);
-  private final Duration wholeLimit;
+  private final Duration totalTimeout;
 
   /** Completes when the exchange ends, which closes the socket: true if it timed out. */
-  private final CompletableFuture<Boolean> over = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> timedOut = new CompletableFuture<>();
 
   private boolean sent;
   private int status;
   private InputStream in = InputStream.nullInputStream();
   private InputStream body = InputStream.nullInputStream();
-  private Bytes whole = Bytes.EMPTY;
+  private Bytes responseBody = Bytes.EMPTY;
 
   /**
-   * @param whole the time limit from {@link #send} until {@link #readWhole} returns; zero for none
+   * @param totalTimeout the time limit from {@link #send} until {@link #readWhole} returns; zero
+   *     for none
    */
   Exchange(
       MemberUrl endpoint,
       ClusterClient.Settings settings,
       Optional<HttpProxy> proxy,
-      Duration whole) {
+      Duration totalTimeout) {
     this.endpoint = endpoint;
     this.settings = settings;
     this.proxy = proxy;
-    this.wholeLimit = whole;
+    this.totalTimeout = totalTimeout;
   }
 
   /** Connects, sends the request, and returns once the response head has been read. */
   void send(Request request) throws IOException {
-    if (!wholeLimit.isZero()) {
-      over.completeOnTimeout(true, wholeLimit.toNanos(), TimeUnit.NANOSECONDS);
+    if (!totalTimeout.isZero()) {
+      timedOut.completeOnTimeout(true, totalTimeout.toNanos(), TimeUnit.NANOSECONDS);
     }
     try {
       exchange(request);
     } catch (IOException failed) {
-      throw inTime(failed);
+      throw asTimeoutIfExpired(failed);
     }
   }
 
@@ -93,13 +94,15 @@ public final class Exchange implements AutoCloseable {
    * Reports a failure as a timeout if the overall time limit closed the connection. That limit
    * stops a server that trickles bytes, which the read timeout would never catch.
    */
-  private IOException inTime(IOException failed) {
-    return over.getNow(false) ? new SocketTimeoutException("the answer takes too long") : failed;
+  private IOException asTimeoutIfExpired(IOException failed) {
+    return timedOut.getNow(false)
+        ? new SocketTimeoutException("the answer takes too long")
+        : failed;
   }
 
   private void exchange(Request request) throws IOException {
     connect();
-    socket.setSoTimeout(millis(settings.silence()));
+    socket.setSoTimeout(millis(settings.readTimeout()));
     in = new BufferedInputStream(socket.getInputStream());
     IOException broken = write(request);
     try {
@@ -107,12 +110,12 @@ public final class Exchange implements AutoCloseable {
         readHead();
       } while (status / 100 == 1);
       body = bodyOf(request.method());
-    } catch (SSLException | SocketTimeoutException noAnswer) {
-      throw noAnswer;
-    } catch (IOException noAnswer) {
-      IOException failed = broken == null ? noAnswer : broken;
+    } catch (SSLException | SocketTimeoutException noResponse) {
+      throw noResponse;
+    } catch (IOException noResponse) {
+      IOException failed = broken == null ? noResponse : broken;
       throw status == 0 && endpoint.isHttps()
-          ? new IOException(failed.getMessage() + NOT_TAKEN, failed)
+          ? new IOException(failed.getMessage() + CLIENT_CERTIFICATE_HINT, failed)
           : failed;
     }
   }
@@ -123,29 +126,29 @@ public final class Exchange implements AutoCloseable {
   }
 
   /** Prepares for a streamed body: sets the read timeout (zero for none) and enables keep-alive. */
-  void goOn(Duration silence) throws IOException {
-    socket.setSoTimeout(millis(silence));
+  void startStreaming(Duration readTimeout) throws IOException {
+    socket.setSoTimeout(millis(readTimeout));
     KeepAlive.on(socket);
   }
 
   /** Reads the body and closes the connection. */
   void readWhole() throws IOException {
-    int bytesMax = settings.answerBytesMax();
+    int bytesMax = settings.responseBytesMax();
     try {
       byte[] bytes = body.readNBytes(bytesMax);
       if (body.read() >= 0) {
         throw new IOException("the answer is longer than " + bytesMax + " bytes");
       }
-      whole = Bytes.adopt(bytes);
+      responseBody = Bytes.adopt(bytes);
     } catch (IOException failed) {
-      throw inTime(failed);
+      throw asTimeoutIfExpired(failed);
     }
     close();
   }
 
   /** Returns the response that {@link #readWhole} has read. */
-  ClusterClient.Answer answer() {
-    return new ClusterClient.Answer(endpoint, status, Map.copyOf(headers), whole);
+  ClusterClient.Response response() {
+    return new ClusterClient.Response(endpoint, status, Map.copyOf(headers), responseBody);
   }
 
   /** Returns the endpoint that responds. */
@@ -173,7 +176,7 @@ public final class Exchange implements AutoCloseable {
   @Override
   public void close() {
     close(socket);
-    over.complete(false);
+    timedOut.complete(false);
   }
 
   private static void close(Socket socket) {
@@ -191,11 +194,11 @@ public final class Exchange implements AutoCloseable {
       throw new IOException("no such port");
     }
     int port = first.portNumber().get();
-    int patience = millis(settings.connect());
+    int timeoutMillis = millis(settings.connectTimeout());
     InetAddress[] addresses = InetAddress.getAllByName(first.host());
     for (int i = 0; ; i++) {
       try {
-        socket.connect(new InetSocketAddress(addresses[i], port), patience);
+        socket.connect(new InetSocketAddress(addresses[i], port), timeoutMillis);
         break;
       } catch (IOException failed) {
         close(socket);
@@ -207,14 +210,14 @@ public final class Exchange implements AutoCloseable {
     }
     socket.setTcpNoDelay(true);
     Socket connected = socket; // the raw socket: TLS blocks until it has a whole record
-    over.thenRun(
+    timedOut.thenRun(
         new Runnable() { // no lambda, to start fast: see ClusterClient
           @Override
           public void run() {
             close(connected);
           }
         });
-    socket.setSoTimeout(patience);
+    socket.setSoTimeout(timeoutMillis);
     if (proxy.isPresent() && first.isHttps()) {
       startTls(first);
     }
@@ -232,7 +235,7 @@ public final class Exchange implements AutoCloseable {
     var head = new StringBuilder(256);
     head.append("CONNECT ").append(to).append(" HTTP/1.1\r\n");
     line(head, "Host", to);
-    showTo(through, head);
+    addProxyAuthorization(through, head);
     socket.getOutputStream().write(head.append("\r\n").toString().getBytes(ISO_8859_1));
     in = socket.getInputStream(); // unbuffered: the bytes that follow belong to TLS
     readHead();
@@ -242,7 +245,7 @@ public final class Exchange implements AutoCloseable {
     status = 0;
   }
 
-  private static void showTo(HttpProxy proxy, StringBuilder head) {
+  private static void addProxyAuthorization(HttpProxy proxy, StringBuilder head) {
     if (proxy.credentials().isPresent()) {
       line(head, "Proxy-Authorization", basic(proxy.credentials().get()));
     }
@@ -275,7 +278,7 @@ public final class Exchange implements AutoCloseable {
     head.append(request.target()).append(" HTTP/1.1\r\n");
     head.append("Host: ").append(endpoint.hostPort()).append("\r\nConnection: close\r\n");
     if (isPassedOn) {
-      showTo(proxy.get(), head);
+      addProxyAuthorization(proxy.get(), head);
     }
     if (settings.credentials().isPresent() && !request.headers().containsKey("Authorization")) {
       line(head, "Authorization", basic(settings.credentials().get()));

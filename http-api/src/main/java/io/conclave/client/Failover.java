@@ -1,6 +1,6 @@
 package io.conclave.client;
 
-import io.conclave.client.ClusterClient.Unanswered;
+import io.conclave.client.ClusterClient.NoResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,11 +18,11 @@ public final class Failover<E> {
 
   /** Sends the request to one endpoint. Throwing {@code X} aborts the whole failover. */
   public interface Attempt<E, T, X extends Exception> {
-    T at(E endpoint) throws Unanswered, X;
+    T at(E endpoint) throws NoResponse, X;
   }
 
   /** An endpoint that gave no usable response, and the reason. */
-  public record Failed<E>(E endpoint, Unanswered why) {}
+  public record Failed<E>(E endpoint, NoResponse why) {}
 
   /**
    * @param repeatable whether the request is idempotent
@@ -37,7 +37,7 @@ public final class Failover<E> {
     for (E endpoint : endpoints) {
       try {
         return Optional.of(attempt.at(endpoint));
-      } catch (Unanswered why) {
+      } catch (NoResponse why) {
         failed.add(new Failed<>(endpoint, why));
         if (why.maybeDone() && !repeatable) {
           break;

@@ -1,6 +1,6 @@
 package io.conclave.client;
 
-import io.conclave.client.ClusterClient.Answer;
+import io.conclave.client.ClusterClient.Response;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
@@ -23,7 +23,7 @@ import java.util.Set;
  * @param url the first URL that responded; empty if none did
  * @param figures the values from {@code /metrics} by name, summed over all labels; for certificate
  *     expiry, the minimum
- * @param hears the ids of the peers that the member reports as active
+ * @param activePeers the ids of the peers that the member reports as active
  * @param version the member's version; empty if it reports none
  * @param clockAhead how far its clock is ahead of this machine's, to about a second; empty if
  *     unknown
@@ -35,12 +35,12 @@ public record MemberReport(
     List<String> problems,
     String url,
     Map<String, Double> figures,
-    Set<String> hears,
+    Set<String> activePeers,
     String version,
     Optional<Duration> clockAhead,
     long atNanos) {
   private static final String BUILD = "conclave_build_info";
-  private static final String HEARS = "etcd_peer_active";
+  private static final String PEER_ACTIVE = "etcd_peer_active";
   private static final String EXPIRY = "etcd_tls_certificate_expiry_seconds";
 
   /**
@@ -50,7 +50,7 @@ public record MemberReport(
    * @param problems the errors of the URLs that were tried before {@code url}
    */
   public static MemberReport of(
-      String id, String name, List<String> problems, String url, Answer metrics) {
+      String id, String name, List<String> problems, String url, Response metrics) {
     return of(id, name, problems, url, metrics.body().utf8(), clockAhead(metrics));
   }
 
@@ -67,7 +67,7 @@ public record MemberReport(
       String metrics,
       Optional<Duration> clockAhead) {
     Map<String, Double> figures = new HashMap<>();
-    Set<String> hears = new HashSet<>();
+    Set<String> activePeers = new HashSet<>();
     String version = "";
     for (String line : metrics.split("\n")) {
       int end = line.indexOf('{') < 0 ? line.indexOf(' ') : line.indexOf('{');
@@ -80,19 +80,19 @@ public record MemberReport(
         figures.merge(metric, value, metric.equals(EXPIRY) ? Math::min : Double::sum);
         if (metric.equals(BUILD)) {
           version = label(line, "version");
-        } else if (metric.equals(HEARS) && value == 1) {
-          hears.add(label(line, "peer"));
+        } else if (metric.equals(PEER_ACTIVE) && value == 1) {
+          activePeers.add(label(line, "peer"));
         }
       } catch (NumberFormatException other) {
         // Skip a line whose value is not a number in Java's format.
       }
     }
     return new MemberReport(
-        id, name, problems, url, figures, hears, version, clockAhead, System.nanoTime());
+        id, name, problems, url, figures, activePeers, version, clockAhead, System.nanoTime());
   }
 
   /** Creates the report of a member that did not respond, or was not queried. */
-  public static MemberReport silent(String id, String name, List<String> problems) {
+  public static MemberReport unreachable(String id, String name, List<String> problems) {
     return new MemberReport(
         id, name, problems, "", Map.of(), Set.of(), "", Optional.empty(), System.nanoTime());
   }
@@ -101,7 +101,7 @@ public record MemberReport(
     return !name.isEmpty();
   }
 
-  public boolean answers() {
+  public boolean responded() {
     return !url.isEmpty();
   }
 
@@ -110,27 +110,27 @@ public record MemberReport(
     return isStarted() ? name : id;
   }
 
-  public OptionalDouble figure(String metric) {
+  public OptionalDouble metric(String metric) {
     Double value = figures.get(metric);
     return value == null ? OptionalDouble.empty() : OptionalDouble.of(value);
   }
 
   /** Returns the index of the newest entry that the member has applied. */
   public OptionalDouble applied() {
-    return figure("etcd_server_proposals_applied_total");
+    return metric("etcd_server_proposals_applied_total");
   }
 
   public boolean leads() {
-    return figure("etcd_server_is_leader").orElse(0) == 1;
+    return metric("etcd_server_is_leader").orElse(0) == 1;
   }
 
   public boolean knowsLeader() {
-    return figure("etcd_server_has_leader").orElse(0) == 1;
+    return metric("etcd_server_has_leader").orElse(0) == 1;
   }
 
   /** Returns the time until the first of the member's certificates expires; empty without TLS. */
   Optional<Duration> certificateLeft() {
-    OptionalDouble seconds = figure(EXPIRY);
+    OptionalDouble seconds = metric(EXPIRY);
     return seconds.isEmpty()
         ? Optional.empty()
         : Optional.of(Duration.ofSeconds((long) seconds.getAsDouble()));
@@ -143,9 +143,9 @@ public record MemberReport(
     return end < 0 ? "" : line.substring(from, end);
   }
 
-  private static Optional<Duration> clockAhead(Answer answer) {
+  private static Optional<Duration> clockAhead(Response response) {
     try {
-      String date = answer.headers().getOrDefault("date", "");
+      String date = response.headers().getOrDefault("date", "");
       Instant there = ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
       return Optional.of(Duration.between(Instant.now(), there));
     } catch (DateTimeParseException none) {

@@ -19,7 +19,7 @@ public record ClientAddress(InetAddress address, String commonName) {
   public static final ClientAddress NONE = new ClientAddress(InetAddress.getLoopbackAddress(), "");
 
   /** Returns {@code request} with this client attached. */
-  public HttpRequest of(HttpRequest request) {
+  public HttpRequest attachTo(HttpRequest request) {
     return request.addAttribute(KEY, this);
   }
 

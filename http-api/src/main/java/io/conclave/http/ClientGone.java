@@ -15,7 +15,7 @@ public final class ClientGone {
 
   private static final Runnable NOTHING = () -> {};
 
-  private Runnable wanted = NOTHING;
+  private Runnable callback = NOTHING;
   private volatile boolean gone;
 
   /** Returns a check of whether the client of a request has closed its connection. */
@@ -24,31 +24,31 @@ public final class ClientGone {
   }
 
   /**
-   * Runs {@code then} if the client disconnects before the response is ready, or immediately if it
-   * already has. Replaces any earlier callback.
+   * Runs {@code action} if the client disconnects before the response is ready, or immediately if
+   * it already has. Replaces any earlier callback.
    */
-  public void then(Runnable then) {
+  public void onDisconnect(Runnable action) {
     synchronized (this) {
       if (!gone) {
-        wanted = then;
+        callback = action;
         return;
       }
     }
-    then.run();
+    action.run();
   }
 
   /** Removes the callback, because the response is ready. */
-  synchronized void answered() {
-    wanted = NOTHING;
+  synchronized void clearCallback() {
+    callback = NOTHING;
   }
 
-  void happened() {
-    Runnable then;
+  void notifyDisconnected() {
+    Runnable action;
     synchronized (this) {
       gone = true;
-      then = wanted;
-      wanted = NOTHING;
+      action = callback;
+      callback = NOTHING;
     }
-    then.run();
+    action.run();
   }
 }

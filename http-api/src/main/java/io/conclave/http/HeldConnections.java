@@ -1,6 +1,6 @@
 package io.conclave.http;
 
-import io.conclave.http.wire.TransferRoom;
+import io.conclave.http.wire.TransferBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -16,7 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Holds HTTP/2 connections back until the member has started, as {@link AfterRecovery} does with
+ * Holds HTTP/2 connections back until the member has started, as {@link RecoveryGate} does with
  * requests of HTTP/1.1. A gRPC client uses a connection as soon as the server's SETTINGS arrive,
  * and does not repeat a refused write. Until then it sends its calls to the other members.
  */
@@ -26,20 +26,23 @@ public final class HeldConnections implements OtherProtocol {
 
   private final OtherProtocol server;
   private final CompletableFuture<Void> started;
-  private final TransferRoom room;
+  private final TransferBudget budget;
   private final Duration timeout;
   private final Set<Held> held = ConcurrentHashMap.newKeySet();
 
   /**
    * @param started completes when the member can serve, and fails if it never will
-   * @param room the budget for the bytes that clients send while they are held
+   * @param budget the budget for the bytes that clients send while they are held
    * @param timeout time after which a held connection is closed
    */
   public HeldConnections(
-      OtherProtocol server, CompletableFuture<Void> started, TransferRoom room, Duration timeout) {
+      OtherProtocol server,
+      CompletableFuture<Void> started,
+      TransferBudget budget,
+      Duration timeout) {
     this.server = server;
     this.started = started;
-    this.room = room;
+    this.budget = budget;
     this.timeout = timeout;
     started.whenComplete((done, failure) -> held.forEach(Held::releaseSoon));
   }
@@ -71,12 +74,12 @@ public final class HeldConnections implements OtherProtocol {
   private final class Held extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final ByteBuf received = Unpooled.buffer(0);
-    private final TransferRoom.Guest reservation;
+    private final TransferBudget.Reservation reservation;
     private final Future<?> expiry;
 
     Held(Channel channel) {
       this.channel = channel;
-      this.reservation = room.guest(channel::close);
+      this.reservation = budget.newReservation(channel::close);
       Runnable close = channel::close;
       this.expiry = channel.eventLoop().schedule(close, timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -137,7 +140,7 @@ public final class HeldConnections implements OtherProtocol {
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
       held.remove(this);
-      reservation.leave();
+      reservation.release();
       expiry.cancel(false);
     }
   }

@@ -22,7 +22,7 @@ import java.util.List;
  * @param keyBytesMax maximum size of a key
  * @param keyDepthMax maximum number of components in a key
  * @param valueBytesMax maximum size of a value
- * @param answersBytesMax budget for all large responses that are being built or sent
+ * @param responsesBytesMax budget for all large responses that are being built or sent
  * @param watchQueueEvents maximum number of events queued for one slow reader
  * @param watchBytesMax budget for all events queued for slow readers
  * @param corsOrigins the allowed origins, from {@code --cors}
@@ -45,7 +45,7 @@ public record HttpSettings(
     int keyBytesMax,
     int keyDepthMax,
     int valueBytesMax,
-    long answersBytesMax,
+    long responsesBytesMax,
     int watchQueueEvents,
     long watchBytesMax,
     List<String> corsOrigins,
@@ -117,7 +117,7 @@ public record HttpSettings(
         keyBytesMax,
         keyDepthMax,
         valueBytesMax,
-        answersBytesMax,
+        responsesBytesMax,
         watchQueueEvents,
         watchBytesMax,
         corsOrigins,

@@ -15,8 +15,8 @@ public record MeteredRequests(Metrics metrics) {
       String method, Supplier<CompletionStage<HttpResponse>> request) {
     long begunNanos = System.nanoTime();
     metrics.httpReceived.labelValues(method).inc();
-    CompletionStage<HttpResponse> answer = request.get();
-    answer.thenAccept(
+    CompletionStage<HttpResponse> pending = request.get();
+    pending.thenAccept(
         response -> {
           int status = response.status().intValue();
           if (status < 300) {
@@ -28,6 +28,6 @@ public record MeteredRequests(Metrics metrics) {
             metrics.httpFailed.labelValues(method, Integer.toString(status)).inc();
           }
         });
-    return answer;
+    return pending;
   }
 }

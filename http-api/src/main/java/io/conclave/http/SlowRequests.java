@@ -23,12 +23,12 @@ public final class SlowRequests {
    * Monitoring paths, which are never logged: the first scrape after a start loads classes, and no
    * user waits for it.
    */
-  private static final Set<String> WATCHERS = Set.of("/metrics", "/v2/stats/cluster");
+  private static final Set<String> MONITORING_PATHS = Set.of("/metrics", "/v2/stats/cluster");
 
   private final MemberGateways gateways;
   private final long slowNanos;
   private final LogInterval lines = new LogInterval(Duration.ofSeconds(1));
-  private final AtomicLong untold = new AtomicLong();
+  private final AtomicLong suppressed = new AtomicLong();
 
   /**
    * @param slow the duration from which a request is logged
@@ -40,24 +40,24 @@ public final class SlowRequests {
 
   /** Logs the request if its response is slow. A response that is already complete is not timed. */
   public CompletionStage<HttpResponse> timed(
-      HttpRequest request, RequestTarget target, CompletionStage<HttpResponse> answer) {
-    boolean isWork = !WATCHERS.contains(target.pathText());
-    if (isWork && !answer.toCompletableFuture().isDone()) {
+      HttpRequest request, RequestTarget target, CompletionStage<HttpResponse> pending) {
+    boolean isWork = !MONITORING_PATHS.contains(target.pathText());
+    if (isWork && !pending.toCompletableFuture().isDone()) {
       long begunNanos = System.nanoTime();
-      answer.thenAccept(
+      pending.thenAccept(
           response -> {
             long nanos = System.nanoTime() - begunNanos;
             if (nanos >= slowNanos) {
-              tell(request, target, response, nanos);
+              log(request, target, response, nanos);
             }
           });
     }
-    return answer;
+    return pending;
   }
 
-  private void tell(HttpRequest request, RequestTarget target, HttpResponse response, long nanos) {
+  private void log(HttpRequest request, RequestTarget target, HttpResponse response, long nanos) {
     if (!lines.isDue()) {
-      untold.incrementAndGet();
+      suppressed.incrementAndGet();
       return;
     }
     String path = target.pathText();
@@ -70,7 +70,7 @@ public final class SlowRequests {
         .addKeyValue("leader", view.hasLeader() ? view.leader() : "none")
         .addKeyValue("waitingWrites", gateways.member().proposals())
         .addKeyValue("notApplied", Math.max(0, view.commitIndex() - view.appliedIndex()))
-        .addKeyValue("others", untold.getAndSet(0))
+        .addKeyValue("others", suppressed.getAndSet(0))
         .log("a request was slow");
   }
 }

@@ -19,40 +19,41 @@ import org.slf4j.LoggerFactory;
  */
 public final class LiveTls<C> implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LiveTls.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
+  private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
   private static final Duration WARN_BEFORE = Duration.ofDays(30);
   private static final Duration WARN_EVERY = Duration.ofDays(1);
 
   private final TlsFiles files;
-  private final Function<TlsMaterial, C> make;
-  private final Thread looking;
+  private final Function<TlsMaterial, C> contextFactory;
+  private final Thread checker;
   private List<PemFile> content;
   private TlsMaterial material;
   private String problem = "";
-  private boolean told;
+  private boolean problemLogged;
   private Instant warnAt = Instant.MIN;
   private volatile C context;
-  private volatile Instant end;
+  private volatile Instant expiry;
 
-  private LiveTls(TlsFiles files, Function<TlsMaterial, C> make) throws UnusableFile {
+  private LiveTls(TlsFiles files, Function<TlsMaterial, C> contextFactory) throws UnusableFile {
     this.files = files;
-    this.make = make;
+    this.contextFactory = contextFactory;
     this.content = files.content();
     use(files.material(content));
-    this.looking = Thread.ofVirtual().name("tls-files").unstarted(this::lookOn);
+    this.checker = Thread.ofVirtual().name("tls-files").unstarted(this::checkPeriodically);
   }
 
   /**
    * Reads the files, and checks them for changes every few seconds until {@link #close}.
    *
-   * @param make builds a context from the files' content; called on a thread that may block
+   * @param contextFactory builds a context from the files' content; called on a thread that may
+   *     block
    * @throws UnusableFile if the files are unusable now
    */
-  public static <C> LiveTls<C> open(TlsFiles files, Function<TlsMaterial, C> make)
+  public static <C> LiveTls<C> open(TlsFiles files, Function<TlsMaterial, C> contextFactory)
       throws UnusableFile {
-    LiveTls<C> live = new LiveTls<>(files, make);
-    live.warnOfEnd(Instant.now());
-    live.looking.start();
+    LiveTls<C> live = new LiveTls<>(files, contextFactory);
+    live.warnOfExpiry(Instant.now());
+    live.checker.start();
     return live;
   }
 
@@ -62,31 +63,31 @@ public final class LiveTls<C> implements AutoCloseable {
   }
 
   /**
-   * Returns the seconds until {@link TlsMaterial#end} of the current files; negative after that.
+   * Returns the seconds until {@link TlsMaterial#expiry} of the current files; negative after that.
    */
   public long secondsLeft() {
-    return end.equals(Instant.MAX)
+    return expiry.equals(Instant.MAX)
         ? Long.MAX_VALUE
-        : Duration.between(Instant.now(), end).toSeconds();
+        : Duration.between(Instant.now(), expiry).toSeconds();
   }
 
   @Override
   public void close() {
-    looking.interrupt();
+    checker.interrupt();
   }
 
   private void use(TlsMaterial next) {
-    context = make.apply(next);
+    context = contextFactory.apply(next);
     material = next;
-    end = next.end();
+    expiry = next.expiry();
   }
 
-  private void lookOn() {
+  private void checkPeriodically() {
     try {
       while (true) {
-        Thread.sleep(LOOK_EVERY);
-        look();
-        warnOfEnd(Instant.now());
+        Thread.sleep(CHECK_EVERY);
+        checkFiles();
+        warnOfExpiry(Instant.now());
       }
     } catch (InterruptedException closed) {
       // close() has stopped the checks.
@@ -94,26 +95,26 @@ public final class LiveTls<C> implements AutoCloseable {
   }
 
   /** Reloads what has changed. A problem is logged once, when a second check still finds it. */
-  void look() {
+  void checkFiles() {
     List<String> problems = new ArrayList<>();
     List<PemFile> now = files.content(content, problems);
-    if (!now.equals(content) || !problem.isEmpty() || files.trustOthers(now, material)) {
+    if (!now.equals(content) || !problem.isEmpty() || files.authoritiesChanged(now, material)) {
       content = now;
-      take(files.material(now, material, problems), problems);
+      switchTo(files.material(now, material, problems), problems);
     }
     String reason = String.join("; ", problems);
     if (!reason.equals(problem)) {
       problem = reason;
-      told = false;
-    } else if (!reason.isEmpty() && !told) {
-      told = true;
+      problemLogged = false;
+    } else if (!reason.isEmpty() && !problemLogged) {
+      problemLogged = true;
       LOG.atWarn()
           .addKeyValue("reason", reason)
           .log("new TLS files are unusable, the old ones stay");
     }
   }
 
-  private void take(TlsMaterial next, List<String> problems) {
+  private void switchTo(TlsMaterial next, List<String> problems) {
     if (next.equals(material)) {
       return;
     }
@@ -125,10 +126,10 @@ public final class LiveTls<C> implements AutoCloseable {
     }
   }
 
-  private void warnOfEnd(Instant now) {
-    if (now.plus(WARN_BEFORE).isAfter(end) && !now.isBefore(warnAt)) {
+  private void warnOfExpiry(Instant now) {
+    if (now.plus(WARN_BEFORE).isAfter(expiry) && !now.isBefore(warnAt)) {
       warnAt = now.plus(WARN_EVERY);
-      var line = LOG.atWarn().addKeyValue("files", files).addKeyValue("end", end);
+      var line = LOG.atWarn().addKeyValue("files", files).addKeyValue("end", expiry);
       (problem.isEmpty() ? line : line.addKeyValue("problem", problem))
           .log("a certificate ends soon: put a new one in its place, a restart is not needed");
     }

@@ -143,7 +143,7 @@ record PemFile(String name, String text) {
           name, "the key is encrypted; 'openssl pkey -in OLD -out NEW' writes another that is not");
     }
     try {
-      return key(key.label().equals("PRIVATE KEY") ? key.bytes() : modern(key));
+      return key(key.label().equals("PRIVATE KEY") ? key.bytes() : toPkcs8(key));
     } catch (GeneralSecurityException | IOException | RuntimeException broken) {
       throw new UnusableFile(name, "the key is damaged, or neither RSA nor EC");
     }
@@ -179,7 +179,7 @@ record PemFile(String name, String text) {
   }
 
   /** Converts a PKCS#1 or SEC1 key to PKCS#8. */
-  private static byte[] modern(Block old) throws IOException {
+  private static byte[] toPkcs8(Block old) throws IOException {
     String pem =
         "-----BEGIN " + old.label() + "-----" + old.text() + "-----END " + old.label() + "-----";
     try (PEMParser parser = new PEMParser(new StringReader(pem))) {

@@ -1,6 +1,6 @@
 package io.conclave.tls;
 
-import io.conclave.http.transport.HandshakeTurns;
+import io.conclave.http.transport.HandshakeQueue;
 import io.conclave.log.Causes;
 import io.conclave.log.LogInterval;
 import io.netty.buffer.ByteBuf;
@@ -112,12 +112,12 @@ public final class ServerTls implements AutoCloseable {
         .addListener(
             done -> {
               if (!done.isSuccess()) {
-                failed(connection.remoteAddress(), plain.answered ? PLAIN : done.cause());
+                failed(connection.remoteAddress(), plain.responded ? PLAIN : done.cause());
               } else if (demandsCertificate) {
-                meet(connection, tls.engine().getSession());
+                verifyClient(connection, tls.engine().getSession());
               }
             });
-    HandshakeTurns.secure(connection, tls);
+    HandshakeQueue.secure(connection, tls);
     connection.pipeline().addFirst(plain);
   }
 
@@ -133,21 +133,21 @@ public final class ServerTls implements AutoCloseable {
    * Records the client's common name after the handshake. Validity is checked again, because the
    * certificate of a resumed session may have expired since it was accepted.
    */
-  private void meet(Channel connection, SSLSession session) {
+  private void verifyClient(Channel connection, SSLSession session) {
     try {
-      X509Certificate shown = (X509Certificate) session.getPeerCertificates()[0];
-      shown.checkValidity();
-      connection.attr(COMMON_NAME).set(commonName(shown));
+      X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
+      certificate.checkValidity();
+      connection.attr(COMMON_NAME).set(commonName(certificate));
     } catch (SSLPeerUnverifiedException | CertificateException refusal) {
       failed(connection.remoteAddress(), refusal);
       // Discard any request that arrived with the end of the handshake, or it would be executed.
       String tls = connection.pipeline().context(SslHandler.class).name();
-      connection.pipeline().addAfter(tls, null, new Deaf());
+      connection.pipeline().addAfter(tls, null, new DiscardInput());
       connection.close();
     }
   }
 
-  private static final class Deaf extends ChannelInboundHandlerAdapter {
+  private static final class DiscardInput extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
       ReferenceCountUtil.release(message);
@@ -155,10 +155,10 @@ public final class ServerTls implements AutoCloseable {
   }
 
   /** Returns the subject's common name: the last one if there are several, as in Go. */
-  private static String commonName(X509Certificate shown) {
+  private static String commonName(X509Certificate certificate) {
     String name = "";
     try {
-      for (Rdn part : new LdapName(shown.getSubjectX500Principal().getName()).getRdns()) {
+      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
         Attribute common = part.toAttributes().get("CN");
         if (common != null && common.get() instanceof String text) {
           name = text;
@@ -248,7 +248,7 @@ public final class ServerTls implements AutoCloseable {
 
   /** Responds with an explanation to plain HTTP, whose client would otherwise only see a close. */
   private static final class PlainText extends ChannelInboundHandlerAdapter {
-    private static final String ANSWER =
+    private static final String RESPONSE =
         """
         HTTP/1.1 400 Bad Request\r
         Content-Type: text/plain; charset=utf-8\r
@@ -257,16 +257,16 @@ public final class ServerTls implements AutoCloseable {
         This port speaks HTTPS: the URL must begin with https://
         """;
 
-    private boolean answered;
+    private boolean responded;
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
       ByteBuf first = (ByteBuf) message;
       if (Character.isUpperCase(first.getByte(first.readerIndex()))) {
         first.release();
-        answered = true;
+        responded = true;
         context
-            .writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), ANSWER))
+            .writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), RESPONSE))
             .addListener(ChannelFutureListener.CLOSE);
       } else {
         context.pipeline().remove(this);

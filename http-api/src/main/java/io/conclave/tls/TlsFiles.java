@@ -67,7 +67,7 @@ public record TlsFiles(
   /** Reads the files again. An unreadable one keeps its old content, and adds to the problems. */
   List<PemFile> content(List<PemFile> before, List<String> problems) {
     return before.stream()
-        .map(file -> usable(() -> PemFile.read(file.name()), file, problems))
+        .map(file -> readOrKeep(() -> PemFile.read(file.name()), file, problems))
         .toList();
   }
 
@@ -83,19 +83,19 @@ public record TlsFiles(
    */
   TlsMaterial material(List<PemFile> content, TlsMaterial before, List<String> problems) {
     TlsMaterial own =
-        usable(
+        readOrKeep(
             () -> new TlsMaterial(chain(content), ownKey(content), List.of(), List.of()),
             before,
             problems);
     return new TlsMaterial(
         own.chain(),
         own.key(),
-        usable(() -> authorities(content), before.authorities(), problems),
-        usable(() -> revocations(content), before.revoked(), problems));
+        readOrKeep(() -> authorities(content), before.authorities(), problems),
+        readOrKeep(() -> revocations(content), before.revoked(), problems));
   }
 
   /** Returns whether one of the CAs has become valid or has expired since {@code before}. */
-  boolean trustOthers(List<PemFile> content, TlsMaterial before) {
+  boolean authoritiesChanged(List<PemFile> content, TlsMaterial before) {
     try {
       return !authorities(content).equals(before.authorities());
     } catch (UnusableFile none) {
@@ -108,7 +108,7 @@ public record TlsFiles(
     T read() throws UnusableFile;
   }
 
-  private static <T> T usable(Part<T> part, T before, List<String> problems) {
+  private static <T> T readOrKeep(Part<T> part, T before, List<String> problems) {
     try {
       return part.read();
     } catch (UnusableFile | RuntimeException unusable) {
@@ -134,7 +134,7 @@ public record TlsFiles(
     for (PemFile file : content.subList(first, first + authorities.size())) {
       all.addAll(file.certificates());
     }
-    List<X509Certificate> valid = all.stream().filter(TlsFiles::isInTime).toList();
+    List<X509Certificate> valid = all.stream().filter(TlsFiles::isValidNow).toList();
     if (valid.isEmpty() && !all.isEmpty()) {
       throw new UnusableFile(authorities.getFirst(), problem(all.getFirst()).orElseThrow());
     }
@@ -178,7 +178,7 @@ public record TlsFiles(
     return chain;
   }
 
-  static boolean isInTime(X509Certificate certificate) {
+  static boolean isValidNow(X509Certificate certificate) {
     return problem(certificate).isEmpty();
   }
 

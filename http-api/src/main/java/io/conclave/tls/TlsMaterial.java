@@ -54,12 +54,12 @@ public record TlsMaterial(
    * Returns when this material becomes unusable: when any certificate of the chain has expired, or
    * all CAs have. {@link Instant#MAX} if there is neither a chain nor a CA.
    */
-  public Instant end() {
-    Stream<Instant> trust = ends(authorities).max(Instant::compareTo).stream();
-    return Stream.concat(ends(chain), trust).min(Instant::compareTo).orElse(Instant.MAX);
+  public Instant expiry() {
+    Stream<Instant> trust = expiries(authorities).max(Instant::compareTo).stream();
+    return Stream.concat(expiries(chain), trust).min(Instant::compareTo).orElse(Instant.MAX);
   }
 
-  private static Stream<Instant> ends(List<X509Certificate> certificates) {
+  private static Stream<Instant> expiries(List<X509Certificate> certificates) {
     return certificates.stream().map(one -> one.getNotAfter().toInstant());
   }
 

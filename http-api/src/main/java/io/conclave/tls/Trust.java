@@ -38,7 +38,7 @@ final class Trust implements X509TrustManager {
       Set.of("1.3.6.1.5.5.7.3.1", ANY_USE, "2.16.840.1.113730.4.1", "1.3.6.1.4.1.311.10.3.3");
 
   /** Maximum number of presented certificates. It bounds the work an untrusted peer can cause. */
-  private static final int SHOWN_MAX = 10;
+  private static final int CERTIFICATES_MAX = 10;
 
   private static final int KEY_CERT_SIGN = 5;
 
@@ -51,45 +51,47 @@ final class Trust implements X509TrustManager {
   }
 
   @Override
-  public void checkClientTrusted(X509Certificate[] shown, String type) throws CertificateException {
-    judge(shown, CLIENT, "clients");
+  public void checkClientTrusted(X509Certificate[] presented, String type)
+      throws CertificateException {
+    verify(presented, CLIENT, "clients");
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] shown, String type) throws CertificateException {
-    judge(shown, SERVER, "servers");
+  public void checkServerTrusted(X509Certificate[] presented, String type)
+      throws CertificateException {
+    verify(presented, SERVER, "servers");
   }
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return believed().toArray(X509Certificate[]::new);
+    return trustedAuthorities().toArray(X509Certificate[]::new);
   }
 
   /** Returns the CAs that are valid now and not revoked. Their own issuers are not checked. */
-  private List<X509Certificate> believed() {
-    return authorities.stream().filter(one -> TlsFiles.isInTime(one) && !isRevoked(one)).toList();
+  private List<X509Certificate> trustedAuthorities() {
+    return authorities.stream().filter(one -> TlsFiles.isValidNow(one) && !isRevoked(one)).toList();
   }
 
-  private void judge(X509Certificate[] shown, Set<String> uses, String whom)
+  private void verify(X509Certificate[] presented, Set<String> uses, String whom)
       throws CertificateException {
-    if (shown.length > SHOWN_MAX) {
+    if (presented.length > CERTIFICATES_MAX) {
       throw new CertificateException(
-          "%d certificates were shown, more than %d".formatted(shown.length, SHOWN_MAX));
+          "%d certificates were shown, more than %d".formatted(presented.length, CERTIFICATES_MAX));
     }
-    List<X509Certificate> believed = believed();
-    if (believed.isEmpty()) {
+    List<X509Certificate> trusted = trustedAuthorities();
+    if (trusted.isEmpty()) {
       throw new CertificateException("all authorities are revoked or out of date");
     }
-    Deque<X509Certificate> way = new ArrayDeque<>(List.of(shown[0]));
-    if (!believed.contains(shown[0])) {
-      if (!leadsOn(way, new ArrayList<>(Arrays.asList(shown)), believed)) {
+    Deque<X509Certificate> chain = new ArrayDeque<>(List.of(presented[0]));
+    if (!trusted.contains(presented[0])) {
+      if (!extendToAuthority(chain, new ArrayList<>(Arrays.asList(presented)), trusted)) {
         throw new CertificateException(
             "%s: no known authority signed it; its issuer is %s"
-                .formatted(name(shown[0]), shown[0].getIssuerX500Principal()));
+                .formatted(name(presented[0]), presented[0].getIssuerX500Principal()));
       }
-      validate(way);
+      validate(chain);
     }
-    for (X509Certificate one : way) {
+    for (X509Certificate one : chain) {
       List<String> allowed = one.getExtendedKeyUsage();
       if (allowed != null && allowed.stream().noneMatch(uses::contains)) {
         throw new CertificateException(
@@ -107,32 +109,32 @@ final class Trust implements X509TrustManager {
   }
 
   /**
-   * Extends {@code way} to a trusted CA through the other presented certificates, in any order, and
-   * returns whether that succeeded. Each certificate is tried only once, so that a malicious set
-   * cannot make the search slow.
+   * Extends {@code chain} to a trusted CA through the other presented certificates, in any order,
+   * and returns whether that succeeded. Each certificate is tried only once, so that a malicious
+   * set cannot make the search slow.
    */
-  private static boolean leadsOn(
-      Deque<X509Certificate> way,
+  private static boolean extendToAuthority(
+      Deque<X509Certificate> chain,
       List<X509Certificate> untried,
       Collection<X509Certificate> authorities) {
-    X509Certificate last = way.getLast();
+    X509Certificate last = chain.getLast();
     for (X509Certificate authority : authorities) {
       if (maySign(authority) && TlsFiles.isSignedBy(last, authority)) {
-        way.addLast(authority);
+        chain.addLast(authority);
         return true;
       }
     }
     for (X509Certificate next : List.copyOf(untried)) {
       if (untried.contains(next)
           && maySign(next)
-          && TlsFiles.isInTime(next)
+          && TlsFiles.isValidNow(next)
           && TlsFiles.isSignedBy(last, next)) {
         untried.remove(next);
-        way.addLast(next);
-        if (leadsOn(way, untried, authorities)) {
+        chain.addLast(next);
+        if (extendToAuthority(chain, untried, authorities)) {
           return true;
         }
-        way.removeLast();
+        chain.removeLast();
       }
     }
     return false;
@@ -151,8 +153,8 @@ final class Trust implements X509TrustManager {
   /**
    * Validates the chain by RFC 5280, and rejects revoked certificates and SHA-1 or MD signatures.
    */
-  private void validate(Deque<X509Certificate> way) throws CertificateException {
-    List<X509Certificate> path = new ArrayList<>(way);
+  private void validate(Deque<X509Certificate> chain) throws CertificateException {
+    List<X509Certificate> path = new ArrayList<>(chain);
     TrustAnchor authority = new TrustAnchor(path.removeLast(), null);
     for (X509Certificate one : path) {
       if (isRevoked(one)) {

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Settings;
-import io.conclave.client.ClusterClient.Unanswered;
 import io.conclave.http.MemberUrl;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.peer.FreePort;
@@ -77,7 +77,7 @@ final class ClusterClientTest {
         new Settings(
             PATIENCE, PATIENCE, 100, Optional.empty(), Optional.of(new Credentials("root", "ä")));
     var put = new Request("PUT", "/a", Map.of("Content-Type", "text/plain"), Bytes.utf8("x=1"));
-    new ClusterClient(List.of(serve(OK)), settings).ask(put);
+    new ClusterClient(List.of(serve(OK)), settings).send(put);
     String head = heads.take();
     assertTrue(head.contains("\r\nAuthorization: Basic cm9vdDrDpA==\r\n"), head);
     assertTrue(head.contains("\r\nContent-Type: text/plain\r\nContent-Length: 3\r\n"), head);
@@ -89,7 +89,7 @@ final class ClusterClientTest {
     MemberUrl behind = MemberUrl.parseList("http://behind.example:2379").getFirst();
     var proxy = new HttpProxy(serve(OK), Optional.of(new Credentials("root", "ä")));
     var client = new ClusterClient(List.of(behind), SETTINGS, Optional.of(proxy));
-    assertEquals("ok", client.ask(Request.get("/a")).body().utf8());
+    assertEquals("ok", client.send(Request.get("/a")).body().utf8());
     String head = heads.take();
     assertTrue(head.startsWith("GET http://behind.example:2379/a HTTP/1.1\r\n"), head);
     assertTrue(head.contains("\r\nHost: behind.example:2379\r\n"), head);
@@ -102,7 +102,7 @@ final class ClusterClientTest {
     var proxy = new HttpProxy(serve("HTTP/1.1 403 No\r\n\r\n"), Optional.empty());
     var client = new ClusterClient(List.of(behind), SETTINGS, Optional.of(proxy));
     String problem =
-        assertThrows(Unanswered.class, () -> client.ask(Request.get("/a"))).getMessage();
+        assertThrows(NoResponse.class, () -> client.send(Request.get("/a"))).getMessage();
     assertTrue(problem.contains("does not connect to behind.example:443: status 403"), problem);
     assertTrue(heads.take().startsWith("CONNECT behind.example:443 HTTP/1.1\r\n"));
   }
@@ -141,17 +141,17 @@ final class ClusterClientTest {
       })
   void whatIsNoWholeAnswerIsNone(String said) throws Exception {
     MemberUrl endpoint = serve(said);
-    var refused = assertThrows(Unanswered.class, () -> ask(endpoint, Request.get("/")));
+    var refused = assertThrows(NoResponse.class, () -> ask(endpoint, Request.get("/")));
     assertTrue(refused.getMessage().startsWith(endpoint + ": the answer "), refused.getMessage());
   }
 
   @Test
   void longAnswersAndEndlessHeadsAreRefused() throws Exception {
     String body = "HTTP/1.1 200 OK\r\n\r\n" + "x".repeat(101);
-    var refused = assertThrows(Unanswered.class, () -> ask(serve(body), Request.get("/")));
+    var refused = assertThrows(NoResponse.class, () -> ask(serve(body), Request.get("/")));
     assertTrue(refused.getMessage().endsWith("the answer is longer than 100 bytes"));
     String head = "HTTP/1.1 200 OK\r\n" + "a: b\r\n".repeat(20_000);
-    refused = assertThrows(Unanswered.class, () -> ask(serve(head), Request.get("/")));
+    refused = assertThrows(NoResponse.class, () -> ask(serve(head), Request.get("/")));
     assertTrue(refused.getMessage().endsWith("the head of the answer is too long"));
   }
 
@@ -161,8 +161,8 @@ final class ClusterClientTest {
     MemberUrl broken = serve("");
     MemberUrl good = serve(OK);
     var client = new ClusterClient(List.of(gone, broken, good), SETTINGS);
-    assertEquals(good, client.ask(Request.get("/1")).endpoint());
-    assertEquals(good, client.ask(Request.get("/2")).endpoint());
+    assertEquals(good, client.send(Request.get("/1")).endpoint());
+    assertEquals(good, client.send(Request.get("/2")).endpoint());
     assertEquals(3, heads.size(), "the second request went to one endpoint only");
   }
 
@@ -171,10 +171,10 @@ final class ClusterClientTest {
     MemberUrl gone = nobody();
     var client = new ClusterClient(List.of(gone, serve(""), serve(OK)), SETTINGS);
     var post = new Request("POST", "/v2/keys/queue", Map.of(), Bytes.utf8("value=1"));
-    var unknown = assertThrows(Unanswered.class, () -> client.ask(post));
+    var unknown = assertThrows(NoResponse.class, () -> client.send(post));
     assertTrue(unknown.maybeDone());
     assertEquals(1, heads.size());
-    var refused = assertThrows(Unanswered.class, () -> ask(gone, post));
+    var refused = assertThrows(NoResponse.class, () -> ask(gone, post));
     assertFalse(refused.maybeDone());
     assertEquals(gone + ": Connection refused", refused.getMessage());
   }
@@ -185,7 +185,7 @@ final class ClusterClientTest {
     var settings =
         new Settings(PATIENCE, Duration.ofMillis(1), 9, Optional.empty(), Optional.empty());
     var client = new ClusterClient(List.of(url("http", silent)), settings);
-    var refused = assertThrows(Unanswered.class, () -> client.ask(Request.get("/")));
+    var refused = assertThrows(NoResponse.class, () -> client.send(Request.get("/")));
     assertTrue(refused.getMessage().endsWith(": no answer in time"), refused.getMessage());
   }
 
@@ -213,7 +213,7 @@ final class ClusterClientTest {
     var settings = new Settings(PATIENCE, PATIENCE, 1 << 20, Optional.empty(), Optional.empty());
     var client = new ClusterClient(List.of(url(scheme, dripping)), settings);
     Duration whole = Duration.ofMillis(200);
-    var refused = assertThrows(Unanswered.class, () -> client.ask(Request.get("/"), whole));
+    var refused = assertThrows(NoResponse.class, () -> client.send(Request.get("/"), whole));
     assertTrue(refused.getMessage().endsWith(": no answer in time"), refused.getMessage());
   }
 
@@ -242,7 +242,7 @@ final class ClusterClientTest {
       assertThrows(SocketTimeoutException.class, () -> watch.body().read());
       assertThrows(SocketTimeoutException.class, () -> watch.body().read());
       next.countDown();
-      watch.goOn(PATIENCE);
+      watch.startStreaming(PATIENCE);
       assertEquals("two", new String(watch.body().readNBytes(3), ISO_8859_1));
     }
   }
@@ -288,20 +288,20 @@ final class ClusterClientTest {
     answer(server, OK);
     MemberUrl url = url("https", server);
     assertEquals(
-        "ok", new ClusterClient(List.of(url), settings).ask(Request.get("/")).body().utf8());
-    var refused = assertThrows(Unanswered.class, () -> ask(url, Request.get("/")));
+        "ok", new ClusterClient(List.of(url), settings).send(Request.get("/")).body().utf8());
+    var refused = assertThrows(NoResponse.class, () -> ask(url, Request.get("/")));
     assertTrue(refused.getMessage().startsWith(url + ": "), refused.getMessage());
     var otherName = new MemberUrl("https", "localhost", url.port());
     var client = new ClusterClient(List.of(otherName), settings);
-    assertThrows(Unanswered.class, () -> client.ask(Request.get("/")));
+    assertThrows(NoResponse.class, () -> client.send(Request.get("/")));
   }
 
   private static Request head() {
     return new Request("HEAD", "/", Map.of(), Bytes.EMPTY);
   }
 
-  private static ClusterClient.Answer ask(MemberUrl endpoint, Request request) throws Unanswered {
-    return new ClusterClient(List.of(endpoint), SETTINGS).ask(request);
+  private static ClusterClient.Response ask(MemberUrl endpoint, Request request) throws NoResponse {
+    return new ClusterClient(List.of(endpoint), SETTINGS).send(request);
   }
 
   private MemberUrl serve(String answer) throws IOException {

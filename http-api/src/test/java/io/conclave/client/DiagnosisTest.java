@@ -26,7 +26,7 @@ final class DiagnosisTest {
 
   @Test
   void oneOfThreeIsDown() {
-    Diagnosis diagnosis = diagnose(with(well(2), MemberReport.silent("c", "infra3", REFUSED)));
+    Diagnosis diagnosis = diagnose(with(well(2), MemberReport.unreachable("c", "infra3", REFUSED)));
     assertEquals(State.AT_RISK, diagnosis.state());
     assertEquals(
         "At risk: 2 of 3 members reachable. No further member may fail.", diagnosis.headline());
@@ -43,8 +43,8 @@ final class DiagnosisTest {
         diagnose(
             List.of(
                 MemberReport.of("a", "infra1", "etcd_server_has_leader 0\n"),
-                MemberReport.silent("b", "infra2", List.of()),
-                MemberReport.silent("c", "infra3", List.of())));
+                MemberReport.unreachable("b", "infra2", List.of()),
+                MemberReport.unreachable("c", "infra3", List.of())));
     assertEquals(State.DOWN, diagnosis.state());
     assertEquals(
         "No quorum: 1 of 3 members reachable, 2 needed. Writes fail.", diagnosis.headline());
@@ -53,7 +53,7 @@ final class DiagnosisTest {
   /** It has no vote, and nobody loses anything by its silence. */
   @Test
   void aMemberThatNeverStartedDoesNotCount() {
-    Diagnosis diagnosis = diagnose(with(well(3), MemberReport.silent("d", "", List.of())));
+    Diagnosis diagnosis = diagnose(with(well(3), MemberReport.unreachable("d", "", List.of())));
     assertEquals("Healthy: 3 of 3 members reachable, 1 may fail.", diagnosis.headline());
     assertEquals(1, diagnosis.findings().size());
     assertTrue(diagnosis.findings().getFirst().startsWith("d was added but never started"));
@@ -74,8 +74,8 @@ final class DiagnosisTest {
             List.of(
                 MemberReport.of("a", "infra1", WELL + "etcd_peer_active{peer=\"c\"} 1\n"),
                 MemberReport.of("b", "infra2", WELL)),
-            MemberReport.silent("c", "infra3", List.of("http://c: no answer in time")));
-    assertEquals(Set.of("c"), members.getFirst().hears());
+            MemberReport.unreachable("c", "infra3", List.of("http://c: no answer in time")));
+    assertEquals(Set.of("c"), members.getFirst().activePeers());
     Diagnosis diagnosis = Diagnosis.of(members, Set.of("a", "b", "c"));
     assertEquals(State.HEALTHY, diagnosis.state());
     assertTrue(diagnosis.findings().getFirst().startsWith("infra3 runs, but can't be asked"));
@@ -85,7 +85,7 @@ final class DiagnosisTest {
     return Diagnosis.of(
         members,
         members.stream()
-            .filter(MemberReport::answers)
+            .filter(MemberReport::responded)
             .map(MemberReport::id)
             .collect(Collectors.toSet()));
   }

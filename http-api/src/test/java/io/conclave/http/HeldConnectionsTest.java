@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.http.wire.TransferRoom;
+import io.conclave.http.wire.TransferBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -24,7 +24,7 @@ final class HeldConnectionsTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final CompletableFuture<Void> started = new CompletableFuture<>();
-  private final TransferRoom room = new TransferRoom(1 << 20, TIMEOUT, () -> 0);
+  private final TransferBudget room = new TransferBudget(1 << 20, TIMEOUT, () -> 0);
   private final List<Channel> served = new ArrayList<>();
   private final HeldConnections held = new HeldConnections(new Server(), started, room, TIMEOUT);
 
@@ -60,7 +60,7 @@ final class HeldConnectionsTest {
     client.runPendingTasks();
     assertFalse(client.isOpen());
     assertEquals(0, held.connections());
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
   }
 
   @Test
@@ -68,13 +68,13 @@ final class HeldConnectionsTest {
     EmbeddedChannel client = connect("PRI ", "x".repeat(10_000));
     assertEquals(List.of(), served);
     assertEquals(1, held.connections());
-    assertTrue(room.taken() > 0);
+    assertTrue(room.reserved() > 0);
     started.complete(null);
     client.runPendingTasks();
     assertEquals(List.of(client), served);
     assertEquals("PRI " + "x".repeat(10_000), client.<ByteBuf>readInbound().toString(US_ASCII));
     assertEquals(1, held.connections());
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
     client.advanceTimeBy(1, TimeUnit.HOURS);
     client.runPendingTasks();
     assertTrue(client.isOpen());

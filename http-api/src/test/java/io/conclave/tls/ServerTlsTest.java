@@ -14,9 +14,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.ConfigFactory;
 import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Answer;
+import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
-import io.conclave.client.ClusterClient.Unanswered;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.http.ClientAddress;
 import io.conclave.http.HttpServer;
 import io.conclave.http.HttpSettings;
@@ -139,7 +139,7 @@ final class ServerTlsTest {
       return new Served(tls, http, http.addresses().getFirst().getPort(), handled);
     }
 
-    Answer ask(String host, Certificates of, String name) throws UnusableFile, Unanswered {
+    Response ask(String host, Certificates of, String name) throws UnusableFile, NoResponse {
       TlsFiles files =
           name.isEmpty()
               ? TlsFiles.of("", "", made.file("ca.crt"))
@@ -147,16 +147,16 @@ final class ServerTlsTest {
       return ask(host, files.read().context());
     }
 
-    Answer ask(String host, SSLContext tls) throws Unanswered {
+    Response ask(String host, SSLContext tls) throws NoResponse {
       Duration patience = Duration.ofMillis(PATIENCE_MILLIS);
       var settings =
           new ClusterClient.Settings(patience, patience, 99, Optional.of(tls), Optional.empty());
       List<MemberUrl> url = MemberUrl.parseList("https://" + host + ":" + port);
-      return new ClusterClient(url, settings).ask(Request.get("/"));
+      return new ClusterClient(url, settings).send(Request.get("/"));
     }
 
     String refused(Certificates of, String name) {
-      return assertThrows(Unanswered.class, () -> ask("127.0.0.1", of, name)).getMessage();
+      return assertThrows(NoResponse.class, () -> ask("127.0.0.1", of, name)).getMessage();
     }
 
     Socket connect(byte[] first) throws IOException {
@@ -206,13 +206,13 @@ final class ServerTlsTest {
       byte[] revoked = Files.readAllBytes(Path.of(own.file("revoked.crl")));
       Files.copy(Path.of(own.file("alice.key")), Path.of(own.file("m1.key")), REPLACE_EXISTING);
       own.make("--revoke", "alice");
-      live.look();
+      live.checkFiles();
       assertEquals(before.chain(), live.context().chain());
       assertEquals(2, live.context().revoked().getFirst().getRevokedCertificates().size());
 
       Files.write(Path.of(own.file("m1.key")), key);
       Files.write(Path.of(own.file("revoked.crl")), revoked);
-      live.look();
+      live.checkFiles();
       assertEquals(before, live.context(), "what was there before counts again");
     }
   }
@@ -226,13 +226,13 @@ final class ServerTlsTest {
       TlsMaterial before = live.context();
       own.write("revoked.crl", "<html>");
       own.make("--member", "m1");
-      live.look();
+      live.checkFiles();
       assertNotEquals(before.chain(), live.context().chain());
       assertEquals(before.revoked(), live.context().revoked());
 
       Files.delete(Path.of(own.file("m1.key")));
       own.make("--revoke", "bob");
-      live.look();
+      live.checkFiles();
       assertEquals(1, live.context().revoked().getFirst().getRevokedCertificates().size());
     }
   }
@@ -275,7 +275,7 @@ final class ServerTlsTest {
   @Test
   void aServerForAnotherHostIsNotBelieved() throws Exception {
     try (Served served = Served.by(true)) {
-      var failure = assertThrows(Unanswered.class, () -> served.ask("127.1.1.1", made, "alice"));
+      var failure = assertThrows(NoResponse.class, () -> served.ask("127.1.1.1", made, "alice"));
       assertTrue(failure.getMessage().contains("127.1.1.1"), failure::getMessage);
     }
   }
@@ -401,8 +401,8 @@ final class ServerTlsTest {
         LiveTls<TlsMaterial> live = LiveTls.open(filesIn(own), Function.identity())) {
       told.await("ending", "ends soon");
       Files.copy(Path.of(own.file("alice.key")), Path.of(own.file("m1.key")), REPLACE_EXISTING);
-      live.look();
-      live.look();
+      live.checkFiles();
+      live.checkFiles();
       told.await("m1.key", "the old ones stay");
     }
   }
@@ -452,7 +452,7 @@ final class ServerTlsTest {
       X509Certificate before = live.context().chain().getFirst();
       Path next = Files.createSymbolicLink(mounted.resolve("next"), Path.of("two"));
       Files.move(next, link, ATOMIC_MOVE);
-      live.look();
+      live.checkFiles();
       assertNotEquals(before, live.context().chain().getFirst());
       assertTrue(live.secondsLeft() > 86_400 && live.secondsLeft() <= 366 * 86_400);
     }
@@ -495,7 +495,7 @@ final class ServerTlsTest {
     try (Served served = Served.by(true)) {
       for (var one : odd.entrySet()) {
         SSLContext tls = one.getValue().context(made.file("ca.crt"));
-        assertThrows(Unanswered.class, () -> served.ask("127.0.0.1", tls), one.getKey());
+        assertThrows(NoResponse.class, () -> served.ask("127.0.0.1", tls), one.getKey());
         assertEquals("alice", served.ask("127.0.0.1", made, "alice").body().utf8());
       }
       awaitRefused(served, odd.size());
@@ -529,7 +529,7 @@ final class ServerTlsTest {
     try {
       served.ask("127.0.0.1", tls);
       return true;
-    } catch (Unanswered refused) {
+    } catch (NoResponse refused) {
       return false;
     }
   }
@@ -538,7 +538,7 @@ final class ServerTlsTest {
     try {
       served.ask("127.0.0.1", made, name);
       return true;
-    } catch (Unanswered refused) {
+    } catch (NoResponse refused) {
       return false;
     }
   }

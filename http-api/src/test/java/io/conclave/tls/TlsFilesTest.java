@@ -134,9 +134,9 @@ final class TlsFilesTest {
     TlsFiles files = TlsFiles.of("", "", bundle);
     TlsMaterial now = files.read();
     assertEquals(1, now.authorities().size());
-    assertFalse(files.trustOthers(files.content(), now));
+    assertFalse(files.authoritiesChanged(files.content(), now));
     TlsMaterial before = new TlsMaterial(now.chain(), now.key(), List.of(), now.revoked());
-    assertTrue(files.trustOthers(files.content(), before));
+    assertTrue(files.authoritiesChanged(files.content(), before));
   }
 
   /** It may have been the only one when it ended, so that it stays until there is another. */
@@ -145,7 +145,7 @@ final class TlsFilesTest {
     List<X509Certificate> over =
         PemFile.read(dated("200101000000Z", "210101000000Z")).certificates();
     TlsMaterial material = new TlsMaterial(List.of(), Optional.empty(), over, List.of());
-    assertTrue(material.end().isBefore(Instant.now()));
+    assertTrue(material.expiry().isBefore(Instant.now()));
     X509Certificate[] chain = over.toArray(X509Certificate[]::new);
     var trust = material.trust();
     String refused =

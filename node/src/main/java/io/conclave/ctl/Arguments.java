@@ -33,7 +33,7 @@ record Arguments(
   }
 
   /** Returns a copy in which {@code --endpoints} is replaced by the given endpoints. */
-  Arguments asking(String endpoints) {
+  Arguments withEndpoints(String endpoints) {
     Map<Option, List<String>> changed = new EnumMap<>(Option.class);
     changed.putAll(options);
     changed.put(Option.ENDPOINTS, List.of(endpoints));
@@ -87,7 +87,7 @@ record Arguments(
      * The character that Java substitutes for undecodable bytes. Accepting it could merge two
      * distinct keys.
      */
-    private static final char NO_TEXT = '\ufffd';
+    private static final char REPLACEMENT_CHARACTER = '\ufffd';
 
     private final List<String> words;
     private final Map<Option, List<String>> options = new EnumMap<>(Option.class);
@@ -101,7 +101,7 @@ record Arguments(
     }
 
     private Arguments read() throws Failure {
-      if (words.stream().anyMatch(word -> word.indexOf(NO_TEXT) >= 0)) {
+      if (words.stream().anyMatch(word -> word.indexOf(REPLACEMENT_CHARACTER) >= 0)) {
         throw Failure.usage("an argument is not UTF-8: give such a value on the standard input");
       }
       while (next < words.size()) {

@@ -1,8 +1,8 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.raft.core.Bytes;
 import java.io.PrintStream;
 import java.util.List;
@@ -48,12 +48,12 @@ final class AuthCommands {
     int colon = given.indexOf(':');
     String name = colon < 0 ? given : given.substring(0, colon);
     Cluster cluster = connect();
-    Answer known = cluster.ask(Request.get(at(USERS, name)), true);
+    Response known = cluster.send(Request.get(at(USERS, name)), true);
     if (known.status() == 200) {
       throw new Failure(Failure.REFUSED, "User " + name + " already exists");
     }
     String password = colon < 0 ? console.secret("New password: ") : given.substring(colon + 1);
-    cluster.begin();
+    cluster.restartDeadline();
     put(cluster, at(USERS, name), password(name, password));
     out.println("User " + name + " created");
   }
@@ -63,7 +63,7 @@ final class AuthCommands {
     Cluster cluster = connect();
     get(cluster, at(USERS, name));
     String password = console.secret("New password: ");
-    cluster.begin();
+    cluster.restartDeadline();
     put(cluster, at(USERS, name), password(name, password));
     out.println("Password updated");
   }
@@ -94,11 +94,11 @@ final class AuthCommands {
 
   void listRoles() throws Failure {
     arguments.require(0, "No arguments accepted");
-    Answer answer = connect().ask(Request.get(ROLES), true);
-    if (answer.status() == 401) {
+    Response response = connect().send(Request.get(ROLES), true);
+    if (response.status() == 401) {
       throw new Failure(Failure.REFUSED, "unexpected status code 401");
     }
-    for (Json role : MemberCommands.json(answer).at("roles").items()) {
+    for (Json role : MemberCommands.json(response).at("roles").items()) {
       out.println(role.at("role").text());
     }
   }
@@ -117,7 +117,7 @@ final class AuthCommands {
   void addRole() throws Failure {
     String name = role();
     Cluster cluster = connect();
-    if (cluster.ask(Request.get(at(ROLES, name)), true).status() == 200) {
+    if (cluster.send(Request.get(at(ROLES, name)), true).status() == 200) {
       throw new Failure(Failure.REFUSED, "Role " + name + " already exists");
     }
     String nothing = ",\"permissions\":{\"kv\":{\"read\":null,\"write\":null}}}";
@@ -141,7 +141,7 @@ final class AuthCommands {
     if (path.isEmpty()) {
       throw new Failure(Failure.REFUSED, "No path specified; please use `-path`");
     }
-    String clean = KeyRequests.clean(path);
+    String clean = KeyRequestBuilder.clean(path);
     if (!clean.equals(path)) {
       String text = "Not canonical path; please use `-path=" + clean + "`";
       throw new Failure(Failure.REFUSED, text);
@@ -191,13 +191,13 @@ final class AuthCommands {
   }
 
   private Cluster connect() throws Failure {
-    Cluster cluster = Cluster.connect(arguments, console, Failures.IN_SHORT);
+    Cluster cluster = Cluster.connect(arguments, console, ErrorFormat.IN_SHORT);
     cluster.trace("Cluster-Endpoints: " + cluster.list(", "));
     return cluster;
   }
 
   private static Json get(Cluster cluster, String target) throws Failure {
-    return MemberCommands.json(cluster.ask(Request.get(target), true));
+    return MemberCommands.json(cluster.send(Request.get(target), true));
   }
 
   private static void put(Cluster cluster, String target, String body) throws Failure {
@@ -210,11 +210,11 @@ final class AuthCommands {
 
   /** Sends a change as not repeatable, because the server would reject a second attempt. */
   private static void change(Cluster cluster, Request request) throws Failure {
-    MemberCommands.json(cluster.ask(request, false));
+    MemberCommands.json(cluster.send(request, false));
   }
 
   private static String at(String list, String name) {
-    return list + "/" + KeyRequests.part(name);
+    return list + "/" + KeyRequestBuilder.encodeSegment(name);
   }
 
   private static String password(String name, String password) {

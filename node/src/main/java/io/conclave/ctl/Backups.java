@@ -2,7 +2,7 @@ package io.conclave.ctl;
 
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.V3Check;
@@ -39,14 +39,14 @@ final class Backups {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
-  private static final Pattern OWN =
+  private static final Pattern BACKUP_NAME =
       Pattern.compile(Pattern.quote(PREFIX) + "\\d{8}T\\d{6}Z" + Pattern.quote(SUFFIX));
 
   /**
    * Read timeout. It is long because a member writes the backup to its disk before it sends the
    * first byte.
    */
-  private static final Duration SILENCE_MAX = Duration.ofMinutes(10);
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(10);
 
   private static final long READ_BYTES_MAX = 64 << 20;
 
@@ -65,7 +65,7 @@ final class Backups {
     String every = arguments.text(Option.EVERY).orElse("");
     if (!every.isEmpty()) {
       arguments.require(1, "the directory for the backups is missing: backup --every 1h DIRECTORY");
-      again(path(arguments.positional().getFirst()));
+      savePeriodically(path(arguments.positional().getFirst()));
     } else if (arguments.positional().isEmpty()) {
       ofDirectory();
     } else {
@@ -131,14 +131,14 @@ final class Backups {
         return;
       }
       DurableFiles.createDirectories(path(copy));
-      Path place = Files.createTempDirectory(path(copy), "keys");
-      Path file = place.resolve(Backup.FILE);
+      Path temporary = Files.createTempDirectory(path(copy), "keys");
+      Path file = temporary.resolve(Backup.FILE);
       try {
         save(file);
         backups.write(Backup.read(file), false, etcd, path(copy));
       } finally {
         Files.deleteIfExists(file);
-        Files.delete(place);
+        Files.delete(temporary);
       }
     } catch (IOException failed) {
       throw refused(failed);
@@ -146,7 +146,7 @@ final class Backups {
   }
 
   /** Saves a backup at every interval. A failure is reported, and does not stop later backups. */
-  private void again(Path directory) throws Failure {
+  private void savePeriodically(Path directory) throws Failure {
     Duration every = arguments.duration(Option.EVERY, Duration.ZERO);
     long keep = arguments.text(Option.KEEP).isEmpty() ? 0 : arguments.number(Option.KEEP);
     if (!every.isPositive() || keep < 0) {
@@ -176,15 +176,15 @@ final class Backups {
    * @return a summary of what was saved
    */
   private String save(Path file) throws Failure {
-    Cluster cluster = Cluster.connect(arguments, console, Failures.IN_SHORT);
-    cluster.takeAnyTime(); // A member may fail late, and the next one must still get its chance.
+    Cluster cluster = Cluster.connect(arguments, console, ErrorFormat.IN_SHORT);
+    cluster.removeDeadline(); // A member may fail late, and the next one must still get its chance.
     Path part = file.resolveSibling(file.getFileName() + ".part");
-    try (Exchange answer = ask(cluster)) {
-      if (answer.status() != 200) {
-        String text = new String(answer.body().readNBytes(1000)).strip();
-        throw new Failure(Failure.REFUSED, "no backup: " + answer.status() + " " + text);
+    try (Exchange response = requestBackup(cluster)) {
+      if (response.status() != 200) {
+        String text = new String(response.body().readNBytes(1000)).strip();
+        throw new Failure(Failure.REFUSED, "no backup: " + response.status() + " " + text);
       }
-      receive(answer.body(), part);
+      receive(response.body(), part);
       Backup.verify(part);
       boolean replaces = Files.exists(file);
       if (replaces && !isBackup(file)) {
@@ -201,13 +201,13 @@ final class Backups {
     }
   }
 
-  private static Exchange ask(Cluster cluster) throws Failure {
+  private static Exchange requestBackup(Cluster cluster) throws Failure {
     try {
-      return cluster.open(BACKUP, SILENCE_MAX, SILENCE_MAX, false);
-    } catch (Failure nobody) {
+      return cluster.open(BACKUP, READ_TIMEOUT, READ_TIMEOUT, false);
+    } catch (Failure unavailable) {
       throw new Failure(
-          nobody.status(),
-          nobody.getMessage().strip()
+          unavailable.status(),
+          unavailable.getMessage().strip()
               + "\nWithout a quorum, back up from the disk of a member: conclavectl backup"
               + " --data-dir DIRECTORY --backup-dir COPY");
     }
@@ -247,7 +247,8 @@ final class Backups {
     List<Path> backups = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
-        if (OWN.matcher(file.getFileName().toString()).matches() && Files.isRegularFile(file)) {
+        if (BACKUP_NAME.matcher(file.getFileName().toString()).matches()
+            && Files.isRegularFile(file)) {
           backups.add(file);
         }
       }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.MemberReport;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.http.EtcdVersion;
 import io.conclave.node.flags.BuildVersion;
 import java.io.ByteArrayOutputStream;
@@ -23,7 +23,7 @@ import java.util.zip.ZipOutputStream;
  * value or a password.
  */
 final class BugReport {
-  private static final List<String> QUESTIONS =
+  private static final List<String> PATHS =
       List.of(
           "/version",
           "/readyz",
@@ -45,15 +45,15 @@ final class BugReport {
   void run() throws Failure {
     arguments.require(1, "debug needs the name of a new FILE.zip");
     Path file = Path.of(arguments.positional().getFirst());
-    Cluster cluster = Cluster.given(arguments, console, Failures.IN_DETAIL);
+    Cluster cluster = Cluster.given(arguments, console, ErrorFormat.IN_DETAIL);
     try (var zip =
         new ZipOutputStream(Files.newOutputStream(file, StandardOpenOption.CREATE_NEW), UTF_8)) {
-      add(zip, "here.txt", here());
+      add(zip, "here.txt", localInfo());
       add(zip, "doctor.txt", doctor());
       for (MemberReport member : Reports.ofAll(cluster)) {
         add(zip, member.id() + "/problems.txt", String.join("\n", member.problems()));
-        for (String question : member.answers() ? QUESTIONS : List.<String>of()) {
-          add(zip, member.id() + question + ".txt", answer(cluster, member.url(), question));
+        for (String path : member.responded() ? PATHS : List.<String>of()) {
+          add(zip, member.id() + path + ".txt", fetch(cluster, member.url(), path));
         }
       }
     } catch (IOException failed) {
@@ -67,7 +67,7 @@ final class BugReport {
                 + " into it before you send it. The log of a member that misbehaves helps, too.");
   }
 
-  private static String here() {
+  private static String localInfo() {
     return BuildVersion.text(EtcdVersion.V3)
         + "Processors: %d\n".formatted(Runtime.getRuntime().availableProcessors());
   }
@@ -77,16 +77,16 @@ final class BugReport {
     try (var out = new PrintStream(findings, false, UTF_8)) {
       try {
         new Doctor(arguments, new Console(console.in(), out, out, console.variables())).run();
-      } catch (Failure unwell) {
-        out.println(unwell.getMessage());
+      } catch (Failure unhealthy) {
+        out.println(unhealthy.getMessage());
       }
     }
     return findings.toString(UTF_8);
   }
 
-  private static String answer(Cluster cluster, String url, String question) {
+  private static String fetch(Cluster cluster, String url, String path) {
     try {
-      return cluster.askOnly(url, Request.get(question)).body().utf8();
+      return cluster.sendTo(url, Request.get(path)).body().utf8();
     } catch (IOException | Failure silent) {
       return String.valueOf(silent.getMessage());
     }

@@ -1,11 +1,11 @@
 package io.conclave.ctl;
 
 import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.ClusterClient.Settings;
-import io.conclave.client.ClusterClient.Unanswered;
 import io.conclave.client.Exchange;
 import io.conclave.client.Failover;
 import io.conclave.client.Failover.Failed;
@@ -46,11 +46,11 @@ final class Cluster {
   private static final Pattern WITHOUT_CLUSTER_ID = Pattern.compile("/version|/v3/.*");
 
   private static final String NO_MEMBER = " is no member of a cluster";
-  private static final String LATE = "context deadline exceeded";
+  private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration NO_LIMIT = Duration.ofDays(10_000);
-  private static final int ANSWER_BYTES_MAX = 1 << 30;
+  private static final int RESPONSE_BYTES_MAX = 1 << 30;
   private static final int REDIRECTS_MAX = 10;
   private static final int BAD_REQUEST = 400;
   private static final int UNREADY = 503;
@@ -59,7 +59,7 @@ final class Cluster {
   private static final Pattern WANTS_HTTPS = Pattern.compile("speaks HTTPS|to an HTTPS server");
 
   /** Timeout of the {@code /readyz} request that finds out why a member failed. */
-  private static final Duration REASON_PATIENCE = Duration.ofSeconds(1);
+  private static final Duration READINESS_TIMEOUT = Duration.ofSeconds(1);
 
   private final Console console;
   private final boolean debug;
@@ -74,22 +74,22 @@ final class Cluster {
   /**
    * The endpoint that supplied the member list, if its URL is not in that list. It is tried first.
    */
-  private Optional<Endpoint> answered = Optional.empty();
+  private Optional<Endpoint> seedEndpoint = Optional.empty();
 
   private final boolean secured;
-  private final Failures failures;
+  private final ErrorFormat errorFormat;
 
   /** The format in which failures are reported. */
-  enum Failures {
+  enum ErrorFormat {
     /** {@code Error: } followed by each endpoint's error. Used by the key commands. */
     IN_DETAIL,
     /** One sentence. Used by most other commands. */
     IN_SHORT
   }
 
-  private Cluster(Arguments arguments, Console console, Failures failures) throws Failure {
+  private Cluster(Arguments arguments, Console console, ErrorFormat errorFormat) throws Failure {
     this.console = console;
-    this.failures = failures;
+    this.errorFormat = errorFormat;
     this.debug = arguments.is(Option.DEBUG);
     this.given = arguments.is(Option.NO_SYNC);
     this.timeout = arguments.duration(Option.TIMEOUT, TIMEOUT);
@@ -98,15 +98,16 @@ final class Cluster {
     this.tls = tls(arguments, console);
     this.credentials = credentials(arguments, console);
     this.total = arguments.duration(Option.TOTAL_TIMEOUT, TOTAL_TIMEOUT);
-    begin();
+    restartDeadline();
   }
 
   /**
    * Creates a client for the endpoints that the members publish, or the given ones with {@code
    * --no-sync}.
    */
-  static Cluster connect(Arguments arguments, Console console, Failures failures) throws Failure {
-    var cluster = new Cluster(arguments, console, failures);
+  static Cluster connect(Arguments arguments, Console console, ErrorFormat errorFormat)
+      throws Failure {
+    var cluster = new Cluster(arguments, console, errorFormat);
     if (!cluster.given) {
       cluster.sync();
     }
@@ -115,20 +116,21 @@ final class Cluster {
   }
 
   /** Creates a client for the given endpoints only. */
-  static Cluster given(Arguments arguments, Console console, Failures failures) throws Failure {
-    var cluster = new Cluster(arguments, console, failures);
+  static Cluster given(Arguments arguments, Console console, ErrorFormat errorFormat)
+      throws Failure {
+    var cluster = new Cluster(arguments, console, errorFormat);
     cluster.trace("Cluster-Endpoints: " + cluster.list(", "));
     return cluster;
   }
 
   private Cluster(Cluster other) {
     this.console = other.console;
-    this.failures = other.failures;
+    this.errorFormat = other.errorFormat;
     this.debug = other.debug;
     this.given = other.given;
     this.timeout = other.timeout;
     this.total = other.total;
-    this.answered = other.answered;
+    this.seedEndpoint = other.seedEndpoint;
     this.credentials = other.credentials;
     this.tls = other.tls;
     this.deadlineNanos = other.deadlineNanos;
@@ -142,12 +144,12 @@ final class Cluster {
   }
 
   /** Restarts the total timeout, for example after waiting for the user's input. */
-  void begin() {
+  void restartDeadline() {
     deadlineNanos = System.nanoTime() + total.toNanos();
   }
 
   /** Removes the total timeout, as watches need. */
-  void takeAnyTime() {
+  void removeDeadline() {
     deadlineNanos = System.nanoTime() + NO_LIMIT.toNanos();
   }
 
@@ -157,7 +159,7 @@ final class Cluster {
       if (!given) {
         sync();
       }
-    } catch (Failure nobodyThere) {
+    } catch (Failure unavailable) {
       // The next request will report the failure.
     }
   }
@@ -181,26 +183,27 @@ final class Cluster {
    * @param repeatable whether the request is idempotent
    * @return a response with a status below 500
    */
-  Answer ask(Request request, boolean repeatable) throws Failure {
-    var tries = new Tries(repeatable);
-    return tries.first(
+  Response send(Request request, boolean repeatable) throws Failure {
+    var attempts = new Attempts(repeatable);
+    return attempts.first(
         endpoint -> {
-          Answer answer = follow(endpoint, request);
-          if (answer.status() == BAD_REQUEST && WANTS_HTTPS.matcher(answer.body().utf8()).find()) {
-            tries.reason = endpoint + " speaks https: the URL must begin with https://";
-            throw Unanswered.unusable(tries.reason);
+          Response response = follow(endpoint, request);
+          if (response.status() == BAD_REQUEST
+              && WANTS_HTTPS.matcher(response.body().utf8()).find()) {
+            attempts.reason = endpoint + " speaks https: the URL must begin with https://";
+            throw NoResponse.unusable(attempts.reason);
           }
-          if (answer.status() / 100 == 2
-              && !answer.headers().containsKey(CLUSTER_ID)
+          if (response.status() / 100 == 2
+              && !response.headers().containsKey(CLUSTER_ID)
               && !WITHOUT_CLUSTER_ID.matcher(request.target()).matches()) {
-            throw Unanswered.unusable(endpoint + NO_MEMBER);
+            throw NoResponse.unusable(endpoint + NO_MEMBER);
           }
-          if (answer.status() >= 500) {
-            tries.reason = reason(answer.body());
-            throw tries.unable(endpoint, answer.status() + ": " + tries.reason);
+          if (response.status() >= 500) {
+            attempts.reason = reason(response.body());
+            throw attempts.unable(endpoint, response.status() + ": " + attempts.reason);
           }
           prefer(endpoint);
-          return answer;
+          return response;
         });
   }
 
@@ -210,8 +213,8 @@ final class Cluster {
   }
 
   /** Sends a request to one URL only, and returns the response whatever its status. */
-  Answer askOnly(String url, Request request) throws IOException, Failure {
-    return client(Endpoint.parse(url), timeout).ask(request);
+  Response sendTo(String url, Request request) throws IOException, Failure {
+    return client(Endpoint.parse(url), timeout).send(request);
   }
 
   /** Returns the credentials of {@code --username}. */
@@ -227,27 +230,33 @@ final class Cluster {
   /**
    * Sends a request whose response is streamed and may never end.
    *
-   * @param head timeout for the response headers; zero for the timeout of ordinary requests
-   * @param silence timeout for each read of the body
-   * @param again whether this continues an earlier request, so that {@code --debug} does not print
-   *     it again
+   * @param headerTimeout timeout for the response headers; zero for the timeout of ordinary
+   *     requests
+   * @param readTimeout timeout for each read of the body
+   * @param continued whether this continues an earlier request, so that {@code --debug} does not
+   *     print it again
    * @return a response with a status below 500, which the caller must close
    */
-  Exchange open(Request request, Duration head, Duration silence, boolean again) throws Failure {
-    var tries = new Tries(true);
-    return tries.first(
+  Exchange open(Request request, Duration headerTimeout, Duration readTimeout, boolean continued)
+      throws Failure {
+    var attempts = new Attempts(true);
+    return attempts.first(
         endpoint -> {
           refuseV3SecretsWithoutTls(endpoint, request);
-          Duration left = left();
+          Duration left = nextTimeout();
           List<MemberUrl> url = List.of(endpoint.url());
           var settings =
               new Settings(
-                  left, head.isZero() ? left : head, ANSWER_BYTES_MAX, tls, credentialsFor(url));
+                  left,
+                  headerTimeout.isZero() ? left : headerTimeout,
+                  RESPONSE_BYTES_MAX,
+                  tls,
+                  credentialsFor(url));
           Exchange exchange =
-              new ClusterClient(url, settings).open(at(endpoint, request, !again), silence);
+              new ClusterClient(url, settings).open(at(endpoint, request, !continued), readTimeout);
           if (exchange.status() >= 500) {
             exchange.close();
-            throw tries.unable(endpoint, "" + exchange.status());
+            throw attempts.unable(endpoint, "" + exchange.status());
           }
           prefer(endpoint);
           return exchange;
@@ -256,7 +265,7 @@ final class Cluster {
 
   /** Creates a failure with the format and exit status of the current command. */
   Failure failure(String text) {
-    return failures == Failures.IN_DETAIL
+    return errorFormat == ErrorFormat.IN_DETAIL
         ? Failure.error(Failure.SERVER, text)
         : new Failure(Failure.REFUSED, text);
   }
@@ -268,24 +277,24 @@ final class Cluster {
    */
   private void sync() throws Failure {
     trace("start to sync cluster using endpoints(" + list(",") + ")");
-    var tries = new Tries(true);
-    if (tries.firstIfAny(this::syncWith).isPresent()) {
+    var attempts = new Attempts(true);
+    if (attempts.firstIfAny(this::syncWith).isPresent()) {
       trace("got endpoints(" + list(",") + ") after sync");
-    } else if (tries.failover.failed().stream().allMatch(Cluster::isUnreachable)) {
-      throw Failure.error(Failure.NO_CONNECTION, tries.detailed());
+    } else if (attempts.failover.failed().stream().allMatch(Cluster::isUnreachable)) {
+      throw Failure.error(Failure.NO_CONNECTION, attempts.detailed());
     }
   }
 
-  private Answer syncWith(Endpoint endpoint) throws Unanswered, Failure {
-    Answer answer = follow(endpoint, Request.get("/v2/members"));
-    if (answer.status() != 200) {
-      throw Unanswered.unusable(endpoint + " answered " + answer.status());
+  private Response syncWith(Endpoint endpoint) throws NoResponse, Failure {
+    Response response = follow(endpoint, Request.get("/v2/members"));
+    if (response.status() != 200) {
+      throw NoResponse.unusable(endpoint + " answered " + response.status());
     }
     try {
-      use(endpoint, Json.parse(answer.body()));
-      return answer;
+      use(endpoint, Json.parse(response.body()));
+      return response;
     } catch (IOException noJson) {
-      throw Unanswered.unusable(endpoint + NO_MEMBER);
+      throw NoResponse.unusable(endpoint + NO_MEMBER);
     }
   }
 
@@ -296,7 +305,7 @@ final class Cluster {
         || why instanceof NoRouteToHostException;
   }
 
-  private static boolean isSilent(Unanswered why) {
+  private static boolean isTimeout(NoResponse why) {
     return why.getCause() instanceof SocketTimeoutException;
   }
 
@@ -311,37 +320,37 @@ final class Cluster {
       }
     }
     if (!published.isEmpty()) {
-      answered = Optional.of(asked).filter(one -> !published.contains(one));
+      seedEndpoint = Optional.of(asked).filter(one -> !published.contains(one));
       endpoints.clear();
       endpoints.addAll(published);
     }
   }
 
   private List<Endpoint> inOrder() {
-    return Stream.concat(answered.stream(), endpoints.stream()).toList();
+    return Stream.concat(seedEndpoint.stream(), endpoints.stream()).toList();
   }
 
   private void prefer(Endpoint endpoint) {
-    if (answered.equals(Optional.of(endpoint))) {
+    if (seedEndpoint.equals(Optional.of(endpoint))) {
       return;
     }
-    answered = Optional.empty();
+    seedEndpoint = Optional.empty();
     if (!endpoints.getFirst().equals(endpoint)) {
       endpoints.remove(endpoint);
       endpoints.addFirst(endpoint);
     }
   }
 
-  private Answer follow(Endpoint endpoint, Request request) throws Unanswered, Failure {
+  private Response follow(Endpoint endpoint, Request request) throws NoResponse, Failure {
     Endpoint at = endpoint;
     Request asked = at(endpoint, request, true);
     for (int redirects = 0; ; redirects++) {
       refuseV3SecretsWithoutTls(at, request);
       Duration whole = Duration.ofNanos(deadlineNanos - System.nanoTime());
-      Answer answer = client(at, left()).ask(asked, whole);
-      String location = answer.headers().getOrDefault("location", "");
-      if (answer.status() / 100 != 3 || location.isEmpty() || redirects == REDIRECTS_MAX) {
-        return answer;
+      Response response = client(at, nextTimeout()).send(asked, whole);
+      String location = response.headers().getOrDefault("location", "");
+      if (response.status() / 100 != 3 || location.isEmpty() || redirects == REDIRECTS_MAX) {
+        return response;
       }
       int path = location.indexOf('/', location.indexOf("://") + 3);
       if (location.startsWith("/")) {
@@ -365,12 +374,13 @@ final class Cluster {
     return new Request(request.method(), target, request.headers(), request.body());
   }
 
-  private ClusterClient client(Endpoint endpoint, Duration patience) {
-    return client(List.of(endpoint.url()), patience);
+  private ClusterClient client(Endpoint endpoint, Duration requestTimeout) {
+    return client(List.of(endpoint.url()), requestTimeout);
   }
 
-  private ClusterClient client(List<MemberUrl> urls, Duration patience) {
-    var settings = new Settings(patience, patience, ANSWER_BYTES_MAX, tls, credentialsFor(urls));
+  private ClusterClient client(List<MemberUrl> urls, Duration requestTimeout) {
+    var settings =
+        new Settings(requestTimeout, requestTimeout, RESPONSE_BYTES_MAX, tls, credentialsFor(urls));
     return new ClusterClient(urls, settings);
   }
 
@@ -386,10 +396,10 @@ final class Cluster {
    * Refuses a v3 request to an endpoint that may not get credentials, because the request itself
    * contains the password or a token.
    */
-  private void refuseV3SecretsWithoutTls(Endpoint endpoint, Request request) throws Unanswered {
+  private void refuseV3SecretsWithoutTls(Endpoint endpoint, Request request) throws NoResponse {
     if (request.target().startsWith("/v3/")
         && !credentialsFor(List.of(endpoint.url())).equals(credentials)) {
-      throw Unanswered.unusable(endpoint + " gets no credentials, because it has no TLS");
+      throw NoResponse.unusable(endpoint + " gets no credentials, because it has no TLS");
     }
   }
 
@@ -397,14 +407,14 @@ final class Cluster {
   ClusterClient client() throws Failure {
     List<MemberUrl> urls = new ArrayList<>();
     inOrder().forEach(endpoint -> urls.add(endpoint.url()));
-    return client(urls, left());
+    return client(urls, nextTimeout());
   }
 
   /** Returns the timeout for the next endpoint, or fails if the total timeout has expired. */
-  private Duration left() throws Failure {
+  private Duration nextTimeout() throws Failure {
     Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
     if (left.toMillis() <= 0) {
-      throw failure(LATE);
+      throw failure(DEADLINE_EXCEEDED);
     }
     return timeout.isPositive() && timeout.compareTo(left) < 0 ? timeout : left;
   }
@@ -441,7 +451,7 @@ final class Cluster {
     List<Endpoint> endpoints = new ArrayList<>();
     for (String url : candidates.get(first).split(",")) {
       if (!url.isBlank()) {
-        endpoints.addAll(Endpoint.typed(url.strip(), scheme));
+        endpoints.addAll(Endpoint.parseLenient(url.strip(), scheme));
       }
     }
     if (endpoints.isEmpty()) {
@@ -506,12 +516,12 @@ final class Cluster {
   }
 
   /** One pass over the endpoints for one request. Builds the error message if all of them fail. */
-  private final class Tries {
+  private final class Attempts {
     private final Failover<Endpoint> failover;
     private final List<Endpoint> unable = new ArrayList<>();
     private String reason = "";
 
-    private Tries(boolean repeatable) {
+    private Attempts(boolean repeatable) {
       this.failover = new Failover<>(inOrder(), repeatable);
     }
 
@@ -525,18 +535,18 @@ final class Cluster {
           endpoint -> {
             try {
               return attempt.at(endpoint);
-            } catch (Unanswered why) {
-              if (isSilent(why)) {
-                left(); // throws if the total timeout has expired
+            } catch (NoResponse why) {
+              if (isTimeout(why)) {
+                nextTimeout(); // throws if the total timeout has expired
               }
               throw why;
             }
           });
     }
 
-    private Unanswered unable(Endpoint endpoint, String answer) {
+    private NoResponse unable(Endpoint endpoint, String response) {
       unable.add(endpoint);
-      return Unanswered.unusable(endpoint + " answered " + answer);
+      return NoResponse.unusable(endpoint + " answered " + response);
     }
 
     private Failure failure() {
@@ -544,7 +554,7 @@ final class Cluster {
       String why = unreadiness();
       String text = says ? reason : UNAVAILABLE;
       return Cluster.this.failure(
-          failures == Failures.IN_DETAIL
+          errorFormat == ErrorFormat.IN_DETAIL
               ? detailed() + (why.isEmpty() ? "" : why + '\n')
               : text + (why.isEmpty() ? "" : "; " + why));
     }
@@ -556,14 +566,14 @@ final class Cluster {
     private String unreadiness() {
       for (Failed<Endpoint> failed : failover.failed()) {
         Endpoint endpoint = failed.endpoint();
-        if (!isSilent(failed.why()) && !unable.contains(endpoint)) {
+        if (!isTimeout(failed.why()) && !unable.contains(endpoint)) {
           continue;
         }
         try {
           Request ready = Request.get(endpoint.path() + "/readyz");
-          Answer answer = client(endpoint, REASON_PATIENCE).ask(ready, REASON_PATIENCE);
-          if (answer.status() == UNREADY) {
-            String says = answer.body().utf8().strip();
+          Response response = client(endpoint, READINESS_TIMEOUT).send(ready, READINESS_TIMEOUT);
+          if (response.status() == UNREADY) {
+            String says = response.body().utf8().strip();
             return says + " ('conclavectl doctor' tells what to do)";
           }
         } catch (IOException silent) {
@@ -578,7 +588,7 @@ final class Cluster {
       int count = 0;
       for (Failed<Endpoint> failed : failover.failed()) {
         String error =
-            isSilent(failed.why())
+            isTimeout(failed.why())
                 ? "client: endpoint " + failed.endpoint() + " exceeded header timeout"
                 : failed.why().getMessage();
         text.append("error #").append(count++).append(": ").append(error).append('\n');

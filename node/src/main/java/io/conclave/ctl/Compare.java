@@ -1,8 +1,8 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.ctl.StoredKeys.Stored;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -65,9 +65,9 @@ final class Compare {
   }
 
   private Cluster connect(int number) throws Failure {
-    Arguments asking = arguments.asking(arguments.positional().get(number));
-    Cluster cluster = Cluster.given(asking, console, Failures.IN_SHORT);
-    cluster.takeAnyTime();
+    Arguments withEndpoints = arguments.withEndpoints(arguments.positional().get(number));
+    Cluster cluster = Cluster.given(withEndpoints, console, ErrorFormat.IN_SHORT);
+    cluster.removeDeadline();
     return cluster;
   }
 
@@ -146,18 +146,19 @@ final class Compare {
   }
 
   private Map<String, String> users(Cluster cluster, String what, String name) throws Failure {
-    Answer answer = cluster.ask(Request.get("/v2/auth/" + what), true);
-    if (answer.status() == UNAUTHORIZED) {
+    Response response = cluster.send(Request.get("/v2/auth/" + what), true);
+    if (response.status() == UNAUTHORIZED) {
       throw new Failure(
           Failure.REFUSED, "cannot read the " + what + ": compare as root, with --username");
     }
     Map<String, String> all = new TreeMap<>();
     try {
-      for (Json item : Json.parse(answer.body()).at(what).items()) {
+      for (Json item : Json.parse(response.body()).at(what).items()) {
         all.put(item.at(name).text(), item.toString());
       }
     } catch (IOException noJson) {
-      throw new Failure(Failure.REFUSED, "cannot read the " + what + ": status " + answer.status());
+      throw new Failure(
+          Failure.REFUSED, "cannot read the " + what + ": status " + response.status());
     }
     return all;
   }

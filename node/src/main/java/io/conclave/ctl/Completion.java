@@ -42,7 +42,7 @@ final class Completion {
       names.add(command.words());
       List<String> options = new ArrayList<>();
       command.options().forEach(option -> options.add(option.dashed()));
-      add(cases, command.words(), String.join(" ", options) + " $all", wanted(command));
+      add(cases, command.words(), String.join(" ", options) + " $all", argumentKind(command));
       if (!command.group().isEmpty() && names.add(command.group())) {
         List<String> members = new ArrayList<>();
         Command.of(command.group()).forEach(one -> members.add(lastWord(one)));
@@ -88,7 +88,7 @@ final class Completion {
   }
 
   /** Returns the kind of a command's argument: {@code key}, {@code file} or an empty string. */
-  private static String wanted(Command command) {
+  private static String argumentKind(Command command) {
     String arguments = command.arguments();
     boolean isKey = arguments.matches("\\[?KEY.*") || command == Command.LOCK;
     return isKey ? "key" : arguments.contains("FILE") ? "file" : "";
@@ -115,12 +115,12 @@ final class Completion {
         String inside = "__fish_seen_subcommand_from " + name;
         String both = group.isEmpty() ? inside : before + "; and " + inside;
         command.options().forEach(option -> fish(script, program, both, option));
-        if (wanted(command).equals("key")) {
+        if (argumentKind(command).equals("key")) {
           String keys =
               "-a '(%s --total-timeout 2s ls -p (string replace -r \"[^/]*\\$\" \"\" --"
                   + " /(commandline -ct)) </dev/null 2>/dev/null)'";
           line(script, program, both, keys.formatted(program), "key");
-        } else if (wanted(command).equals("file")) {
+        } else if (argumentKind(command).equals("file")) {
           line(script, program, both, "-F", "file");
         }
       }

@@ -1,10 +1,10 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,8 +20,8 @@ final class Doctor {
 
   Doctor(Arguments arguments, Console console) throws Failure {
     this.console = console;
-    this.cluster = Cluster.given(arguments, console, Failures.IN_DETAIL);
-    cluster.takeAnyTime();
+    this.cluster = Cluster.given(arguments, console, ErrorFormat.IN_DETAIL);
+    cluster.removeDeadline();
   }
 
   /**
@@ -46,27 +46,27 @@ final class Doctor {
   /** Checks the given endpoints, and returns the findings about them. */
   private List<String> endpoints() throws Failure {
     List<String> findings = new ArrayList<>();
-    Set<String> answered = new HashSet<>();
-    Map<String, String> silences = new LinkedHashMap<>();
+    Set<String> responded = new HashSet<>();
+    Map<String, String> unreachable = new LinkedHashMap<>();
     for (String url : cluster.list(",").split(",")) {
       // A URL without a port expands to two endpoints; one response is enough.
       String host = url.replaceFirst(":(80|443|2379)$", "");
       try {
-        Answer version = cluster.askOnly(url, Request.get("/version"));
-        answered.add(host);
+        Response version = cluster.sendTo(url, Request.get("/version"));
+        responded.add(host);
         if (!version.body().utf8().contains("\"etcdserver\"")) {
           findings.add(url + " is no member of a cluster: leave it out of --endpoints.");
         }
       } catch (IOException silent) {
         String why = silent.getMessage().replace(url + ": ", "");
-        silences.put(host, "the endpoint %s does not answer (%s).".formatted(url, why));
+        unreachable.put(host, "the endpoint %s does not answer (%s).".formatted(url, why));
       }
     }
-    silences.keySet().removeAll(answered);
-    if (!answered.isEmpty() && cluster.usesDefaults()) {
-      silences.clear(); // Most members listen on only one of the default endpoints.
+    unreachable.keySet().removeAll(responded);
+    if (!responded.isEmpty() && cluster.usesDefaults()) {
+      unreachable.clear(); // Most members listen on only one of the default endpoints.
     }
-    findings.addAll(silences.values());
+    findings.addAll(unreachable.values());
     return findings;
   }
 
@@ -89,11 +89,11 @@ final class Doctor {
   static Set<String> running(List<MemberReport> members) {
     Set<String> running = new HashSet<>();
     members.stream()
-        .filter(MemberReport::answers)
+        .filter(MemberReport::responded)
         .forEach(
             member -> {
               running.add(member.id());
-              running.addAll(member.hears());
+              running.addAll(member.activePeers());
             });
     return running;
   }

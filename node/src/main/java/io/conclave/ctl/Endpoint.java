@@ -19,7 +19,7 @@ record Endpoint(MemberUrl url, String path) {
    *
    * @param scheme the scheme to use if the text has none
    */
-  static List<Endpoint> typed(String text, String scheme) throws Failure {
+  static List<Endpoint> parseLenient(String text, String scheme) throws Failure {
     int slashes = text.indexOf("//");
     boolean hasScheme = slashes > 0 && text.charAt(slashes - 1) == ':';
     String rest = slashes == 0 || hasScheme ? text.substring(slashes + 2) : text;

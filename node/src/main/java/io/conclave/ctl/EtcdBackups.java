@@ -4,8 +4,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
-import io.conclave.etcd.EtcdEnd;
-import io.conclave.etcd.EtcdUse;
+import io.conclave.etcd.EtcdLockProbe;
+import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.V3Check;
 import io.conclave.keyspace.tree.ClusterMember;
@@ -34,19 +34,21 @@ final class EtcdBackups {
    * continue from the backup's indexes.
    */
   void ofEtcd(EtcdDirectory etcd, Path copy, boolean dropV3Data) throws IOException {
-    EtcdUse use = new EtcdUse(etcd);
+    EtcdLockProbe use = new EtcdLockProbe(etcd);
     boolean runs = use.isUsed();
     EtcdData data = etcd.read(dropV3Data);
     Optional<String> survivor =
-        runs ? Optional.of("etcd") : EtcdEnd.survivor(data.members(), url -> true);
+        runs
+            ? Optional.of("etcd")
+            : EtcdShutdownCheck.findRunningMember(data.members(), url -> true);
     boolean ended = survivor.isEmpty() && !use.isUsed();
-    Backup backup = EtcdEnd.backup(data, ended);
+    Backup backup = EtcdShutdownCheck.backup(data, ended);
     backup.writeTo(copy);
     if (dropV3Data) {
       console.err().println(V3Check.dropped(data));
     }
     String follows =
-        EtcdEnd.isRecent(backup)
+        EtcdShutdownCheck.isRecent(backup)
             ? "Its cluster has stopped: a new one goes on from here"
             : (ended ? "It stopped more than an hour ago" : survivor.orElse("etcd") + " still runs")
                 + ": this is a copy, and indexes will jump";
@@ -70,7 +72,8 @@ final class EtcdBackups {
         backup.tree().members().stream()
             .map(known -> new EtcdData.Member(known.name(), known.peerUrls()))
             .toList();
-    boolean ended = !runs(member) && EtcdEnd.survivor(members, url -> true).isEmpty();
+    boolean ended =
+        !runs(member) && EtcdShutdownCheck.findRunningMember(members, url -> true).isEmpty();
     write(backup, ended, version, target);
   }
 

@@ -1,6 +1,6 @@
 package io.conclave.ctl;
 
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ final class Import {
 
   private final Arguments arguments;
   private final Console console;
-  private final Queue<Node> open = new ConcurrentLinkedQueue<>();
+  private final Queue<Node> pending = new ConcurrentLinkedQueue<>();
   private volatile Optional<Failure> failure = Optional.empty();
 
   private record Node(String key, Bytes value, long ttlSeconds) {}
@@ -53,7 +53,7 @@ final class Import {
         add(find(root, hidden, store.at("CurrentIndex").number()));
       }
     }
-    int keys = open.size();
+    int keys = pending.size();
     setAll(clients);
     console.out().println("finished importing " + keys + " keys");
   }
@@ -98,7 +98,7 @@ final class Import {
   private void add(Json node) {
     if (!isDirectory(node)) {
       Bytes value = Bytes.utf8(node.at("Value").text());
-      open.add(new Node(node.at("Path").text(), value, ttlSeconds(node)));
+      pending.add(new Node(node.at("Path").text(), value, ttlSeconds(node)));
       return;
     }
     for (Json child : node.at("Children").fields().values()) {
@@ -127,7 +127,7 @@ final class Import {
 
   private static Json find(Json root, String key, long index) throws Failure {
     Json node = root;
-    for (String name : KeyRequests.clean(key).substring(1).split("/")) {
+    for (String name : KeyRequestBuilder.clean(key).substring(1).split("/")) {
       node = node.at("Children").at(name);
     }
     if (!node.isObject()) {
@@ -138,8 +138,8 @@ final class Import {
   }
 
   private void setAll(int clients) throws Failure {
-    Cluster cluster = Cluster.connect(arguments, console, Failures.IN_SHORT);
-    cluster.takeAnyTime();
+    Cluster cluster = Cluster.connect(arguments, console, ErrorFormat.IN_SHORT);
+    cluster.removeDeadline();
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < clients; i++) {
       Cluster own = cluster.forAnotherThread();
@@ -161,13 +161,13 @@ final class Import {
   private void setSome(Cluster cluster) {
     String key = "";
     try {
-      for (Node next = open.poll(); next != null && failure.isEmpty(); next = open.poll()) {
+      for (Node next = pending.poll(); next != null && failure.isEmpty(); next = pending.poll()) {
         key = next.key();
-        KeyRequests set = new KeyRequests("PUT", key).withForm("value", next.value());
+        KeyRequestBuilder set = new KeyRequestBuilder("PUT", key).withForm("value", next.value());
         if (next.ttlSeconds() > 0) {
           set.withForm("ttl", Bytes.utf8(Long.toString(next.ttlSeconds())));
         }
-        KeyCommands.event(cluster.ask(set.build(), true));
+        KeyCommands.event(cluster.send(set.build(), true));
       }
     } catch (Failure broken) {
       String text = "failed to copy key " + key + ": " + broken.getMessage();

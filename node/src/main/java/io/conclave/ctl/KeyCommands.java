@@ -1,8 +1,8 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.util.Optional;
@@ -22,7 +22,7 @@ final class KeyCommands {
   KeyCommands(Arguments arguments, Console console) throws Failure {
     this.arguments = arguments;
     this.console = console;
-    this.cluster = Cluster.connect(arguments, console, Failures.IN_DETAIL);
+    this.cluster = Cluster.connect(arguments, console, ErrorFormat.IN_DETAIL);
   }
 
   void run(Command command) throws Failure {
@@ -36,13 +36,13 @@ final class KeyCommands {
       case SETDIR -> show(putDirectory(Optional.empty()), false);
       case UPDATEDIR -> show(putDirectory(Optional.of(true)), true);
       case RM -> show(delete(), false);
-      case RMDIR -> show(new KeyRequests("DELETE", key()).with("dir", true), false);
+      case RMDIR -> show(new KeyRequestBuilder("DELETE", key()).with("dir", true), false);
       default -> throw new IllegalArgumentException(command.words());
     }
   }
 
   private void get() throws Failure {
-    KeyEvent found = ask(read(key()).build(), true);
+    KeyEvent found = send(read(key()).build(), true);
     if (found.isDirectory()) {
       throw new Failure(Failure.REFUSED, found.key() + ": is a directory");
     }
@@ -51,7 +51,7 @@ final class KeyCommands {
 
   private void ls() throws Failure {
     String key = arguments.positional().isEmpty() ? "/" : arguments.positional().getFirst();
-    KeyEvent found = ask(read(key).build(), true);
+    KeyEvent found = send(read(key).build(), true);
     if (!found.isDirectory()) {
       console.line(Bytes.utf8(found.key()));
     }
@@ -66,16 +66,16 @@ final class KeyCommands {
     }
   }
 
-  private KeyRequests read(String key) {
-    return new KeyRequests("GET", key)
+  private KeyRequestBuilder read(String key) {
+    return new KeyRequestBuilder("GET", key)
         .with("quorum", arguments.is(Option.QUORUM))
         .with("recursive", arguments.is(Option.RECURSIVE))
         .with("sorted", arguments.is(Option.SORT));
   }
 
-  private KeyRequests put(Optional<Boolean> exists) throws Failure {
+  private KeyRequestBuilder put(Optional<Boolean> exists) throws Failure {
     String key = key();
-    KeyRequests request = new KeyRequests("PUT", key).withForm("value", value());
+    KeyRequestBuilder request = new KeyRequestBuilder("PUT", key).withForm("value", value());
     exists.ifPresent(expected -> request.with("prevExist", expected));
     compare(request, Option.SWAP_WITH_VALUE, Option.SWAP_WITH_INDEX);
     return withTtl(request);
@@ -86,19 +86,19 @@ final class KeyCommands {
         && arguments.number(Option.SWAP_WITH_INDEX) == 0;
   }
 
-  private KeyRequests post() throws Failure {
+  private KeyRequestBuilder post() throws Failure {
     String key = key();
-    return withTtl(new KeyRequests("POST", key).withForm("value", value()));
+    return withTtl(new KeyRequestBuilder("POST", key).withForm("value", value()));
   }
 
-  private KeyRequests putDirectory(Optional<Boolean> exists) throws Failure {
-    KeyRequests request = new KeyRequests("PUT", key()).with("dir", true);
+  private KeyRequestBuilder putDirectory(Optional<Boolean> exists) throws Failure {
+    KeyRequestBuilder request = new KeyRequestBuilder("PUT", key()).with("dir", true);
     exists.ifPresent(expected -> request.with("prevExist", expected));
     return withTtl(request);
   }
 
-  private KeyRequests delete() throws Failure {
-    KeyRequests request = new KeyRequests("DELETE", key());
+  private KeyRequestBuilder delete() throws Failure {
+    KeyRequestBuilder request = new KeyRequestBuilder("DELETE", key());
     if (arguments.is(Option.DIR)) {
       request.with("dir", true);
     }
@@ -109,7 +109,7 @@ final class KeyCommands {
     return request;
   }
 
-  private void compare(KeyRequests request, Option value, Option index) {
+  private void compare(KeyRequestBuilder request, Option value, Option index) {
     arguments
         .text(value)
         .filter(text -> !text.isEmpty())
@@ -120,20 +120,20 @@ final class KeyCommands {
   }
 
   /** Adds the {@code --ttl} to the request, unless it is zero or negative. */
-  private KeyRequests withTtl(KeyRequests request) {
+  private KeyRequestBuilder withTtl(KeyRequestBuilder request) {
     long seconds = arguments.number(Option.TTL);
     return seconds > 0 ? request.withForm("ttl", Bytes.utf8(Long.toString(seconds))) : request;
   }
 
-  private void show(KeyRequests change, boolean repeatable) throws Failure {
-    KeyEvent event = ask(change.build(), repeatable);
+  private void show(KeyRequestBuilder change, boolean repeatable) throws Failure {
+    KeyEvent event = send(change.build(), repeatable);
     if (!event.isDirectory()) {
       event.print(console, format(arguments));
     }
   }
 
-  private KeyEvent ask(Request request, boolean repeatable) throws Failure {
-    return event(cluster.ask(request, repeatable));
+  private KeyEvent send(Request request, boolean repeatable) throws Failure {
+    return event(cluster.send(request, repeatable));
   }
 
   private String key() throws Failure {
@@ -145,7 +145,7 @@ final class KeyCommands {
       return Bytes.utf8(arguments.positional().get(1));
     }
     Bytes value = console.rest();
-    cluster.begin();
+    cluster.restartDeadline();
     if (value.isEmpty()) {
       throw Failure.error(Failure.REFUSED, "value required");
     }
@@ -163,9 +163,9 @@ final class KeyCommands {
     return arguments.text(Option.OUTPUT).orElse("simple");
   }
 
-  static KeyEvent event(Answer answer) throws Failure {
+  static KeyEvent event(Response response) throws Failure {
     return event(
-        answer.status(), answer.headers().getOrDefault("x-etcd-index", "0"), answer.body());
+        response.status(), response.headers().getOrDefault("x-etcd-index", "0"), response.body());
   }
 
   /**

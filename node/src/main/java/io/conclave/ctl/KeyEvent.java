@@ -13,7 +13,8 @@ record KeyEvent(Json json, String index) {
   private static final String SHOWN_WITHOUT_VALUE = "delete";
 
   /** Matches the JSON escape of U+FFFD, unless its backslash is itself escaped. */
-  private static final Pattern NO_CHARACTER = Pattern.compile("(?<!\\\\)((?:\\\\\\\\)*)\\\\ufffd");
+  private static final Pattern ESCAPED_REPLACEMENT =
+      Pattern.compile("(?<!\\\\)((?:\\\\\\\\)*)\\\\ufffd");
 
   String action() {
     return json.at("action").text();
@@ -42,7 +43,7 @@ record KeyEvent(Json json, String index) {
     switch (format) {
       case "simple" -> {
         if (deleted) {
-          before(console);
+          printPreviousValue(console);
         } else {
           value(console);
         }
@@ -52,7 +53,7 @@ record KeyEvent(Json json, String index) {
         out.println("Created-Index: " + node().at("createdIndex").number());
         out.println("Modified-Index: " + modifiedIndex());
         if (json.at("prevNode").isObject()) {
-          before(console);
+          printPreviousValue(console);
         }
         out.println("TTL: " + node().at("ttl").number());
         out.println("Index: " + index);
@@ -70,7 +71,7 @@ record KeyEvent(Json json, String index) {
     console.line(Bytes.utf8(node().at("value").text()));
   }
 
-  private void before(Console console) {
+  private void printPreviousValue(Console console) {
     console.out().print("PrevNode.Value: ");
     console.line(Bytes.utf8(json.at("prevNode").at("value").text()));
   }
@@ -115,6 +116,6 @@ record KeyEvent(Json json, String index) {
    */
   private static String raw(Json node, String name) {
     Bytes raw = node.at(name).raw();
-    return raw.isEmpty() ? "\"\"" : NO_CHARACTER.matcher(raw.utf8()).replaceAll("$1\ufffd");
+    return raw.isEmpty() ? "\"\"" : ESCAPED_REPLACEMENT.matcher(raw.utf8()).replaceAll("$1\ufffd");
   }
 }

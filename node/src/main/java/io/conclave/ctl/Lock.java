@@ -55,7 +55,7 @@ final class Lock {
   private Optional<Process> child = Optional.empty();
 
   /** The processes that a signal was forwarded to. The lock is held while any of them runs. */
-  private List<ProcessHandle> told = List.of();
+  private List<ProcessHandle> signalled = List.of();
 
   /** Time at which the last successful renewal was sent. The TTL cannot have started earlier. */
   private volatile long renewedNanos;
@@ -88,11 +88,12 @@ final class Lock {
    */
   void run() throws Failure {
     String name = arguments.positional().getFirst();
-    Signals.ENDING.forEach((signal, number) -> Signals.on(signal, () -> end(signal, number)));
+    Signals.TERMINATING.forEach(
+        (signal, number) -> Signals.on(signal, () -> onSignal(signal, number)));
     int status;
     try {
       V2LockEntry own = enqueue(name);
-      Thread.ofPlatform().daemon().start(this::renewAlways);
+      Thread.ofPlatform().daemon().start(this::renewLoop);
       for (LockEntry entry : entries) {
         awaitTurn(entry);
       }
@@ -111,13 +112,13 @@ final class Lock {
   /**
    * Forwards a signal to the command. If the command has not started, leaves the queue and exits.
    */
-  private synchronized void end(String signal, int number) {
+  private synchronized void onSignal(String signal, int number) {
     if (child.isPresent()) {
-      told = Signals.family(child.get());
-      Signals.send(signal, told);
+      signalled = Signals.withDescendants(child.get());
+      Signals.send(signal, signalled);
     } else {
       leave(renewing.forAnotherThread());
-      Runtime.getRuntime().halt(Signals.STATUS + number);
+      Runtime.getRuntime().halt(Signals.EXIT_STATUS_BASE + number);
     }
   }
 
@@ -191,13 +192,13 @@ final class Lock {
           console
               .err()
               .println("the lock could not be renewed: ending the command before it is lost");
-          List<ProcessHandle> all = Signals.family(started);
+          List<ProcessHandle> all = Signals.withDescendants(started);
           Signals.send("TERM", all);
-          Children.awaitEnd(all, leftNanos(KILL_AT));
+          ChildProcesses.awaitEnd(all, leftNanos(KILL_AT));
           throw new Failure(Failure.SERVER, "the lock is lost");
         }
       }
-      Children.awaitEnd(told(), leftNanos(KILL_AT));
+      ChildProcesses.awaitEnd(signalled(), leftNanos(KILL_AT));
       return started.exitValue();
     } catch (IOException unable) {
       throw new Failure(Failure.REFUSED, unable.getMessage());
@@ -214,8 +215,8 @@ final class Lock {
     return Console.succeeds(SETPRIV, "--pdeathsig", "KILL", "true");
   }
 
-  private synchronized List<ProcessHandle> told() {
-    return told;
+  private synchronized List<ProcessHandle> signalled() {
+    return signalled;
   }
 
   /**
@@ -232,7 +233,7 @@ final class Lock {
     return renewedNanos + ttlNanos - ttlNanos / part - System.nanoTime();
   }
 
-  private void renewAlways() {
+  private void renewLoop() {
     while (true) {
       Console.pause(Duration.ofNanos(ttlNanos / RENEWALS));
       try {

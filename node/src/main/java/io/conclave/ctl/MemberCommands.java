@@ -1,8 +1,8 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.node.bootstrap.Discovery;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.Membership;
@@ -37,7 +37,7 @@ final class MemberCommands {
     List<Json> members = members(cluster);
     String leader;
     try {
-      leader = json(cluster.ask(Request.get(MEMBERS + "/leader"), true)).at("id").text();
+      leader = json(cluster.send(Request.get(MEMBERS + "/leader"), true)).at("id").text();
     } catch (Failure none) {
       throw new Failure(none.status(), "Failed to get leader:  " + none.getMessage());
     }
@@ -156,7 +156,7 @@ final class MemberCommands {
    */
   void health() throws Failure {
     boolean forever = arguments.is(Option.FOREVER);
-    Cluster cluster = Cluster.given(arguments, console, Failures.IN_DETAIL);
+    Cluster cluster = Cluster.given(arguments, console, ErrorFormat.IN_DETAIL);
     if (forever) {
       Signals.on("INT", () -> Runtime.getRuntime().halt(0));
     }
@@ -200,8 +200,8 @@ final class MemberCommands {
     }
     for (String url : urls) {
       try {
-        Json answer = Json.parse(cluster.askOnly(url, Request.get("/health")).body());
-        boolean healthy = answer.at("health").isTrue();
+        Json response = Json.parse(cluster.sendTo(url, Request.get("/health")).body());
+        boolean healthy = response.at("health").isTrue();
         String word = healthy ? "healthy" : "unhealthy";
         out.println("member " + id + " is " + word + ": got " + word + " result from " + url);
         return healthy;
@@ -216,15 +216,15 @@ final class MemberCommands {
   }
 
   private Cluster connect() throws Failure {
-    return Cluster.connect(arguments, console, Failures.IN_SHORT);
+    return Cluster.connect(arguments, console, ErrorFormat.IN_SHORT);
   }
 
   static List<Json> members(Cluster cluster) throws Failure {
-    return json(cluster.ask(Request.get(MEMBERS), true)).at("members").items();
+    return json(cluster.send(Request.get(MEMBERS), true)).at("members").items();
   }
 
   private static String at(String id) {
-    return MEMBERS + "/" + KeyRequests.part(id);
+    return MEMBERS + "/" + KeyRequestBuilder.encodeSegment(id);
   }
 
   private static Request withUrls(String method, String target, List<String> urls) {
@@ -232,27 +232,27 @@ final class MemberCommands {
   }
 
   /** Returns the body of a successful response, or fails with the server's error. */
-  static Json json(Answer answer) throws Failure {
-    if (answer.status() / 100 != 2) {
-      throw refusal(answer);
+  static Json json(Response response) throws Failure {
+    if (response.status() / 100 != 2) {
+      throw refusal(response);
     }
-    return body(answer);
+    return body(response);
   }
 
   /** Converts an error response to a failure, with the server's message if there is one. */
-  static Failure refusal(Answer answer) {
-    String message = message(answer);
-    String unknown = "unexpected status code " + answer.status() + " from " + answer.endpoint();
+  static Failure refusal(Response response) {
+    String message = message(response);
+    String unknown = "unexpected status code " + response.status() + " from " + response.endpoint();
     return new Failure(Failure.REFUSED, message.isEmpty() ? unknown : message);
   }
 
-  static String message(Answer answer) {
-    return body(answer).at("message").text();
+  static String message(Response response) {
+    return body(response).at("message").text();
   }
 
-  private static Json body(Answer answer) {
+  private static Json body(Response response) {
     try {
-      return Json.parse(answer.body());
+      return Json.parse(response.body());
     } catch (IOException none) {
       return Json.NONE;
     }
@@ -263,10 +263,10 @@ final class MemberCommands {
    * server's message.
    */
   private static Json change(Cluster cluster, Request request, boolean repeatable) throws Failure {
-    Answer answer = cluster.ask(request, repeatable);
-    if (answer.status() == 401) {
+    Response response = cluster.send(request, repeatable);
+    if (response.status() == 401) {
       throw new Failure(Failure.REFUSED, "unexpected status code 401");
     }
-    return json(answer);
+    return json(response);
   }
 }

@@ -68,14 +68,14 @@ final class Rehearsal {
           }
         }
         in.skip(length);
-        client.getOutputStream().write(answer(first, url).getBytes(ISO_8859_1));
+        client.getOutputStream().write(response(first, url).getBytes(ISO_8859_1));
       } catch (IOException ended) {
         // The client closed the connection, or the training run has ended.
       }
     }
   }
 
-  private static String answer(String request, String url) {
+  private static String response(String request, String url) {
     String body =
         request.startsWith("GET /v2/members")
             ? "{\"members\":[{\"id\":\"1\",\"name\":\"a\",\"peerURLs\":[],\"clientURLs\":[\""

@@ -1,7 +1,7 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.MemberReport;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,15 +38,15 @@ final class Reports {
     List<String> problems = new ArrayList<>();
     for (String url : member.at("clientURLs").texts()) {
       try {
-        Answer answer = cluster.askOnly(url, Request.get("/metrics"));
-        if (answer.status() == 200) {
-          return MemberReport.of(id, name, problems, url, answer);
+        Response response = cluster.sendTo(url, Request.get("/metrics"));
+        if (response.status() == 200) {
+          return MemberReport.of(id, name, problems, url, response);
         }
-        problems.add(url + " answers " + answer.status() + ": " + answer.body().utf8().strip());
+        problems.add(url + " answers " + response.status() + ": " + response.body().utf8().strip());
       } catch (IOException | Failure failure) {
         problems.add(failure.getMessage());
       }
     }
-    return MemberReport.silent(id, name, problems);
+    return MemberReport.unreachable(id, name, problems);
   }
 }

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
  */
 public final class Signals {
   /** The signals that request termination, with their numbers. */
-  public static final Map<String, Integer> ENDING = Map.of("HUP", 1, "INT", 2, "TERM", 15);
+  public static final Map<String, Integer> TERMINATING = Map.of("HUP", 1, "INT", 2, "TERM", 15);
 
   /** The value that shells add to a signal's number to form the exit status. */
-  public static final int STATUS = 128;
+  public static final int EXIT_STATUS_BASE = 128;
 
   /**
    * Positions in {@code /proc/self/stat}, counted after the process name (proc_pid_stat(5): fields
@@ -31,7 +31,7 @@ public final class Signals {
   private Signals() {}
 
   /** Returns a process and all its descendants, because a shell does not forward signals. */
-  static List<ProcessHandle> family(Process first) {
+  static List<ProcessHandle> withDescendants(Process first) {
     return Stream.concat(Stream.of(first.toHandle()), first.descendants()).toList();
   }
 

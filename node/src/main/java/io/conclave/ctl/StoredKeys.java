@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 final class StoredKeys implements AutoCloseable {
   /** Read timeout, which allows a member time to assemble a listing. */
-  private static final Duration SILENCE_MAX = Duration.ofMinutes(10);
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(10);
 
   private final Cluster cluster;
   private final Deque<Listing> open = new ArrayDeque<>();
@@ -68,24 +68,25 @@ final class StoredKeys implements AutoCloseable {
 
   private void open(String key) throws Failure, IOException {
     try {
-      open.push(new Listing(ask(key, true), true));
+      open.push(new Listing(requestListing(key, true), true));
     } catch (Failure refused) { // the member has no budget for so large a response
-      open.push(new Listing(ask(key, false), false));
+      open.push(new Listing(requestListing(key, false), false));
     }
   }
 
-  private Exchange ask(String key, boolean recursive) throws Failure {
-    KeyRequests request = new KeyRequests("GET", key).with("quorum", true).with("sorted", true);
+  private Exchange requestListing(String key, boolean recursive) throws Failure {
+    KeyRequestBuilder request =
+        new KeyRequestBuilder("GET", key).with("quorum", true).with("sorted", true);
     if (recursive) {
       request.with("recursive", true);
     }
-    Exchange answer = cluster.open(request.build(), SILENCE_MAX, SILENCE_MAX, false);
-    if (answer.status() != 200) {
-      int status = answer.status();
-      answer.close();
+    Exchange response = cluster.open(request.build(), READ_TIMEOUT, READ_TIMEOUT, false);
+    if (response.status() != 200) {
+      int status = response.status();
+      response.close();
       throw new Failure(Failure.REFUSED, "cannot read " + key + ": status " + status);
     }
-    return answer;
+    return response;
   }
 
   @Override
@@ -97,7 +98,7 @@ final class StoredKeys implements AutoCloseable {
 
   /** One listing response, parsed as it arrives. */
   private static final class Listing implements AutoCloseable {
-    private final Exchange answer;
+    private final Exchange response;
     private final boolean isRecursive;
     private final JsonParser json;
     private boolean pending;
@@ -107,10 +108,10 @@ final class StoredKeys implements AutoCloseable {
     private long ttl;
     private long modified;
 
-    private Listing(Exchange answer, boolean isRecursive) throws IOException {
-      this.answer = answer;
+    private Listing(Exchange response, boolean isRecursive) throws IOException {
+      this.response = response;
       this.isRecursive = isRecursive;
-      this.json = Json.stream(answer.body());
+      this.json = Json.stream(response.body());
       while (json.nextToken() != null && !"nodes".equals(json.currentName())) {}
     }
 
@@ -127,7 +128,7 @@ final class StoredKeys implements AutoCloseable {
           ttl = 0;
           modified = 0;
         } else if (pending && token == JsonToken.END_OBJECT) {
-          return told();
+          return emit();
         } else if (token == JsonToken.FIELD_NAME) {
           String field = json.currentName();
           json.nextToken();
@@ -138,7 +139,7 @@ final class StoredKeys implements AutoCloseable {
             case "ttl" -> ttl = json.getLongValue();
             case "modifiedIndex" -> modified = json.getLongValue();
             case "nodes" -> {
-              return told();
+              return emit();
             }
             default -> json.skipChildren();
           }
@@ -147,7 +148,7 @@ final class StoredKeys implements AutoCloseable {
       return Optional.empty();
     }
 
-    private Optional<Stored> told() {
+    private Optional<Stored> emit() {
       pending = false;
       return Optional.of(new Stored(key, directory, value, ttl, directory ? 0 : modified));
     }
@@ -155,7 +156,7 @@ final class StoredKeys implements AutoCloseable {
     @Override
     public void close() throws IOException {
       json.close();
-      answer.close();
+      response.close();
     }
   }
 }

@@ -2,7 +2,7 @@ package io.conclave.ctl;
 
 import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -17,7 +17,7 @@ import java.util.Set;
  * replaces the previous one and fits in 80 columns, and {@code q} quits.
  */
 final class Top {
-  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(2);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
   private static final int WIDTH = 80;
   private static final String FORMAT = "%-14s %-9s %5s %7s %7s %7s %6s %6s %6s%n";
   private static final String CLEAR = "\033[H\033[J";
@@ -28,7 +28,7 @@ final class Top {
   private final Arguments arguments;
   private final Console console;
   private final boolean terminal = System.console() != null && System.console().isTerminal();
-  private Map<String, MemberReport> before = Map.of();
+  private Map<String, MemberReport> previous = Map.of();
 
   Top(Arguments arguments, Console console) {
     this.arguments = arguments;
@@ -37,8 +37,8 @@ final class Top {
 
   /** Runs until {@code q} or Ctrl-C, or for {@code --count} updates. */
   void run() throws Failure {
-    Cluster cluster = Cluster.connect(arguments, console, Failures.IN_SHORT);
-    cluster.takeAnyTime();
+    Cluster cluster = Cluster.connect(arguments, console, ErrorFormat.IN_SHORT);
+    cluster.removeDeadline();
     if (terminal) {
       Console.terminal("-icanon", "-echo");
       Runtime.getRuntime().addShutdownHook(new Thread(() -> Console.terminal("icanon", "echo")));
@@ -46,7 +46,7 @@ final class Top {
     }
     Signals.on("INT", () -> System.exit(0));
     try {
-      look(cluster, arguments.number(Option.COUNT));
+      refreshLoop(cluster, arguments.number(Option.COUNT));
     } finally {
       if (terminal) {
         Console.terminal("icanon", "echo"); // the hook is for q and Ctrl-C
@@ -59,15 +59,15 @@ final class Top {
    *
    * @param count the number of updates; 0 for no limit
    */
-  private void look(Cluster cluster, long count) throws Failure {
+  private void refreshLoop(Cluster cluster, long count) throws Failure {
     // The first sample is only the baseline for rates.
-    before = byId(Reports.ofAll(cluster));
+    previous = byId(Reports.ofAll(cluster));
     for (long i = 0; (count == 0 || i < count) && !console.out().checkError(); i++) {
-      Console.pause(BETWEEN_LOOKS);
+      Console.pause(REFRESH_INTERVAL);
       try {
         show(Reports.ofAll(cluster));
-      } catch (Failure nobody) {
-        console.out().println((terminal ? CLEAR : "") + nobody.getMessage());
+      } catch (Failure unavailable) {
+        console.out().println((terminal ? CLEAR : "") + unavailable.getMessage());
         console.out().flush();
         cluster.refresh();
       }
@@ -89,7 +89,7 @@ final class Top {
   private void show(List<MemberReport> members) {
     Diagnosis diagnosis = Diagnosis.of(members, Doctor.running(members));
     OptionalDouble term =
-        members.stream().flatMapToDouble(member -> member.figure("etcd_raft_term").stream()).max();
+        members.stream().flatMapToDouble(member -> member.metric("etcd_raft_term").stream()).max();
     String state = diagnosis.headline() + (term.isEmpty() ? "" : " Term " + whole(term) + ".");
     boolean isWell = diagnosis.state() == Diagnosis.State.HEALTHY;
     console.out().print(terminal ? CLEAR : "");
@@ -99,14 +99,14 @@ final class Top {
             "MEMBER", "ROLE", "LAG", "REQ/S", "WRITE/S", "WRITE", "SYNC", "DISK", "MEMORY"),
         BOLD);
     for (MemberReport member : members) {
-      line(line(member, members), member.answers() ? "" : RED);
+      line(line(member, members), member.responded() ? "" : RED);
     }
     for (String finding : diagnosis.findings()) {
       line(finding, "");
     }
     line(terminal ? "WRITE, SYNC: average time. DISK: free. q ends this" : "", "");
     console.out().flush();
-    before = byId(members);
+    previous = byId(members);
   }
 
   /** Prints a line. On a terminal it is truncated, so that an update does not wrap and scroll. */
@@ -129,12 +129,12 @@ final class Top {
         rate(member, "etcd_store_writes_total"),
         average(member, "etcd_server_proposal_durations_seconds"),
         average(member, "etcd_wal_fsync_durations_seconds"),
-        size(member.figure("etcd_disk_free_bytes")),
-        size(member.figure("process_resident_memory_bytes")));
+        size(member.metric("etcd_disk_free_bytes")),
+        size(member.metric("process_resident_memory_bytes")));
   }
 
   private static String role(MemberReport member, Set<String> running) {
-    if (!member.answers()) {
+    if (!member.responded()) {
       return !member.isStarted() ? "unstarted" : running.contains(member.id()) ? "slow" : "down";
     }
     return member.leads() ? "leader" : member.knowsLeader() ? "follower" : "no leader";
@@ -142,11 +142,11 @@ final class Top {
 
   /** Returns the increase of a metric since the previous sample; empty if it is unknown. */
   private OptionalDouble growth(MemberReport now, String metric) {
-    MemberReport last = before.get(now.id());
-    if (last == null || last.figure(metric).isEmpty() || now.figure(metric).isEmpty()) {
+    MemberReport last = previous.get(now.id());
+    if (last == null || last.metric(metric).isEmpty() || now.metric(metric).isEmpty()) {
       return OptionalDouble.empty();
     }
-    double more = now.figure(metric).getAsDouble() - last.figure(metric).getAsDouble();
+    double more = now.metric(metric).getAsDouble() - last.metric(metric).getAsDouble();
     return OptionalDouble.of(Math.max(0, more));
   }
 
@@ -155,7 +155,7 @@ final class Top {
     if (more.isEmpty()) {
       return "-";
     }
-    double seconds = (now.atNanos() - before.get(now.id()).atNanos()) / 1e9;
+    double seconds = (now.atNanos() - previous.get(now.id()).atNanos()) / 1e9;
     return whole(OptionalDouble.of(more.getAsDouble() / seconds));
   }
 

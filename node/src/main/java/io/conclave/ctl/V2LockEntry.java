@@ -1,7 +1,7 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.util.List;
@@ -20,12 +20,12 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
   static V2LockEntry create(Cluster cluster, String lock, String owner, long ttlSeconds)
       throws Failure {
     Request create =
-        new KeyRequests("POST", lock)
+        new KeyRequestBuilder("POST", lock)
             .withForm("value", Bytes.utf8(owner))
             .withForm("ttl", Bytes.utf8(Long.toString(ttlSeconds)))
             .build();
     // If a response is lost, the key that the request created expires with its TTL.
-    KeyEvent created = KeyCommands.event(cluster.ask(create, true));
+    KeyEvent created = KeyCommands.event(cluster.send(create, true));
     return new V2LockEntry(created.key(), created.modifiedIndex(), ttlSeconds);
   }
 
@@ -36,8 +36,8 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
 
   @Override
   public Position awaitPredecessor(Cluster cluster) throws Failure {
-    Request read = new KeyRequests("GET", prefix()).with("quorum", true).build();
-    KeyEvent queue = KeyCommands.event(cluster.ask(read, true));
+    Request read = new KeyRequestBuilder("GET", prefix()).with("quorum", true).build();
+    KeyEvent queue = KeyCommands.event(cluster.send(read, true));
     boolean present = false;
     Json predecessor = Json.NONE;
     for (Json node : queue.node().at("nodes").items()) {
@@ -70,24 +70,24 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
   @Override
   public boolean renew(Cluster cluster) throws Failure {
     Request renewal =
-        new KeyRequests("PUT", key)
+        new KeyRequestBuilder("PUT", key)
             .with("prevExist", true)
             .withForm("refresh", Bytes.utf8("true"))
             .withForm("ttl", Bytes.utf8(Long.toString(ttlSeconds)))
             .build();
-    Answer answer = cluster.ask(renewal, true);
-    if (isKeyNotFound(answer)) {
+    Response response = cluster.send(renewal, true);
+    if (isKeyNotFound(response)) {
       return false;
     }
-    KeyCommands.event(answer);
+    KeyCommands.event(response);
     return true;
   }
 
   /** Checks the body too, because a server that is not a member may also respond with 404. */
-  private static boolean isKeyNotFound(Answer answer) {
+  private static boolean isKeyNotFound(Response response) {
     try {
-      return answer.status() == NOT_FOUND
-          && Json.parse(answer.body()).at("errorCode").number() == KEY_NOT_FOUND;
+      return response.status() == NOT_FOUND
+          && Json.parse(response.body()).at("errorCode").number() == KEY_NOT_FOUND;
     } catch (IOException noMember) {
       return false;
     }
@@ -95,6 +95,6 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
 
   @Override
   public void delete(Cluster cluster) throws Failure {
-    cluster.ask(new KeyRequests("DELETE", key).build(), true);
+    cluster.send(new KeyRequestBuilder("DELETE", key).build(), true);
   }
 }

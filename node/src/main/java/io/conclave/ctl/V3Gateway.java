@@ -2,9 +2,9 @@ package io.conclave.ctl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.util.Base64;
@@ -33,7 +33,7 @@ final class V3Gateway {
               .formatted(Json.quote(user.get().user()), Json.quote(user.get().password()));
       // Without a content type, --debug does not print the body.
       var request = new Request("POST", "/v3/auth/authenticate", Map.of(), Bytes.utf8(body));
-      token = json(cluster.ask(request, true)).at("token").text();
+      token = json(cluster.send(request, true)).at("token").text();
     }
   }
 
@@ -43,13 +43,13 @@ final class V3Gateway {
    * @param path below {@code /v3/}
    * @return a response with any status below 500
    */
-  Answer send(Cluster cluster, String path, String body) throws Failure {
-    Answer answer = cluster.ask(request(path, body), true);
-    if (answer.status() == UNAUTHORIZED && cluster.credentials().isPresent()) {
+  Response send(Cluster cluster, String path, String body) throws Failure {
+    Response response = cluster.send(request(path, body), true);
+    if (response.status() == UNAUTHORIZED && cluster.credentials().isPresent()) {
       authenticate(cluster);
-      return cluster.ask(request(path, body), true);
+      return cluster.send(request(path, body), true);
     }
-    return answer;
+    return response;
   }
 
   Request request(String path, String body) {
@@ -66,24 +66,24 @@ final class V3Gateway {
    *
    * @throws Failure if the response is an error
    */
-  static Json result(Answer answer) throws Failure {
-    Json json = json(answer);
-    if (answer.status() != OK || !json.isObject()) {
-      throw Failure.error(Failure.SERVER, problem(answer));
+  static Json result(Response response) throws Failure {
+    Json json = json(response);
+    if (response.status() != OK || !json.isObject()) {
+      throw Failure.error(Failure.SERVER, problem(response));
     }
     return json;
   }
 
   /** Returns the message of an error response, or else a text with its status. */
-  static String problem(Answer answer) {
-    String message = json(answer).at("message").text();
-    return message.isEmpty() ? "the v3 API responds with status " + answer.status() : message;
+  static String problem(Response response) {
+    String message = json(response).at("message").text();
+    return message.isEmpty() ? "the v3 API responds with status " + response.status() : message;
   }
 
   /** Returns the parsed body, or {@link Json#NONE} if it is not JSON. */
-  static Json json(Answer answer) {
+  static Json json(Response response) {
     try {
-      return Json.parse(answer.body());
+      return Json.parse(response.body());
     } catch (IOException notJson) {
       return Json.NONE;
     }

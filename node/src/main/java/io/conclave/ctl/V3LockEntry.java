@@ -3,8 +3,8 @@ package io.conclave.ctl;
 import static io.conclave.ctl.V3Gateway.encode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Exchange;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -62,43 +62,43 @@ final class V3LockEntry implements LockEntry {
    *     a warning if v3 clients could hold the lock all the same
    */
   boolean create(Cluster cluster, String owner, long ttlSeconds, Console console) throws Failure {
-    Answer answer;
+    Response response;
     try {
       gateway.authenticate(cluster);
-      answer = gateway.send(cluster, "lease/grant", "{\"TTL\":%d}".formatted(ttlSeconds));
+      response = gateway.send(cluster, "lease/grant", "{\"TTL\":%d}".formatted(ttlSeconds));
     } catch (Failure failure) {
       if (failure.getMessage().contains(NOT_UPGRADED)) {
         return false;
       }
       throw failure;
     }
-    if (answer.status() == OK) {
-      lease = V3Gateway.result(answer).at("ID").number();
+    if (response.status() == OK) {
+      lease = V3Gateway.result(response).at("ID").number();
       String put = "{\"key\":\"%s\",\"value\":\"%s\",\"lease\":\"%d\"}";
-      answer = gateway.send(cluster, "kv/put", put.formatted(key(), encode(owner), lease));
+      response = gateway.send(cluster, "kv/put", put.formatted(key(), encode(owner), lease));
     }
-    if (answer.status() == OK) {
-      answer = gateway.send(cluster, "kv/range", rangeOfQueue());
+    if (response.status() == OK) {
+      response = gateway.send(cluster, "kv/range", rangeOfQueue());
     }
-    if (answer.status() == OK) {
+    if (response.status() == OK) {
       return true;
     }
-    String problem = V3Gateway.problem(answer);
-    if (!NOT_ALLOWED.contains(answer.status()) && !problem.contains(NO_USER)) {
+    String problem = V3Gateway.problem(response);
+    if (!NOT_ALLOWED.contains(response.status()) && !problem.contains(NO_USER)) {
       throw Failure.error(Failure.SERVER, problem);
     }
-    if (answer.status() != NOT_FOUND || !isVersion2(cluster)) {
+    if (response.status() != NOT_FOUND || !isVersion2(cluster)) {
       console
           .err()
           .println(
               "warning: this lock does not exclude v3 clients that lock '%s' (%s); use '%s' for both"
-                  .formatted(lock, problem, KeyRequests.clean("/" + lock + "/.")));
+                  .formatted(lock, problem, KeyRequestBuilder.clean("/" + lock + "/.")));
     }
     return false;
   }
 
   private static boolean isVersion2(Cluster cluster) throws Failure {
-    Answer version = cluster.ask(Request.get("/version"), true);
+    Response version = cluster.send(Request.get("/version"), true);
     return !V3Gateway.json(version).at("etcdserver").text().startsWith("3");
   }
 

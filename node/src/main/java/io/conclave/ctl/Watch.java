@@ -2,7 +2,7 @@ package io.conclave.ctl;
 
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
-import io.conclave.ctl.Cluster.Failures;
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -17,8 +17,8 @@ import java.time.Duration;
  */
 final class Watch {
   private static final String INDEX = "X-Etcd-Index";
-  private static final int SILENT = -2;
-  private static final Duration SILENCE = Duration.ofSeconds(2);
+  private static final int TIMED_OUT = -2;
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
   private static final int EVENT_BYTES_MAX = 1 << 30;
@@ -45,8 +45,8 @@ final class Watch {
   }
 
   static Cluster connect(Arguments arguments, Console console) throws Failure {
-    Cluster cluster = Cluster.connect(arguments, console, Failures.IN_DETAIL);
-    cluster.takeAnyTime();
+    Cluster cluster = Cluster.connect(arguments, console, ErrorFormat.IN_DETAIL);
+    cluster.removeDeadline();
     return cluster;
   }
 
@@ -57,8 +57,8 @@ final class Watch {
       begun = true;
       try {
         int first = read(exchange);
-        while (first == SILENT) {
-          exchange = goneOnFrom(exchange);
+        while (first == TIMED_OUT) {
+          exchange = reopen(exchange);
           first = read(exchange);
         }
         if (first >= 0) {
@@ -81,18 +81,18 @@ final class Watch {
   /**
    * Waits for the response body to begin, and advances {@code from} if nothing happens.
    *
-   * @return the first byte, -1 at the end of the body, or {@link #SILENT} on a timeout
+   * @return the first byte, -1 at the end of the body, or {@link #TIMED_OUT} on a timeout
    */
   private int read(Exchange exchange) throws IOException {
-    long told = Json.number(exchange.header(INDEX).orElse("0"));
-    from = from == 0 ? told + 1 : from;
+    long memberIndex = Json.number(exchange.header(INDEX).orElse("0"));
+    from = from == 0 ? memberIndex + 1 : from;
     try {
       return exchange.body().read();
     } catch (SocketTimeoutException nothingHappened) {
       // No event occurred up to the index at which this member opened the watch. That holds
       // whichever member is behind a load balancer.
-      from = Math.max(from, told + 1);
-      return SILENT;
+      from = Math.max(from, memberIndex + 1);
+      return TIMED_OUT;
     }
   }
 
@@ -100,11 +100,11 @@ final class Watch {
    * Replaces an idle watch with a new one. Keeps the old one if the new one is refused, because
    * changes of other keys have pushed its start index out of the history.
    */
-  private Exchange goneOnFrom(Exchange silent) throws Failure {
+  private Exchange reopen(Exchange silent) throws Failure {
     Exchange next = open(true);
-    boolean goesOn = next.status() == 200;
-    (goesOn ? silent : next).close();
-    return goesOn ? next : silent;
+    boolean accepted = next.status() == 200;
+    (accepted ? silent : next).close();
+    return accepted ? next : silent;
   }
 
   /**
@@ -122,9 +122,9 @@ final class Watch {
    * Opens the watch request. Once the watch has begun, it retries during an outage, because the
    * cluster may be electing a leader or its last member may be restarting.
    */
-  private Exchange open(boolean again) throws Failure {
+  private Exchange open(boolean continued) throws Failure {
     Request request =
-        new KeyRequests("GET", key)
+        new KeyRequestBuilder("GET", key)
             .with("recursive", recursive)
             .with("wait", true)
             .with("waitIndex", from)
@@ -132,7 +132,7 @@ final class Watch {
     long deadlineNanos = System.nanoTime() + OUTAGE_MAX.toNanos();
     while (true) {
       try {
-        return cluster.open(request, Duration.ZERO, SILENCE, again);
+        return cluster.open(request, Duration.ZERO, IDLE_TIMEOUT, continued);
       } catch (Failure failure) {
         if (!begun || System.nanoTime() > deadlineNanos) {
           throw failure;

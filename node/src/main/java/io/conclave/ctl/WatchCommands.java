@@ -52,9 +52,9 @@ final class WatchCommands {
    * last argument is the key. As in etcdctl, {@code --after-index N} begins at N + 2.
    */
   void exec() throws Failure {
-    var children = new Children(CHILDREN_MAX);
+    var children = new ChildProcesses(CHILDREN_MAX);
     var cluster = Watch.connect(arguments, console);
-    children.takeSignals(0);
+    children.forwardSignals(0);
     List<String> words = arguments.positional();
     int dashes = words.indexOf("--");
     List<String> command =
@@ -81,7 +81,7 @@ final class WatchCommands {
     }
   }
 
-  private void start(Children children, List<String> command, KeyEvent event) throws Failure {
+  private void start(ChildProcesses children, List<String> command, KeyEvent event) throws Failure {
     var builder = new ProcessBuilder(command).redirectErrorStream(false);
     builder.redirectOutput(Redirect.INHERIT).redirectError(Redirect.INHERIT);
     builder.redirectInput(Redirect.from(new java.io.File("/dev/null")));

@@ -7,8 +7,8 @@ import io.conclave.auth.User;
 import io.conclave.etcd.EtcdStore.Event;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.etcd.EtcdStore.View;
-import io.conclave.http.auth.GivenAuth.GivenRole;
-import io.conclave.http.auth.GivenAuth.GivenUser;
+import io.conclave.http.auth.AuthJsonReader.GivenRole;
+import io.conclave.http.auth.AuthJsonReader.GivenUser;
 import io.conclave.keyspace.tree.ClusterState;
 import io.conclave.keyspace.tree.KeyEvent;
 import io.conclave.keyspace.tree.KeyEvent.Action;
@@ -70,7 +70,7 @@ public record EtcdData(
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   /** The directory among the keys in which etcd 0.4 stored its members. */
-  private static final Bytes FIRST_MEMBERS = Bytes.utf8("_etcd");
+  private static final Bytes ETCD04_MEMBERS = Bytes.utf8("_etcd");
 
   /**
    * Converts the subtree {@code keys} of a store. The nodes are removed from the store as they are
@@ -127,7 +127,7 @@ public record EtcdData(
         continue;
       }
       Node node = next.getValue();
-      if (top.name.isEmpty() && open.size() == 1 && node.name.equals(FIRST_MEMBERS)) {
+      if (top.name.isEmpty() && open.size() == 1 && node.name.equals(ETCD04_MEMBERS)) {
         continue;
       }
       boolean expires = node.expires != EtcdStore.NEVER;

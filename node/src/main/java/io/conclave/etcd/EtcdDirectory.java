@@ -29,7 +29,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   private static final int PADS_NAMES = 2_002;
 
   private static final int HAS_V3 = 3_000;
-  private static final int SAVES_TIMES = 3_001;
+  private static final int LOGS_TIME_ONLY_WITH_TTLS = 3_001;
   private static final int KEEPS_TTL_OF_DIRECTORIES = 3_005;
 
   /**
@@ -50,7 +50,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
         : Optional.empty();
   }
 
-  private boolean isOfFirstEtcd() {
+  private boolean isEtcd04() {
     return Files.isRegularFile(log);
   }
 
@@ -65,7 +65,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     String before = "";
     for (int attempt = 1; ; attempt++) {
       try {
-        EtcdData data = isOfFirstEtcd() ? FirstEtcd.read(snapshots, log) : readLatest(dropV3Data);
+        EtcdData data = isEtcd04() ? Etcd04Data.read(snapshots, log) : readLatest(dropV3Data);
         if (data.counts().keys() == 0 && !data.tree().auth().hasBegun()) {
           throw new IOException(
               root + " has no keys of the v2 API; those of the v3 API can't be taken over");
@@ -126,13 +126,13 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
       if (snapshot.isPresent()) {
         snapshot.get().load(store);
       }
-      EtcdStore.Node settled = store.find(EtcdEntries.VERSION);
-      String before = settled == null ? "2.0.0" : settled.value.utf8();
+      EtcdStore.Node versionNode = store.find(EtcdEntries.VERSION);
+      String before = versionNode == null ? "2.0.0" : versionNode.value.utf8();
       String version = EtcdEntries.version(entries.entries(), before);
       if (!dropV3Data) {
         new V3Check(this, entries, number(version) >= HAS_V3).refuseV3Data();
       }
-      store.follow(rules(number(version)));
+      store.setRules(rules(number(version)));
       var requests = new EtcdEntries(store);
       for (EtcdLog.Entry entry : entries.entries()) {
         requests.apply(entry);
@@ -176,11 +176,13 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
 
   private static EtcdStore.Rules rules(int number) {
     return new EtcdStore.Rules(
-        number >= PADS_NAMES, number >= SAVES_TIMES, number >= KEEPS_TTL_OF_DIRECTORIES);
+        number >= PADS_NAMES,
+        number >= LOGS_TIME_ONLY_WITH_TTLS,
+        number >= KEEPS_TTL_OF_DIRECTORIES);
   }
 
   List<Path> logFiles() throws IOException {
-    return isOfFirstEtcd() ? List.of(log) : EtcdLog.files(log);
+    return isEtcd04() ? List.of(log) : EtcdLog.files(log);
   }
 
   /** Returns the latest modification time of the log files, in milliseconds since 1970. */

@@ -139,10 +139,10 @@ final class EtcdEntries {
   }
 
   /** Applies the request with which an etcd 3.5 member publishes its name and client URLs. */
-  private void attributes(Message told) {
-    String member = Long.toHexString(told.number(1));
+  private void attributes(Message request) {
+    String member = Long.toHexString(request.number(1));
     if (!isRemoved(member)) {
-      Message attributes = Message.of(told.bytes(2));
+      Message attributes = Message.of(request.bytes(2));
       ObjectNode json = JSON.createObjectNode();
       if (attributes.has(1)) {
         json.put("name", attributes.bytes(1).utf8());
@@ -166,17 +166,17 @@ final class EtcdEntries {
     if (isRemoved(id)) {
       return;
     }
-    JsonNode about = change.bytes(4).isEmpty() ? JSON.createObjectNode() : json(change.bytes(4));
+    JsonNode context = change.bytes(4).isEmpty() ? JSON.createObjectNode() : json(change.bytes(4));
     ObjectNode raft = JSON.createObjectNode();
-    raft.set("peerURLs", about.path("peerURLs"));
-    if (about.path("isLearner").asBoolean()) {
+    raft.set("peerURLs", context.path("peerURLs"));
+    if (context.path("isLearner").asBoolean()) {
       raft.put("isLearner", true);
     }
     Bytes attributes = Bytes.utf8(member + "/raftAttributes");
-    boolean isFree = Collections.disjoint(urls(about), peerUrls(id));
+    boolean isFree = Collections.disjoint(urls(context), peerUrls(id));
     switch ((int) change.number(2)) {
       case 0, 3 -> {
-        if (about.path("isPromote").asBoolean()) {
+        if (context.path("isPromote").asBoolean()) {
           if (known) {
             ObjectNode promoted = (ObjectNode) json(store.find(member + "/raftAttributes").value);
             promoted.remove("isLearner");

@@ -49,7 +49,7 @@ final class EtcdLog implements Closeable {
   private final LogPosition snapshot;
   private final List<FileChannel> files = new ArrayList<>();
   private final List<Entry> entries = new ArrayList<>();
-  private boolean knowsSnapshot;
+  private boolean hasSnapshotRecord;
   private Bytes metadata = Bytes.EMPTY;
   private int crc;
 
@@ -92,7 +92,7 @@ final class EtcdLog implements Closeable {
       for (Part part : parts) {
         log.read(part.path, part == parts.getLast());
       }
-      if (!log.knowsSnapshot) {
+      if (!log.hasSnapshotRecord) {
         throw new IOException("the log in " + directory + " does not know the snapshot");
       }
       return log;
@@ -164,8 +164,8 @@ final class EtcdLog implements Closeable {
       }
       Bytes record = Bytes.adopt(in.readNBytes((int) length));
       in.skipNBytes(padding);
-      if (!take(record, file, at)) {
-        if (newest && wasNeverWritten(record, padding, at)) {
+      if (!readRecord(record, file, at)) {
+        if (newest && isTornWrite(record, padding, at)) {
           return;
         }
         throw damage(path, at);
@@ -186,22 +186,22 @@ final class EtcdLog implements Closeable {
    *
    * @return false if the record is malformed or its checksum is wrong
    */
-  private boolean take(Bytes encoded, FileChannel file, long offset) throws IOException {
+  private boolean readRecord(Bytes encoded, FileChannel file, long offset) throws IOException {
     Message record;
     try {
       record = Message.of(encoded);
     } catch (MalformedData unreadable) {
       return false;
     }
-    int told = (int) record.number(2);
+    int storedCrc = (int) record.number(2);
     Bytes data = record.bytes(3);
     if (record.number(1) == CRC) { // the CRC of all earlier files; 0 at the log's start
-      boolean goesOn = crc == 0 || crc == told;
-      crc = told;
-      return goesOn;
+      boolean continues = crc == 0 || crc == storedCrc;
+      crc = storedCrc;
+      return continues;
     }
     crc = crc(crc, data);
-    if (crc != told) {
+    if (crc != storedCrc) {
       return false;
     }
     Message content = Message.of(data);
@@ -218,7 +218,8 @@ final class EtcdLog implements Closeable {
               new Entry(
                   (int) content.number(1), content.number(2), file, offset, encoded.length()));
       case SNAPSHOT ->
-          knowsSnapshot |= snapshot.equals(new LogPosition(content.number(2), content.number(1)));
+          hasSnapshotRecord |=
+              snapshot.equals(new LogPosition(content.number(2), content.number(1)));
       case STATE -> {}
       default -> throw new IOException("a record of an unknown type in the log");
     }
@@ -241,7 +242,7 @@ final class EtcdLog implements Closeable {
   }
 
   /** Detects a torn write: returns whether the record's part of any sector is all zeros. */
-  private static boolean wasNeverWritten(Bytes record, int padding, long offset) {
+  private static boolean isTornWrite(Bytes record, int padding, long offset) {
     int from = 0;
     while (from < record.length() + padding) {
       int rest = SECTOR_BYTES - (int) ((offset + from) % SECTOR_BYTES);

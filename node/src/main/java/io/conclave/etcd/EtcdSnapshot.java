@@ -84,10 +84,12 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
       require(in.readByte() == 0x0a, path);
       long storeLength = in.readNatural();
       long store = known - in.remaining();
-      long about = store + storeLength;
-      require(about <= file.size() && file.size() - about <= BUFFER_BYTES, path);
+      long metadataOffset = store + storeLength;
+      require(metadataOffset <= file.size() && file.size() - metadataOffset <= BUFFER_BYTES, path);
       Message metadata =
-          Message.of(Message.of(read(file, about, (int) (file.size() - about))).bytes(2));
+          Message.of(
+              Message.of(read(file, metadataOffset, (int) (file.size() - metadataOffset)))
+                  .bytes(2));
       return new EtcdSnapshot(path, new LogPosition(metadata.number(3), metadata.number(2)), store);
     } catch (MalformedData unreadable) {
       throw damage(path);
@@ -177,11 +179,11 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
         amongChildren = false;
       } else if (token == JsonToken.END_OBJECT) {
         Node done = node.finish();
-        if (node.above == null) {
+        if (node.parent == null) {
           return done;
         }
         into.attach(done);
-        node = node.above;
+        node = node.parent;
         amongChildren = true;
       } else if (amongChildren) {
         Bytes name = Bytes.utf8(json.currentName());
@@ -197,17 +199,17 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
 
   /** A node that is still being parsed. Its children are its last field. */
   private static final class StoredNode {
-    private final StoredNode above;
+    private final StoredNode parent;
     private final Bytes name;
     private long created;
     private long modified;
     private long expires = EtcdStore.NEVER;
     private Bytes value = Bytes.EMPTY;
     private boolean directory;
-    private Node made;
+    private Node node;
 
-    private StoredNode(StoredNode above, Bytes name) {
-      this.above = above;
+    private StoredNode(StoredNode parent, Bytes name) {
+      this.parent = parent;
       this.name = name;
     }
 
@@ -237,17 +239,17 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     }
 
     private void make() {
-      made = new Node(above == null ? null : above.made, name, created, directory);
+      node = new Node(parent == null ? null : parent.node, name, created, directory);
     }
 
     private Node finish() {
-      if (made == null) {
+      if (node == null) {
         make();
       }
-      made.modified = modified;
-      made.expires = expires;
-      made.value = value;
-      return made;
+      node.modified = modified;
+      node.expires = expires;
+      node.value = value;
+      return node;
     }
   }
 

@@ -46,7 +46,7 @@ final class EtcdStore {
   long now;
 
   /** Index up to which the events have their TTLs filled in. */
-  private long timed;
+  private long ttlsKnownUpTo;
 
   private final List<List<Bytes>> readOnly = new ArrayList<>();
   private final PriorityQueue<Expiry> expiries =
@@ -58,10 +58,11 @@ final class EtcdStore {
    * The behaviour that differs between versions of etcd.
    *
    * @param padsNames whether the names of in-order keys have 20 digits (since 2.2)
-   * @param savesTimes whether the leader logs the time only while there are TTLs (since 3.1)
+   * @param logsTimeOnlyWithTtls whether the leader logs the time only while there are TTLs (since
+   *     3.1)
    * @param keepsTtlOfDirectories whether an update cannot change a directory's TTL (since 3.5)
    */
-  record Rules(boolean padsNames, boolean savesTimes, boolean keepsTtlOfDirectories) {}
+  record Rules(boolean padsNames, boolean logsTimeOnlyWithTtls, boolean keepsTtlOfDirectories) {}
 
   /** A key or a directory. */
   static final class Node {
@@ -113,7 +114,7 @@ final class EtcdStore {
    * new TTL.
    */
   private record Expiry(long time, Node node) {
-    private boolean counts(Node root) {
+    private boolean isCurrent(Node root) {
       Node top = node;
       while (top.parentOrNull != null) {
         top = top.parentOrNull;
@@ -178,7 +179,7 @@ final class EtcdStore {
     restore(root);
   }
 
-  void follow(Rules ofVersion) {
+  void setRules(Rules ofVersion) {
     rules = ofVersion;
   }
 
@@ -312,7 +313,7 @@ final class EtcdStore {
     node.value = directory ? Bytes.EMPTY : value;
     node.expires = expires < EXPIRES_MIN ? NEVER : expires;
     attach(node);
-    happened(new Event(action, view(node), old, silent));
+    addEvent(new Event(action, view(node), old, silent));
   }
 
   void update(Bytes path, Bytes value, long expires, boolean refresh) {
@@ -338,7 +339,7 @@ final class EtcdStore {
     Node node = find(key);
     if (readOnly.contains(key)) {
       count(Counter.COMPARE_AND_SWAP_SUCCESS);
-    } else if (node == null || node.isDirectory() || !comparison.fits(node)) {
+    } else if (node == null || node.isDirectory() || !comparison.matches(node)) {
       count(Counter.COMPARE_AND_SWAP_FAIL);
     } else {
       count(Counter.COMPARE_AND_SWAP_SUCCESS);
@@ -357,7 +358,7 @@ final class EtcdStore {
       return !value.isEmpty() || modified != 0;
     }
 
-    private boolean fits(Node node) {
+    private boolean matches(Node node) {
       return (modified == 0 || modified == node.modified)
           && (value.isEmpty() || value.equals(node.value));
     }
@@ -378,7 +379,7 @@ final class EtcdStore {
     View shown =
         new View(
             after.key, after.directory, after.valueOrNull, expires, after.ttl, index, node.created);
-    happened(new Event(action, shown, before, refresh));
+    addEvent(new Event(action, shown, before, refresh));
   }
 
   void delete(Bytes path, boolean directory, boolean recursive) {
@@ -398,7 +399,7 @@ final class EtcdStore {
   void compareAndDelete(Bytes path, Comparison comparison) {
     Node node = find(clean(path));
     count(node == null ? Counter.COMPARE_AND_DELETE_FAIL : Counter.COMPARE_AND_DELETE_SUCCESS);
-    if (node != null && !node.isDirectory() && comparison.fits(node)) {
+    if (node != null && !node.isDirectory() && comparison.matches(node)) {
       remove(Action.COMPARE_AND_DELETE, node);
     }
   }
@@ -410,20 +411,21 @@ final class EtcdStore {
    *     time
    */
   long end(long lastWrite) {
-    boolean isTold =
+    boolean hasLoggedTime =
         now != 0
-            && (!rules.savesTimes || expiries.stream().anyMatch(expiry -> expiry.counts(root)));
-    return isTold ? Math.ceilDiv(now, 1_000_000L) : lastWrite;
+            && (!rules.logsTimeOnlyWithTtls
+                || expiries.stream().anyMatch(expiry -> expiry.isCurrent(root)));
+    return hasLoggedTime ? Math.ceilDiv(now, 1_000_000L) : lastWrite;
   }
 
   /** Removes all nodes that are due at {@code time}, earliest first, each at its own index. */
   void expire(long time) {
     now = Math.max(now, time);
-    events.tailMap(timed, false).replaceAll((at, event) -> event.at(time));
-    timed = index;
+    events.tailMap(ttlsKnownUpTo, false).replaceAll((at, event) -> event.at(time));
+    ttlsKnownUpTo = index;
     while (!expiries.isEmpty() && expiries.element().time <= time) {
       Expiry due = expiries.remove();
-      if (due.counts(root)) {
+      if (due.isCurrent(root)) {
         count(Counter.EXPIRE_COUNT);
         remove(Action.EXPIRE, due.node);
       }
@@ -436,14 +438,14 @@ final class EtcdStore {
     node.removeFromParent();
     boolean shownAsDirectory = node.isDirectory() && action != Action.EXPIRE;
     View gone = new View(before.key, shownAsDirectory, null, NEVER, 0, index, node.created);
-    happened(new Event(action, gone, before, false));
+    addEvent(new Event(action, gone, before, false));
   }
 
   private void count(Counter counter) {
     counts[counter.ordinal()]++;
   }
 
-  private void happened(Event event) {
+  private void addEvent(Event event) {
     events.put(index, event);
     events.headMap(index - HISTORY, true).clear();
   }

@@ -28,7 +28,7 @@ import java.util.List;
  */
 final class EtcdStoreJson {
   /** Key of a placeholder event that no client watches. etcd needs an event for every index. */
-  private static final String NOWHERE = "/0/conclave";
+  private static final String PLACEHOLDER_KEY = "/0/conclave";
 
   private final KeySpace tree;
   private final JsonGenerator json;
@@ -95,8 +95,8 @@ final class EtcdStoreJson {
       if (node.depth() > depthMax) {
         continue;
       }
-      depthMax = node.isOfV2() ? Integer.MAX_VALUE : node.depth();
-      if (!node.isOfV2()) {
+      depthMax = node.hasV2Name() ? Integer.MAX_VALUE : node.depth();
+      if (!node.hasV2Name()) {
         continue;
       }
       while (paths.size() > top + node.depth()) {
@@ -276,7 +276,7 @@ final class EtcdStoreJson {
     json.writeStringField("action", event == null ? "set" : event.action().json());
     json.writeObjectFieldStart("node");
     if (event == null) {
-      json.writeStringField("key", NOWHERE);
+      json.writeStringField("key", PLACEHOLDER_KEY);
       json.writeNumberField("modifiedIndex", index);
       json.writeNumberField("createdIndex", index);
     } else {

@@ -43,11 +43,11 @@ public final class EtcdWriter {
     THREE("3", "3.0.0");
 
     private final String name;
-    private final String settled;
+    private final String clusterVersion;
 
-    Version(String name, String settled) {
+    Version(String name, String clusterVersion) {
       this.name = name;
-      this.settled = settled;
+      this.clusterVersion = clusterVersion;
     }
 
     /** Parses a version as typed by the user: {@code 2}, {@code 2.3}, {@code 3}, or 3.0 to 3.5. */
@@ -98,10 +98,10 @@ public final class EtcdWriter {
     String name = "%016x-%016x.snap".formatted(position.term(), position.index());
     Path json = directory.resolve("tmp" + name);
     try (OutputStream out = open(json)) {
-      EtcdStoreJson.write(tree, self, version.settled, out);
+      EtcdStoreJson.write(tree, self, version.clusterVersion, out);
     }
     Bytes voters = message().writeByte(0x08).writeVarint(self.id().value()).finish();
-    Bytes about =
+    Bytes metadata =
         message()
             .writeByte(0x0a)
             .writeBytes(voters)
@@ -111,9 +111,9 @@ public final class EtcdWriter {
             .writeVarint(position.term())
             .finish();
     Bytes before = message().writeByte(0x0a).writeVarint(Files.size(json)).finish();
-    Bytes behind = message().writeByte(0x12).writeBytes(about).finish();
+    Bytes after = message().writeByte(0x12).writeBytes(metadata).finish();
     var checked = new CheckedOutputStream(OutputStream.nullOutputStream(), new CRC32C());
-    copy(before, json, behind, checked);
+    copy(before, json, after, checked);
     Path file = directory.resolve(name);
     try (OutputStream out = open(file)) {
       Bytes head =
@@ -121,10 +121,10 @@ public final class EtcdWriter {
               .writeByte(0x08)
               .writeVarint(checked.getChecksum().getValue())
               .writeByte(0x12)
-              .writeVarint(before.length() + Files.size(json) + behind.length())
+              .writeVarint(before.length() + Files.size(json) + after.length())
               .finish();
       out.write(head.unsafeArray());
-      copy(before, json, behind, out);
+      copy(before, json, after, out);
     }
     Files.delete(json);
     DurableFiles.force(file);
@@ -139,11 +139,11 @@ public final class EtcdWriter {
     return new BufferedOutputStream(Channels.newOutputStream(DurableFiles.open(file)));
   }
 
-  private static void copy(Bytes before, Path file, Bytes behind, OutputStream out)
+  private static void copy(Bytes before, Path file, Bytes after, OutputStream out)
       throws IOException {
     out.write(before.unsafeArray());
     Files.copy(file, out);
-    out.write(behind.unsafeArray());
+    out.write(after.unsafeArray());
   }
 
   private static BinaryWriter message() {

@@ -39,7 +39,7 @@ final class ListenCheck {
     try {
       for (MemberUrl url : urls.stream().distinct().toList()) {
         InetSocketAddress address = address(url);
-        if (addresses.stream().anyMatch(other -> exclude(address, other))) {
+        if (addresses.stream().anyMatch(other -> conflict(address, other))) {
           throw refused(address, new BindException("Address already in use"));
         }
         bound.add(bind(address));
@@ -94,7 +94,7 @@ final class ListenCheck {
   }
 
   /** Whether two addresses conflict, so that only one of them can be listened on. */
-  private static boolean exclude(InetSocketAddress one, InetSocketAddress other) {
+  private static boolean conflict(InetSocketAddress one, InetSocketAddress other) {
     boolean everywhere =
         one.getAddress().isAnyLocalAddress() || other.getAddress().isAnyLocalAddress();
     return one.getPort() != 0

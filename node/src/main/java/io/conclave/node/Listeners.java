@@ -220,7 +220,7 @@ final class Listeners {
     metrics.peerConnections.read(port::connections);
     metrics.arteryConnections.read(port::arteryConnections);
     metrics.unfinishedFrameBytes.read(port::unfinishedBytes);
-    for (PeerPort.Refused why : PeerPort.Refused.values()) {
+    for (PeerPort.ResetReason why : PeerPort.ResetReason.values()) {
       String reason = why.name().toLowerCase(Locale.ROOT);
       metrics.peersRefused.read(reason, () -> port.refused(why));
     }

@@ -71,7 +71,7 @@ final class Main {
     StartupLog.use(values.text(Flag.LOG_FORMAT));
     NodeSettings settings = NodeSettings.from(values, log);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("shutdown").unstarted(Main::end));
-    StopSignals.take();
+    StopSignals.install();
     NettyLibraries.unpackBeside(settings.dataDirectory());
     boolean wantsProxy = !values.text(Flag.PROXY).equals("off");
     boolean isProxy =
@@ -94,7 +94,7 @@ final class Main {
       stop.run();
     } finally {
       LogLevels.end();
-      StopSignals.dieOfWhatCame();
+      StopSignals.dieOfReceivedSignal();
     }
   }
 
@@ -107,7 +107,7 @@ final class Main {
       throws StartRefused {
     try {
       if (Relaunch.isForProxies()) {
-        Founders.lookForPlace(values, settings, log);
+        Founders.checkNotFull(values, settings, log);
         Relaunch.asMember(arguments);
       }
       return RunningMember.start(
@@ -116,7 +116,7 @@ final class Main {
               log,
               RunningMember.SYSTEM_CLOCKS,
               new ProcessExit(),
-              Main::tellSupervisor)
+              Main::notifySupervisor)
           ::close;
     } catch (ClusterIsFull full) {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {
@@ -143,7 +143,7 @@ final class Main {
     log.info(BuildVersion.running() + ", proxy, data " + settings.dataDirectory());
     LogLevels.of(values.isOn(Flag.DEBUG), values.text(Flag.LOG_PACKAGE_LEVELS), log).apply();
     Path directory = settings.dataDirectory().resolve("proxy");
-    Optional<List<MemberUrl>> known = Proxy.keptPeerUrls(directory);
+    Optional<List<MemberUrl>> known = Proxy.savedPeerUrls(directory);
     Proxy proxy =
         Proxy.start(
             new Proxy.Settings(
@@ -159,13 +159,13 @@ final class Main {
                 Duration.ofMillis(values.number(Flag.PROXY_READ_TIMEOUT)),
                 DescriptorBudget.ofProxy()),
             listen);
-    NettyLibraries.tell(
+    NettyLibraries.logTransport(
         listen.stream().anyMatch(PeerPort.Listen::tls), settings.clientTls().demandsCertificate());
-    tellSupervisor();
+    notifySupervisor();
     return proxy::close;
   }
 
-  private static void tellSupervisor() {
+  private static void notifySupervisor() {
     String socket = System.getenv().getOrDefault(SupervisorNotice.SOCKET, "");
     SupervisorNotice.ready(Optional.of(socket).filter(name -> !name.isEmpty()));
   }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 final class NettyLibraries {
   private static final Logger LOG = LoggerFactory.getLogger(NettyLibraries.class);
-  private static final String PLACE = "io.netty.native.workdir";
+  private static final String WORKDIR_PROPERTY = "io.netty.native.workdir";
 
   private NettyLibraries() {}
 
@@ -26,8 +26,9 @@ final class NettyLibraries {
    *     machines
    */
   static void unpackBeside(Path dataDirectory) {
-    if (System.getProperty(PLACE) == null && !executes(System.getProperty("java.io.tmpdir"))) {
-      System.setProperty(PLACE, dataDirectory.resolve("native").toString());
+    if (System.getProperty(WORKDIR_PROPERTY) == null
+        && !executes(System.getProperty("java.io.tmpdir"))) {
+      System.setProperty(WORKDIR_PROPERTY, dataDirectory.resolve("native").toString());
     }
   }
 
@@ -52,7 +53,7 @@ final class NettyLibraries {
    * @param demandsCertificate whether clients must present a certificate, in which case the JDK's
    *     TLS is used
    */
-  static void tell(boolean tls, boolean demandsCertificate) {
+  static void logTransport(boolean tls, boolean demandsCertificate) {
     boolean epoll = Epoll.isAvailable();
     boolean openSsl = OpenSsl.isAvailable();
     boolean boring = tls && openSsl && !demandsCertificate;

@@ -1,8 +1,8 @@
 package io.conclave.node;
 
-import io.conclave.http.AfterRecovery;
 import io.conclave.http.HttpSettings;
 import io.conclave.http.MemberUrl;
+import io.conclave.http.RecoveryGate;
 import io.conclave.http.RequestHandler;
 import io.conclave.http.routes.ClientRoutes;
 import io.conclave.http.routes.PeerRoutes;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
 final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(NodeGuardian.class);
   private static final Duration READY_CHECK = Duration.ofMillis(10);
-  private static final Duration HANDOVER_PATIENCE = Duration.ofMillis(300);
+  private static final Duration HANDOVER_TIMEOUT = Duration.ofMillis(300);
   private static final Duration PEER_URLS_CHECK = Duration.ofSeconds(1);
 
   private final TimerScheduler<Command> timers;
@@ -69,15 +69,15 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private final ClientRoutes clientRoutes;
   private final PeerUrls knownAtStart;
   private final Relocation relocation;
-  private volatile List<ClusterMember> notedMembers = List.of();
+  private volatile List<ClusterMember> savedMembers = List.of();
 
   /** Chains the tasks that use the peer URL file, so that they run one at a time. */
-  private CompletableFuture<Void> noting = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> saving = CompletableFuture.completedFuture(null);
 
   private Optional<Listeners> listeners = Optional.empty();
 
   private Optional<ActorRef<Done>> stopping = Optional.empty();
-  private boolean told;
+  private boolean listeningReported;
   private boolean handedOver;
   private boolean refused;
 
@@ -146,10 +146,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
             context.getSystem().settings().config().getString(NodeConfig.CONNECT_FROM));
     this.actors = MemberActors.spawn(context, member, messages, modules);
     this.published = actors.gateways().published();
-    published.caughtUp().thenRun(this::tellOfNewName);
+    published.caughtUp().thenRun(this::warnOfNewName);
     this.knownAtStart = knownPeerUrls(member.directory());
     this.relocation = new Relocation(member.settings(), published, member.peers().address());
-    member.peerTls().ifPresent(tls -> tls.reach(this::isPlain));
+    member.peerTls().ifPresent(tls -> tls.setPlainTextPeers(this::isPlain));
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
     this.clientRoutes =
@@ -211,7 +211,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * Logs a warning if the member has restarted under another name. etcd allows that too, but
    * silently.
    */
-  private void tellOfNewName() {
+  private void warnOfNewName() {
     String name = member.settings().name();
     published.tree().get().members().stream()
         .filter(one -> one.id().equals(published.view().get().self()))
@@ -253,9 +253,9 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * Logs a warning if peers will reject this member's certificate. The member would otherwise just
    * hang, with the reason only in the peers' logs.
    */
-  private void tellOfRefusal(PeerTls tls) {
+  private void warnOfRejectedCertificate(PeerTls tls) {
     for (MemberUrl url : member.settings().advertisePeerUrls()) {
-      Optional<String> reason = url.isHttps() ? tls.refusal(url.host()) : Optional.empty();
+      Optional<String> reason = url.isHttps() ? tls.selfTestFailure(url.host()) : Optional.empty();
       reason.ifPresent(
           why ->
               LOG.atWarn()
@@ -266,7 +266,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   }
 
   private RequestHandler afterRecovery(RequestHandler routes) {
-    return new AfterRecovery(
+    return new RecoveryGate(
         routes,
         published.caughtUp(),
         actors.gateways().requestTimeout(),
@@ -275,10 +275,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
 
   private Behavior<Command> onBound(Listeners bound) {
     listeners = Optional.of(bound);
-    NettyLibraries.tell(
+    NettyLibraries.logTransport(
         ListenCheck.all(member.settings()).stream().anyMatch(MemberUrl::isHttps),
         member.settings().clientTls().demandsCertificate());
-    member.peerTls().ifPresent(tls -> onBlocking(() -> tellOfRefusal(tls)));
+    member.peerTls().ifPresent(tls -> onBlocking(() -> warnOfRejectedCertificate(tls)));
     actors.linkCluster(getContext(), member.peers().address());
     if (handedOver) {
       stopHttp();
@@ -299,8 +299,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   }
 
   private Behavior<Command> onCheckReady() {
-    if (!told && !published.now().get().equals(ClusterNow.UNKNOWN)) {
-      told = true;
+    if (!listeningReported && !published.now().get().equals(ClusterNow.UNKNOWN)) {
+      listeningReported = true;
       onBlocking(member.listening());
     }
     MemberView view = published.view().get();
@@ -324,20 +324,20 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * old entries.
    */
   private Behavior<Command> onNotePeerUrls() {
-    notePeerUrls();
+    savePeerUrls();
     // the previous check may outlast the timer interval
-    if (noting.isDone() && relocation.isDue()) {
-      noting = noting.thenRunAsync(() -> relocation.target().ifPresent(member.move()), blocking());
+    if (saving.isDone() && relocation.isDue()) {
+      saving = saving.thenRunAsync(() -> relocation.target().ifPresent(member.move()), blocking());
     }
     return this;
   }
 
-  private void notePeerUrls() {
+  private void savePeerUrls() {
     List<ClusterMember> members = published.tree().get().members();
     boolean belongs =
         members.stream().anyMatch(one -> one.id().equals(published.view().get().self()));
-    if (belongs && !members.equals(notedMembers)) {
-      noting = noting.thenRunAsync(() -> note(members), blocking());
+    if (belongs && !members.equals(savedMembers)) {
+      saving = saving.thenRunAsync(() -> save(members), blocking());
     }
   }
 
@@ -349,13 +349,13 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     return getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking());
   }
 
-  private void note(List<ClusterMember> members) {
+  private void save(List<ClusterMember> members) {
     PeerUrls peerUrls = PeerUrls.of(members);
     try {
       if (!PeerUrls.read(member.directory()).equals(Optional.of(peerUrls))) {
         peerUrls.write(member.directory());
       }
-      notedMembers = members;
+      savedMembers = members;
     } catch (IOException e) {
       LOG.warn("the members' peer URLs can't be noted in the data directory", e);
     }
@@ -368,10 +368,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private Behavior<Command> onStop(ActorRef<Done> replyTo) {
     if (stopping.isEmpty()) {
       timers.cancelAll();
-      notePeerUrls();
-      noting.join(); // the next start needs these URLs, and nothing may be written after the stop
+      savePeerUrls();
+      saving.join(); // the next start needs these URLs, and nothing may be written after the stop
       stopping = Optional.of(replyTo);
-      long deadline = System.nanoTime() + HANDOVER_PATIENCE.toNanos();
+      long deadline = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
       getContext()
           .pipeToSelf(
               actors.gateways().member().handOver(MemberId.NONE, deadline),
@@ -422,7 +422,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     }
 
     @Override
-    public void refused(InetSocketAddress remote, PeerPort.Refused why) {
+    public void refused(InetSocketAddress remote, PeerPort.ResetReason why) {
       LOG.atDebug().addKeyValue("remote", remote).addKeyValue("why", why).log("reset a connection");
     }
   }

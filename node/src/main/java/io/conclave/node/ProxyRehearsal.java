@@ -42,8 +42,8 @@ final class ProxyRehearsal {
         {"key":"/full/1","value":"a=%s","modifiedIndex":1,"createdIndex":1}]}}\
         """
             .formatted(url);
-    member.createContext("/", exchange -> answer(exchange, members));
-    member.createContext("/full", exchange -> answer(exchange, registered));
+    member.createContext("/", exchange -> respond(exchange, members));
+    member.createContext("/full", exchange -> respond(exchange, registered));
     member.start();
     Path data = Files.createTempDirectory(Path.of(args[0]), "rehearsal");
     int port = FreePort.take();
@@ -56,8 +56,8 @@ final class ProxyRehearsal {
           "--listen-client-urls=http://127.0.0.1:" + port
         });
     for (int round = 0; round < ROUNDS; round++) {
-      ask(port, "GET /v2/keys/a HTTP/1.0\r\n\r\n");
-      ask(port, "PUT /v2/keys/a HTTP/1.0\r\nContent-Length: 7\r\n\r\n" + BODY);
+      send(port, "GET /v2/keys/a HTTP/1.0\r\n\r\n");
+      send(port, "PUT /v2/keys/a HTTP/1.0\r\nContent-Length: 7\r\n\r\n" + BODY);
     }
     Files.deleteIfExists(data.resolve("proxy/cluster"));
     Files.delete(data.resolve("proxy"));
@@ -65,21 +65,21 @@ final class ProxyRehearsal {
     System.exit(0);
   }
 
-  private static void answer(HttpExchange exchange, String text) throws IOException {
+  private static void respond(HttpExchange exchange, String text) throws IOException {
     exchange.getRequestBody().readAllBytes();
-    byte[] answer = text.getBytes(StandardCharsets.US_ASCII);
+    byte[] response = text.getBytes(StandardCharsets.US_ASCII);
     exchange.getResponseHeaders().add("Content-Type", "application/json");
     exchange.getResponseHeaders().add("X-Etcd-Cluster-Id", "1");
-    exchange.sendResponseHeaders(200, answer.length);
-    exchange.getResponseBody().write(answer);
+    exchange.sendResponseHeaders(200, response.length);
+    exchange.getResponseBody().write(response);
     exchange.close();
   }
 
-  private static void ask(int port, String request) throws IOException {
+  private static void send(int port, String request) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      InputStream answer = socket.getInputStream();
-      answer.transferTo(OutputStream.nullOutputStream());
+      InputStream response = socket.getInputStream();
+      response.transferTo(OutputStream.nullOutputStream());
     }
   }
 }

@@ -36,18 +36,18 @@ final class Rehearsal {
   private static final String SNAPSHOT_COUNT = "500";
   private static final int CHANGES_OF_LEADER = 2;
   private static final int MINUTES_MAX = 5;
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration PAUSE = Duration.ofMillis(100);
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
   private static final int FIRST_ERROR_STATUS = 400;
   private static final String ROOT = "Basic cm9vdDp4"; // root:x
   private static final String FORM = "application/x-www-form-urlencoded";
 
-  private final List<Part> parts;
+  private final List<TrainingMember> members;
   private final HttpClient client = HttpClient.newHttpClient();
 
-  private Rehearsal(List<Part> parts) {
-    this.parts = parts;
+  private Rehearsal(List<TrainingMember> members) {
+    this.members = members;
   }
 
   /**
@@ -59,7 +59,7 @@ final class Rehearsal {
     CompletableFuture.delayedExecutor(MINUTES_MAX, TimeUnit.MINUTES).execute(Rehearsal::giveUp);
     try {
       Path directory = Files.createTempDirectory(Path.of(args[0]), "rehearsal");
-      new Rehearsal(parts(directory)).play();
+      new Rehearsal(members(directory)).play();
       DurableFiles.deleteTree(directory);
     } catch (StartRefused
         | IOException
@@ -80,34 +80,35 @@ final class Rehearsal {
 
   private void play()
       throws StartRefused, IOException, InterruptedException, ExecutionException, MalformedMessage {
-    for (Part part : parts) {
-      part.enter();
+    for (TrainingMember member : members) {
+      member.start();
     }
     serve();
-    GrpcRehearsal.play(URI.create(parts.getFirst().clientUrl));
+    GrpcRehearsal.play(URI.create(members.getFirst().clientUrl));
     for (int change = 0; change < CHANGES_OF_LEADER; change++) {
-      Part leader = leader();
-      leader.leave();
-      Part other = parts.stream().filter(part -> part != leader).findFirst().orElseThrow();
+      TrainingMember leader = leader();
+      leader.stop();
+      TrainingMember other =
+          members.stream().filter(member -> member != leader).findFirst().orElseThrow();
       awaitWrite(other);
-      leader.enter();
+      leader.start();
       awaitWrite(leader);
     }
     serve();
-    parts.parallelStream().forEach(Part::leave);
+    members.parallelStream().forEach(TrainingMember::stop);
   }
 
   /** Sends all kinds of requests to all members concurrently. */
   private void serve() throws IOException, InterruptedException, ExecutionException {
-    for (Part part : parts) {
-      awaitWrite(part);
-      administer(part.clientUrl);
+    for (TrainingMember member : members) {
+      awaitWrite(member);
+      administer(member.clientUrl);
     }
     try (var clients = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> all = new ArrayList<>();
-      for (Part part : parts) {
+      for (TrainingMember member : members) {
         for (int number = 0; number < CLIENTS_PER_MEMBER; number++) {
-          String key = part.clientUrl + "/v2/keys/" + part.name + "/" + number;
+          String key = member.clientUrl + "/v2/keys/" + member.name + "/" + number;
           all.add(clients.submit(() -> request(key)));
         }
       }
@@ -147,21 +148,21 @@ final class Rehearsal {
     return null;
   }
 
-  private Part leader() throws IOException, InterruptedException {
-    for (Part part : parts) {
-      if (send("GET", part.clientUrl + "/v2/stats/self", "").contains("StateLeader")) {
-        return part;
+  private TrainingMember leader() throws IOException, InterruptedException {
+    for (TrainingMember member : members) {
+      if (send("GET", member.clientUrl + "/v2/stats/self", "").contains("StateLeader")) {
+        return member;
       }
     }
-    return parts.getFirst();
+    return members.getFirst();
   }
 
-  private void awaitWrite(Part part) throws IOException, InterruptedException {
-    String key = part.clientUrl + "/v2/keys/ready";
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (send("PUT", key, "value=" + part.name).isEmpty()) {
+  private void awaitWrite(TrainingMember member) throws IOException, InterruptedException {
+    String key = member.clientUrl + "/v2/keys/ready";
+    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+    while (send("PUT", key, "value=" + member.name).isEmpty()) {
       if (System.nanoTime() > deadlineNanos) {
-        throw new IOException(part.name + " does not serve");
+        throw new IOException(member.name + " does not serve");
       }
       Thread.sleep(PAUSE);
     }
@@ -175,7 +176,7 @@ final class Rehearsal {
             .method(method, body)
             .header("Content-Type", form.startsWith("{") ? "application/json" : FORM)
             .header("Authorization", ROOT)
-            .timeout(ANSWER_TIMEOUT)
+            .timeout(RESPONSE_TIMEOUT)
             .build();
     try {
       var response = client.send(request, BodyHandlers.ofString());
@@ -186,13 +187,13 @@ final class Rehearsal {
   }
 
   /** Configures the members, on ports that are currently free. */
-  private static List<Part> parts(Path directory) {
+  private static List<TrainingMember> members(Path directory) {
     List<String> urls = freeUrls(2 * MEMBERS);
     List<String> cluster = new ArrayList<>();
     for (int number = 0; number < MEMBERS; number++) {
       cluster.add("m" + number + "=" + urls.get(number));
     }
-    List<Part> parts = new ArrayList<>();
+    List<TrainingMember> members = new ArrayList<>();
     for (int number = 0; number < MEMBERS; number++) {
       String name = "m" + number;
       String clientUrl = urls.get(MEMBERS + number);
@@ -206,9 +207,9 @@ final class Rehearsal {
       flags.addAll(
           List.of(
               "--snapshot-count", SNAPSHOT_COUNT, "--log-package-levels", "*=ERROR,pekko=ERROR"));
-      parts.add(new Part(name, clientUrl, flags));
+      members.add(new TrainingMember(name, clientUrl, flags));
     }
-    return parts;
+    return members;
   }
 
   private static List<String> freeUrls(int count) {
@@ -216,24 +217,24 @@ final class Rehearsal {
   }
 
   /** One member of the training cluster, which can be started and stopped repeatedly. */
-  private static final class Part {
+  private static final class TrainingMember {
     private final String name;
     private final String clientUrl;
     private final List<String> flags;
     private RunningMember member;
 
-    private Part(String name, String clientUrl, List<String> flags) {
+    private TrainingMember(String name, String clientUrl, List<String> flags) {
       this.name = name;
       this.clientUrl = clientUrl;
       this.flags = flags;
     }
 
-    private void enter() throws StartRefused {
+    private void start() throws StartRefused {
       member = RunningMember.start(flags);
     }
 
     /** Stops the member, and waits until its sockets and files are released. */
-    private void leave() {
+    private void stop() {
       member.close();
       member.ended().toCompletableFuture().join();
     }

@@ -6,8 +6,8 @@ import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
+import io.conclave.node.bootstrap.RestartChecks;
 import io.conclave.node.bootstrap.Restoring;
-import io.conclave.node.bootstrap.Returning;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.BuildVersion;
@@ -69,7 +69,7 @@ public final class RunningMember implements AutoCloseable {
    */
   private static final Duration STOP_MARGIN = Duration.ofMillis(700);
 
-  private static final Duration TERMINATE_PATIENCE = Duration.ofMillis(200);
+  private static final Duration TERMINATE_TIMEOUT = Duration.ofMillis(200);
   private static final int PORT_ATTEMPTS = 3;
 
   static final Clocks SYSTEM_CLOCKS = new Clocks(System::nanoTime, System::currentTimeMillis);
@@ -91,7 +91,7 @@ public final class RunningMember implements AutoCloseable {
    * The actor system that was terminated to move to another address. Its end does not end the
    * member.
    */
-  private volatile Optional<ActorSystem<?>> left = Optional.empty();
+  private volatile Optional<ActorSystem<?>> replacedSystem = Optional.empty();
 
   private RunningMember(
       NodeSettings settings,
@@ -234,10 +234,10 @@ public final class RunningMember implements AutoCloseable {
       throws StartRefused {
     try {
       if (restoring.isPresent()) {
-        restoring.get().settle(directory, new SecureRandom());
+        restoring.get().initialize(directory, new SecureRandom());
       }
       if (bootstrap.isPresent()) {
-        bootstrap.get().settle(directory, new SecureRandom());
+        bootstrap.get().initialize(directory, new SecureRandom());
       }
     } catch (IOException e) {
       throw StartRefused.because(
@@ -248,7 +248,7 @@ public final class RunningMember implements AutoCloseable {
   private static ArteryAddress address(
       DataDirectory directory, NodeSettings settings, StartupLog log) throws StartRefused {
     try {
-      return Returning.address(settings, directory, log);
+      return RestartChecks.address(settings, directory, log);
     } catch (IOException e) {
       throw StartRefused.because("cannot write the peers' URLs: %s", StartRefused.problemOf(e));
     }
@@ -340,9 +340,9 @@ public final class RunningMember implements AutoCloseable {
       return;
     }
     LOG.atInfo()
-        .addKeyValue("address", PeerAddress.shown(to.toString()))
+        .addKeyValue("address", PeerAddress.forDisplay(to.toString()))
         .log("the cluster was told of a new peer URL of this member: it moves there");
-    left = Optional.of(system);
+    replacedSystem = Optional.of(system);
     stop();
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().join();
@@ -402,12 +402,12 @@ public final class RunningMember implements AutoCloseable {
   }
 
   private void stop() {
-    Duration patience = stopGrace.plus(STOP_MARGIN);
+    Duration timeout = stopGrace.plus(STOP_MARGIN);
     try {
       AskPattern.<NodeGuardian.Command, Done>ask(
-              system, NodeGuardian.Stop::new, patience, system.scheduler())
+              system, NodeGuardian.Stop::new, timeout, system.scheduler())
           .toCompletableFuture()
-          .get(patience.toMillis(), TimeUnit.MILLISECONDS);
+          .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       LOG.info("stopped");
     } catch (ExecutionException | TimeoutException e) {
       LOG.warn("stopping took too long, the rest is cut off");
@@ -437,7 +437,7 @@ public final class RunningMember implements AutoCloseable {
    * closing, the cause is a bug or a decision of Pekko.
    */
   private void onTerminated(ActorSystem<?> terminated) {
-    if (left.filter(terminated::equals).isEmpty()) {
+    if (replacedSystem.filter(terminated::equals).isEmpty()) {
       end();
     }
   }
@@ -458,7 +458,7 @@ public final class RunningMember implements AutoCloseable {
   private void terminate() {
     system.terminate();
     try {
-      ended.get(TERMINATE_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+      ended.get(TERMINATE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug("the actor system still stops");
     } catch (InterruptedException e) {

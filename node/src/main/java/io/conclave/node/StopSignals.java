@@ -19,28 +19,28 @@ final class StopSignals {
   private static final long RECORDER_SECONDS_MAX = 10;
 
   /** The number of the received signal, or 0 if none was received. */
-  private static volatile int came;
+  private static volatile int receivedSignal;
 
   private StopSignals() {}
 
   /**
    * Installs the handlers. A signal that was ignored when the process began stays ignored (nohup).
    */
-  static void take() {
-    Signals.ENDING.forEach((name, number) -> Signals.on(name, () -> stop(number)));
+  static void install() {
+    Signals.TERMINATING.forEach((name, number) -> Signals.on(name, () -> stop(number)));
   }
 
   private static void stop(int number) {
-    came = number;
-    System.exit(Signals.STATUS + number);
+    receivedSignal = number;
+    System.exit(Signals.EXIT_STATUS_BASE + number);
   }
 
   /**
    * Kills the process with the received signal, as the last step of the shutdown. Returns if no
    * signal caused the shutdown.
    */
-  static void dieOfWhatCame() {
-    if (came == 0) {
+  static void dieOfReceivedSignal() {
+    if (receivedSignal == 0) {
       return;
     }
     try {
@@ -55,7 +55,7 @@ final class StopSignals {
     if (ProcessHandle.current().pid() == 1) {
       Runtime.getRuntime().halt(0);
     }
-    die(came);
+    die(receivedSignal);
   }
 
   /** Restores the signal's default action and raises it. */

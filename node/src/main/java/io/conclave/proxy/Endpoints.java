@@ -38,16 +38,16 @@ final class Endpoints implements AutoCloseable {
   private static final String PEER_URLS = "PeerURLs";
 
   /** Interval between refreshes while there are no endpoints, or after one has failed. */
-  private static final Duration HASTE = Duration.ofSeconds(1);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   private final Path file;
   private final Duration interval;
-  private final RemoteCluster.Questions questions;
+  private final RemoteCluster.Client questions;
   private final Semaphore failures = new Semaphore(0);
-  private final Thread thread = Thread.ofVirtual().name("endpoints").unstarted(this::ask);
+  private final Thread thread = Thread.ofVirtual().name("endpoints").unstarted(this::refreshLoop);
   private List<MemberUrl> peerUrls;
   private final List<String> problems = new ArrayList<>();
-  private boolean silent;
+  private boolean outageLogged;
 
   /**
    * The endpoints in the order in which they are tried. The first gets all requests as long as it
@@ -69,7 +69,7 @@ final class Endpoints implements AutoCloseable {
     this.file = directory.resolve(FILE);
     this.peerUrls = peerUrls;
     this.interval = interval;
-    this.questions = new RemoteCluster.Questions(timeout, tls, problems::add);
+    this.questions = new RemoteCluster.Client(timeout, tls, problems::add);
   }
 
   /**
@@ -77,7 +77,7 @@ final class Endpoints implements AutoCloseable {
    *
    * @throws StartRefused if the file exists but can't be used
    */
-  static Optional<List<MemberUrl>> kept(Path directory) throws StartRefused {
+  static Optional<List<MemberUrl>> savedPeerUrls(Path directory) throws StartRefused {
     Path file = directory.resolve(FILE);
     try {
       List<String> urls = new ArrayList<>();
@@ -135,13 +135,13 @@ final class Endpoints implements AutoCloseable {
     thread.interrupt();
   }
 
-  private void ask() {
+  private void refreshLoop() {
     try {
       while (true) {
-        boolean inHaste = inOrder.isEmpty() && HASTE.compareTo(interval) < 0;
-        Duration pause = inHaste ? HASTE : interval;
+        boolean retrySoon = inOrder.isEmpty() && RETRY_INTERVAL.compareTo(interval) < 0;
+        Duration pause = retrySoon ? RETRY_INTERVAL : interval;
         if (failures.tryAcquire(pause.toMillis(), TimeUnit.MILLISECONDS)) {
-          Thread.sleep(Math.min(HASTE.toMillis(), interval.toMillis()));
+          Thread.sleep(Math.min(RETRY_INTERVAL.toMillis(), interval.toMillis()));
           failures.drainPermits();
         }
         refresh();
@@ -155,13 +155,13 @@ final class Endpoints implements AutoCloseable {
     problems.clear();
     Optional<RemoteCluster> cluster = questions.members(peerUrls);
     if (cluster.isEmpty()) {
-      if (!silent) {
+      if (!outageLogged) {
         LOG.warn(String.join("; ", problems));
-        silent = true; // warn once per outage
+        outageLogged = true; // warn once per outage
       }
       return;
     }
-    silent = false;
+    outageLogged = false;
     List<Endpoint> found = new ArrayList<>();
     List<String> peers = new ArrayList<>();
     for (RemoteCluster.Member member : cluster.get().members()) {
@@ -169,10 +169,10 @@ final class Endpoints implements AutoCloseable {
       peers.addAll(member.peerUrls());
     }
     if (!found.isEmpty()) {
-      take(found);
+      update(found);
     }
     if (MemberUrl.problemOf(peers).isEmpty()) {
-      keep(MemberUrl.parse(peers));
+      savePeerUrls(MemberUrl.parse(peers));
     }
   }
 
@@ -180,7 +180,7 @@ final class Endpoints implements AutoCloseable {
    * Updates the list but keeps the order of known endpoints: after a switch, a follower might be
    * behind what a client has already read.
    */
-  private synchronized void take(List<Endpoint> found) {
+  private synchronized void update(List<Endpoint> found) {
     List<Endpoint> next = new ArrayList<>(inOrder);
     next.retainAll(found);
     Collections.shuffle(found);
@@ -191,7 +191,7 @@ final class Endpoints implements AutoCloseable {
     }
   }
 
-  private void keep(List<MemberUrl> urls) {
+  private void savePeerUrls(List<MemberUrl> urls) {
     if (urls.equals(peerUrls) && Files.exists(file)) {
       return;
     }

@@ -86,7 +86,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
    * Time in which a member begins any response, unless its process is frozen. etcd's clients give
    * up after one second.
    */
-  static final Duration USUAL = Duration.ofMillis(500);
+  static final Duration USUAL_RESPONSE_TIME = Duration.ofMillis(500);
 
   /**
    * Minimum age of a watch that is resumed. One that ends sooner would also end at the next member.
@@ -95,7 +95,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
 
   private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
-  private final OwnAnswers answers;
+  private final LocalResponses localResponses;
   private final Endpoints endpoints;
   private final MemberConnection.Pool members;
   private final Channel client;
@@ -109,25 +109,25 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   private Exchange exchange;
   private byte[] body;
   private long bodyBytes;
-  private boolean bodyAsked;
+  private boolean bodyRequested;
   private boolean bodyRead;
   private boolean bodySent;
 
   /** When the proxy had received the whole request; valid if {@link #bodyRead}. */
-  private long askedNanos;
+  private long requestReadNanos;
 
   private Deque<Endpoint> untried = new ArrayDeque<>();
   private int tried;
   private Optional<MemberConnection> member = Optional.empty();
 
   /** The body of the member's response, once that response has begun. */
-  private Optional<PassedBody> answer = Optional.empty();
+  private Optional<ForwardedBody> responseBody = Optional.empty();
 
-  private HttpResponse answered;
-  private long answeredNanos;
+  private HttpResponse responseHead;
+  private long respondedNanos;
 
   /** Whether the response has been passed to the client's connection. */
-  private boolean announced;
+  private boolean responseStarted;
 
   /** For a watch, the store index at the start of its response. */
   private Optional<Long> watchedFrom = Optional.empty();
@@ -138,8 +138,11 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   private boolean clientClosed;
 
   Forwarding(
-      OwnAnswers answers, Endpoints endpoints, MemberConnection.Pool members, Channel client) {
-    this.answers = answers;
+      LocalResponses localResponses,
+      Endpoints endpoints,
+      MemberConnection.Pool members,
+      Channel client) {
+    this.localResponses = localResponses;
     this.endpoints = endpoints;
     this.members = members;
     this.client = client;
@@ -151,45 +154,45 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     exchange = by;
     body = small;
     bodyBytes = small.length > 0 ? small.length : by.bodyBytes();
-    bodyAsked = false;
+    bodyRequested = false;
     bodyRead = by.bodyBytes() == 0;
     bodySent = false;
-    askedNanos = System.nanoTime();
+    requestReadNanos = System.nanoTime();
     tried = 0;
-    answer = Optional.empty();
+    responseBody = Optional.empty();
     watchedFrom = Optional.empty();
-    Optional<Said> own = answers.to(head);
+    Optional<ProxyResponse> own = localResponses.responseTo(head);
     if (own.isPresent()) {
-      say(own.get());
+      respond(own.get());
     } else {
       untried = new ArrayDeque<>(endpoints.inOrder());
       tryNext();
     }
   }
 
-  private void say(Said said) {
-    answers.complete(request, said);
-    exchange.answer(said);
+  private void respond(ProxyResponse response) {
+    localResponses.complete(request, response);
+    exchange.respond(response);
   }
 
   private void tryNext() {
     if (!untried.isEmpty()) {
       members.connect(untried.pop(), this);
-    } else if (answer.isPresent()) {
+    } else if (responseBody.isPresent()) {
       end(false);
     } else {
-      say(answers.unanswered(request.method(), tried));
+      respond(localResponses.noMemberResponded(request.method(), tried));
     }
   }
 
   /** Forwards the request over a connection to a member that has become available. */
   void onMember(MemberConnection connection) {
     if (!client.isActive()) {
-      connection.giveBack();
+      connection.release();
       return;
     }
     if (clientClosed && openCall().isPresent()) {
-      connection.giveBack();
+      connection.release();
       exchange.cut();
       return;
     }
@@ -206,15 +209,15 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       return;
     }
     channel.flush();
-    if (bodyAsked) {
+    if (bodyRequested) {
       exchange.resume();
-    } else if (!request.isAnnounced()) {
-      askForBody();
+    } else if (!request.expectsContinue()) {
+      requestBody();
     }
   }
 
-  private void askForBody() {
-    bodyAsked = true;
+  private void requestBody() {
+    bodyRequested = true;
     exchange.read(this);
   }
 
@@ -239,13 +242,13 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       }
     }
     strip(headers);
-    if (!request.isAnnounced()) {
+    if (!request.expectsContinue()) {
       headers.remove(EXPECT); // it means nothing in HTTP/1.0
     }
     headers.remove(CONTENT_LENGTH).remove(TRANSFER_ENCODING);
     if (bodyBytes < 0) {
       headers.set(TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
-    } else if (bodyBytes > 0 || request.mayMeanItsBody()) {
+    } else if (bodyBytes > 0 || request.methodUsesBody()) {
       headers.set(CONTENT_LENGTH, bodyBytes);
     }
     if (!headers.contains(HOST)) {
@@ -255,12 +258,12 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     List<String> before = headers.getAll(FORWARDED_FOR);
     headers.set(
         FORWARDED_FOR, before.isEmpty() ? address : String.join(", ", before) + ", " + address);
-    headers.add(VIA, answers.via());
-    if (answers.allows(request)) {
+    headers.add(VIA, localResponses.via());
+    if (localResponses.allows(request)) {
       headers.remove(ORIGIN); // the member might refuse an origin that this proxy allows
     }
     String target = target(request.target());
-    if (answer.isPresent()) {
+    if (responseBody.isPresent()) {
       String from = "waitIndex=" + (watchedFrom.orElseThrow() + 1);
       target =
           target.contains("waitIndex=")
@@ -314,7 +317,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   @Override
   public void end() {
     bodyRead = true;
-    askedNanos = System.nanoTime();
+    requestReadNanos = System.nanoTime();
     member.ifPresent(to -> to.channel().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT));
   }
 
@@ -323,23 +326,23 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
    */
   @Override
   public void broken() {
-    leaveMember();
+    dropMemberConnection();
   }
 
-  void leaveMember() {
+  void dropMemberConnection() {
     member.ifPresent(MemberConnection::drop);
     member = Optional.empty();
   }
 
   /** Resumes reading the request body, because the connection to the member is writable again. */
-  void onRoomForBody() {
+  void onMemberWritable() {
     if (!bodyRead) {
       exchange.resume();
     }
   }
 
   /** Handles a part of the member's response. */
-  void onAnswer(HttpObject part) {
+  void onResponsePart(HttpObject part) {
     if (part.decoderResult().isFailure()) {
       ReferenceCountUtil.release(part);
       member.orElseThrow().channel().close();
@@ -349,8 +352,8 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       informing = head.status().codeClass() == HttpStatusClass.INFORMATIONAL;
       if (!informing) {
         onHead(head);
-      } else if (!bodyAsked && !bodyRead) {
-        askForBody(); // the member sent 100 Continue, so request the body from the client
+      } else if (!bodyRequested && !bodyRead) {
+        requestBody(); // the member sent 100 Continue, so request the body from the client
       }
     }
     if (part instanceof HttpContent content) {
@@ -358,21 +361,21 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
         content.release();
         return;
       }
-      answer.orElseThrow().add(content.content());
+      responseBody.orElseThrow().add(content.content());
       if (part instanceof LastHttpContent) {
-        endAnswer();
+        endResponse();
       }
     }
   }
 
   private void onHead(HttpResponse head) {
-    if (answer.isPresent()) { // a resumed watch, whose client already has the headers
+    if (responseBody.isPresent()) { // a resumed watch, whose client already has the headers
       if (!head.status().equals(HttpResponseStatus.OK)) {
         end(false);
       }
       return;
     }
-    answeredNanos = System.nanoTime();
+    respondedNanos = System.nanoTime();
     boolean isChunked = HttpUtil.isTransferEncodingChunked(head);
     if (isWatch() && bodyRead && isChunked) {
       watchedFrom = Optional.ofNullable(head.headers().get(INDEX)).map(Long::parseLong);
@@ -382,17 +385,17 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
           member.orElseThrow().endpoint()); // a full disk, for example: another member may succeed
     }
     strip(head.headers());
-    answered = head;
-    announced = false;
+    responseHead = head;
+    responseStarted = false;
     long length = isChunked ? -1 : HttpUtil.getContentLength(head, -1L);
-    answer = Optional.of(new PassedBody(this, length));
+    responseBody = Optional.of(new ForwardedBody(this, length));
   }
 
-  private void endAnswer() {
+  private void endResponse() {
     MemberConnection used = member.orElseThrow();
     member = Optional.empty();
     if (bodyRead) {
-      used.giveBack();
+      used.release();
     } else {
       used.drop();
     }
@@ -400,17 +403,22 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   }
 
   private void end(boolean whole) {
-    answer.orElseThrow().end(whole);
+    responseBody.orElseThrow().end(whole);
     flush();
   }
 
   /** Sends the response parts received so far to the client, at the end of a batch of reads. */
   void flush() {
-    if (answer.isPresent() && announced) {
-      answer.get().wakeUp();
-    } else if (answer.isPresent()) {
-      announced = true;
-      say(new Said(answered.status(), answered.headers(), NO_BODY, Optional.of(answer.get())));
+    if (responseBody.isPresent() && responseStarted) {
+      responseBody.get().wakeUp();
+    } else if (responseBody.isPresent()) {
+      responseStarted = true;
+      respond(
+          new ProxyResponse(
+              responseHead.status(),
+              responseHead.headers(),
+              NO_BODY,
+              Optional.of(responseBody.get())));
     }
   }
 
@@ -422,15 +430,15 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   /** Handles a connection to a member that closed before the end of its response. */
   void onBroken(MemberConnection connection) {
     member = Optional.empty();
-    if (answer.isPresent() && !connection.isTimedOut()) {
+    if (responseBody.isPresent() && !connection.isTimedOut()) {
       resume(connection.endpoint());
       return;
     }
-    if (answer.isPresent()) {
+    if (responseBody.isPresent()) {
       end(false);
       return;
     }
-    if (isSilentWatch() && System.nanoTime() - askedNanos > RESUMED_AFTER.toNanos()) {
+    if (isSilentWatch() && System.nanoTime() - requestReadNanos > RESUMED_AFTER.toNanos()) {
       exchange.cut(); // another member would not report the events missed meanwhile
       return;
     }
@@ -455,12 +463,15 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
    */
   private void resume(Endpoint broken) {
     long now = System.nanoTime();
-    boolean hasLasted = now - answeredNanos > RESUMED_AFTER.toNanos();
-    if (answer.orElseThrow().hasTold() || bodySent || watchedFrom.isEmpty() || !hasLasted) {
+    boolean hasLasted = now - respondedNanos > RESUMED_AFTER.toNanos();
+    if (responseBody.orElseThrow().hasReceivedData()
+        || bodySent
+        || watchedFrom.isEmpty()
+        || !hasLasted) {
       end(false);
       return;
     }
-    answeredNanos = now;
+    respondedNanos = now;
     endpoints.failed(broken);
     untried = new ArrayDeque<>(endpoints.inOrder());
     tryNext();
@@ -496,9 +507,9 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
    * clients can't parse an empty response.
    */
   void endWatch() {
-    if (answer.isPresent() && staysOpen()) {
-      leaveMember();
-      end(answer.get().hasTold());
+    if (responseBody.isPresent() && staysOpen()) {
+      dropMemberConnection();
+      end(responseBody.get().hasReceivedData());
     }
   }
 
@@ -515,8 +526,8 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   @Override
   public void clientGone() {
     clientClosed = true;
-    if (member.isPresent() && answer.isEmpty()) {
-      boolean isLate = System.nanoTime() - askedNanos > USUAL.toNanos();
+    if (member.isPresent() && responseBody.isEmpty()) {
+      boolean isLate = System.nanoTime() - requestReadNanos > USUAL_RESPONSE_TIME.toNanos();
       if (bodyRead && isLate && !waitsSilently()) {
         endpoints.failed(member.get().endpoint());
       }
@@ -525,7 +536,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       }
     }
     if (!client.isOpen()) {
-      leaveMember();
+      dropMemberConnection();
     }
   }
 }

@@ -87,7 +87,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** Returns the connection to the pool, or closes it if it can't be reused. */
-  void giveBack() {
+  void release() {
     user = null;
     reused = true;
     idleSinceNanos = System.nanoTime();
@@ -113,7 +113,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       channel.close();
     } else {
       ends |= message instanceof HttpResponse head && !HttpUtil.isKeepAlive(head);
-      user.onAnswer((HttpObject) message);
+      user.onResponsePart((HttpObject) message);
     }
   }
 
@@ -127,7 +127,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (user != null && channel.isWritable()) {
-      user.onRoomForBody();
+      user.onMemberWritable();
     }
   }
 

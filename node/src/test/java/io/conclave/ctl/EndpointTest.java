@@ -26,14 +26,15 @@ final class EndpointTest {
     "https://[fe80::1]/etcd, https://[fe80::1]:443/etcd https://[fe80::1]:2379/etcd"
   })
   void aPortAndASchemeMayBeMissing(String typed, String expected) throws Failure {
-    var texts = Endpoint.typed(typed, "http").stream().map(Endpoint::toString).toList();
+    var texts = Endpoint.parseLenient(typed, "http").stream().map(Endpoint::toString).toList();
     assertEquals(expected, String.join(" ", texts));
   }
 
   @Test
   void whatIsNoneIsNamed() {
     for (String typed : new String[] {"ftp://infra1", "http://[::1", "infra1:port"}) {
-      Failure refused = assertThrows(Failure.class, () -> Endpoint.typed(typed, "http"), typed);
+      Failure refused =
+          assertThrows(Failure.class, () -> Endpoint.parseLenient(typed, "http"), typed);
       assertEquals(true, refused.getMessage().contains("cannot ask the endpoint"), typed);
     }
   }

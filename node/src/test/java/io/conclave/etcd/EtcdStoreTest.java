@@ -17,7 +17,7 @@ class EtcdStoreTest {
   @ValueSource(booleans = {true, false})
   void withoutTtlsTheFilesTellWhenTheLogEnds(boolean savesTimes) {
     EtcdStore store = new EtcdStore("0", "1");
-    store.follow(new EtcdStore.Rules(true, savesTimes, false));
+    store.setRules(new EtcdStore.Rules(true, savesTimes, false));
     assertEquals(LAST_WRITE, store.end(LAST_WRITE));
     Bytes key = Bytes.utf8("/1/lock");
     store.set(key, false, Bytes.utf8("me"), (START + 2) * SECOND, false);

@@ -9,8 +9,8 @@ import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.codec.MalformedData;
+import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.Bytes;
-import io.conclave.raft.core.FirstEntry;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.JournalFold;
@@ -65,7 +65,7 @@ public record Backup(
     try {
       SnapshotFile read = SnapshotReader.read(file, reader::accept);
       LogPosition position = read.meta().position();
-      String mark = "%016x%08x".formatted(position.index(), read.sent().crc32c());
+      String mark = "%016x%08x".formatted(position.index(), read.offer().crc32c());
       HardState end = read.owner().hardState();
       boolean isOfMember = !read.owner().installed() || read.owner().cut() > 0;
       Optional<Long> ended =
@@ -102,12 +102,12 @@ public record Backup(
   private static SnapshotHandle handle(KeySpace tree, LogPosition position, HardState state) {
     var meta =
         new SnapshotMeta(
-            position, tree.membership(), FirstEntry.hash(tree.membership()), tree.stamp());
+            position, tree.membership(), BootstrapEntry.hash(tree.membership()), tree.stamp());
     var owner = new SnapshotOwner(0, state, true);
     return new SnapshotHandle(meta, owner, pieces -> TreeCodec.write(tree, pieces));
   }
 
-  private static SnapshotWriter.Room room(Path directory, DiskReserve reserve) {
+  private static SnapshotWriter.SpaceCheck spaceCheck(Path directory, DiskReserve reserve) {
     return bytes -> {
       if (!reserve.fits(bytes + SnapshotDirectory.MARGIN_BYTES + reserve.reserveBytes())) {
         throw new NoSpace("no space in " + directory);
@@ -117,7 +117,7 @@ public record Backup(
 
   private static void write(SnapshotHandle handle, Path target) throws IOException {
     Path directory = target.toAbsolutePath().getParent();
-    SnapshotWriter.save(target, handle, room(directory, DiskReserve.of(directory, 0)));
+    SnapshotWriter.save(target, handle, spaceCheck(directory, DiskReserve.of(directory, 0)));
   }
 
   /**
@@ -134,7 +134,7 @@ public record Backup(
     DiskReserve reserve = DiskReserve.of(directory, reserveBytes);
     try {
       SnapshotHandle handle = handle(tree, position, HardState.INITIAL);
-      SnapshotWriter.write(file, handle, room(directory, reserve), false);
+      SnapshotWriter.write(file, handle, spaceCheck(directory, reserve), false);
       SnapshotReader.verify(file);
       return FileChannel.open(file, READ, DELETE_ON_CLOSE);
     } catch (IOException failed) {
@@ -146,7 +146,7 @@ public record Backup(
   /**
    * Deletes the temporary file of a process that ended while making a backup. Called at startup.
    */
-  static void forgetUnsent(Path directory) {
+  static void deleteUnsent(Path directory) {
     directory.resolve(UNSENT).toFile().delete();
   }
 
@@ -218,7 +218,7 @@ public record Backup(
   }
 
   private static Backup readMember(Path member, Path journal) throws IOException {
-    Optional<WitnessNote> noted = WitnessNote.read(member.resolve("witness"));
+    Optional<WitnessNote> witnessNote = WitnessNote.read(member.resolve("witness"));
     KeySpace tree = KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT);
     Optional<SnapshotMeta> loaded = Optional.empty();
     JournalFold fold = new JournalFold(loaded, HardState.INITIAL, 0);
@@ -248,7 +248,7 @@ public record Backup(
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 (seq, event) -> all.add(seq, EntryCodec.decodeEvent(Bytes.copyOf(event)))));
-    JournalFileCheck.compare(files, noted);
+    JournalFileCheck.checkAgainstWitness(files, witnessNote);
     RecoveredState state = all.recovered(0);
     if (!state.snapshot().equals(loaded)) {
       tree = TransferredSnapshots.read(snapshots, state.snapshot().orElseThrow()).tree();

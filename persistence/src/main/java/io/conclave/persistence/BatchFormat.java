@@ -24,11 +24,11 @@ final class BatchFormat {
 
   /** Returns LevelDB's sequence number of the first put, or -1 if {@code batch} is too short. */
   static long number(ByteBuffer batch) {
-    return batch.remaining() < HEADER_BYTES ? -1 : little(batch).getLong(0);
+    return batch.remaining() < HEADER_BYTES ? -1 : littleEndian(batch).getLong(0);
   }
 
   static int count(ByteBuffer batch) {
-    return batch.remaining() < HEADER_BYTES ? -1 : little(batch).getInt(8);
+    return batch.remaining() < HEADER_BYTES ? -1 : littleEndian(batch).getInt(8);
   }
 
   /** Passes all puts to {@code visitor} in order. Returns false if the batch is malformed. */
@@ -41,8 +41,8 @@ final class BatchFormat {
         if (rest.get() != PUT) {
           return false;
         }
-        ByteBuffer key = sized(rest);
-        visitor.put(key, sized(rest));
+        ByteBuffer key = readLengthPrefixed(rest);
+        visitor.put(key, readLengthPrefixed(rest));
       }
     } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
       return false;
@@ -67,11 +67,11 @@ final class BatchFormat {
     return batch.array();
   }
 
-  private static ByteBuffer little(ByteBuffer batch) {
+  private static ByteBuffer littleEndian(ByteBuffer batch) {
     return batch.slice().order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  private static ByteBuffer sized(ByteBuffer from) {
+  private static ByteBuffer readLengthPrefixed(ByteBuffer from) {
     int length = 0;
     for (int shift = 0; shift < 32; shift += 7) {
       byte next = from.get();

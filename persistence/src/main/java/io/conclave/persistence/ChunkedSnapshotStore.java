@@ -41,7 +41,7 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    return onFiles(
+    return onFilesDispatcher(
         () -> {
           Optional<Loaded> loaded = directory.load(criteria.maxSequenceNr());
           return loaded.isEmpty()
@@ -54,7 +54,7 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return onFiles(
+    return onFilesDispatcher(
         () -> {
           require(snapshot instanceof SnapshotHandle, "can't save a %s", snapshot.getClass());
           SnapshotHandle handle = (SnapshotHandle) snapshot;
@@ -98,9 +98,9 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
    */
   @Override
   public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-    return onFiles(
+    return onFilesDispatcher(
         () -> {
-          directory.dropNeedless();
+          directory.dropUnneeded();
           return null;
         });
   }
@@ -111,7 +111,7 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
     return SnapshotMetadata.apply(persistenceId, file.owner().cut(), written);
   }
 
-  private <T> Future<T> onFiles(Callable<T> work) {
+  private <T> Future<T> onFilesDispatcher(Callable<T> work) {
     return Futures.future(work, files);
   }
 }

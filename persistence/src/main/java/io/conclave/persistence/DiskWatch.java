@@ -19,7 +19,7 @@ final class DiskWatch {
     this.reserve = reserve;
   }
 
-  void showIn(Metrics metrics) {
+  void registerMetrics(Metrics metrics) {
     metrics.diskFreeBytes.read(reserve::usableBytes);
     metrics.diskReserveBytes.read(reserve::reserveBytes);
   }
@@ -28,7 +28,9 @@ final class DiskWatch {
     boolean isLow = reserve.isLow();
     if (low.compareAndSet(!isLow, isLow)) {
       if (isLow) {
-        reserve.missingDirectory().ifPresentOrElse(DiskWatch::tellOfLoss, this::tellOfFullDisk);
+        reserve
+            .missingDirectory()
+            .ifPresentOrElse(DiskWatch::logDeletedDirectory, this::logFullDisk);
       } else {
         LOG.info("the disk has room again: writes are accepted");
       }
@@ -36,7 +38,7 @@ final class DiskWatch {
     return !isLow;
   }
 
-  private static void tellOfLoss(String directory) {
+  private static void logDeletedDirectory(String directory) {
     LOG.atError()
         .addKeyValue("directory", directory)
         .log(
@@ -44,7 +46,7 @@ final class DiskWatch {
                 + " still serves is lost when it stops");
   }
 
-  private void tellOfFullDisk() {
+  private void logFullDisk() {
     LOG.atWarn()
         .addKeyValue("reserve", reserve.reserveBytes())
         .log("the disk is nearly full: writes are refused until there is room");

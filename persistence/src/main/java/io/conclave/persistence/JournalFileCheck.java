@@ -23,7 +23,8 @@ final class JournalFileCheck {
   private JournalFileCheck() {}
 
   /** Throws if the journal ends before the event that the witness note records as synced. */
-  static void compare(JournalFiles files, Optional<WitnessNote> note) throws DamagedData {
+  static void checkAgainstWitness(JournalFiles files, Optional<WitnessNote> note)
+      throws DamagedData {
     if (note.isPresent() && note.get().durableSeq() > files.last()) {
       throw new DamagedData(
           "The journal ends at event "

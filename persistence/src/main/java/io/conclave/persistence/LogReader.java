@@ -24,7 +24,7 @@ final class LogReader implements Closeable {
    * Limit on the bytes that {@link #recordBeginsAfter} reassembles, as a multiple of the file size.
    * It bounds the work even if a client has crafted values that look like records.
    */
-  private static final int JOINED_IN_SEARCH = 4;
+  private static final int SEARCH_BYTES_FACTOR = 4;
 
   /** The result of reading at one offset of the log. */
   sealed interface Item {
@@ -105,7 +105,7 @@ final class LogReader implements Closeable {
    */
   boolean recordBeginsAfter(long broken, Predicate<ByteBuffer> ours) throws IOException {
     long offset = LogFormat.next(broken + 1);
-    long joinable = JOINED_IN_SEARCH * size;
+    long joinable = SEARCH_BYTES_FACTOR * size;
     while (offset + LogFormat.HEADER_BYTES <= size) {
       load(offset);
       int type = type(offset);

@@ -122,7 +122,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
       LOG.atWarn()
           .addKeyValue("bytes", write.bytes())
           .log("the disk is full: the journal waits for room");
-      await(write);
+      retryLater(write);
     }
     return asScala(write.done());
   }
@@ -146,7 +146,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     return true;
   }
 
-  private void await(WaitingWrite write) {
+  private void retryLater(WaitingWrite write) {
     waiting = Optional.of(write);
     if (!retryScheduled) {
       retryScheduled = true;
@@ -164,14 +164,14 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     if (attempt(write)) {
       LOG.info("the journal goes on");
     } else {
-      await(write);
+      retryLater(write);
     }
   }
 
   /**
    * Fails the write that waits for space. A recovering actor is unaware of it, so it must not run.
    */
-  private void forgetWaiting() {
+  private void failWaitingWrite() {
     waiting.ifPresent(
         write -> write.done().completeExceptionally(new IOException("its writer is gone")));
     waiting = Optional.empty();
@@ -179,7 +179,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-    forgetWaiting();
+    failWaitingWrite();
     try {
       long last = usable().last();
       requireOurs(persistenceId);

@@ -48,7 +48,7 @@ final class SegmentedLog implements Closeable {
    * Segments to delete, oldest first; accessed only by the background executor. A failed deletion
    * is retried before any later segment is deleted, or the journal would have a gap.
    */
-  private final Queue<Path> needless = new ArrayDeque<>();
+  private final Queue<Path> segmentsToDelete = new ArrayDeque<>();
 
   private final LeveldbEngine engine;
   private final DiskReserve reserve;
@@ -91,7 +91,7 @@ final class SegmentedLog implements Closeable {
       }
     }
     JournalFiles files = JournalFileCheck.read(journal, EventVisitor.NONE);
-    JournalFileCheck.compare(files, WitnessNote.read(settings.witnessFile()));
+    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.witnessFile()));
     if (reserve.isLow() || !reserve.fits(GROWTH_BYTES)) {
       long needed = Math.max(reserve.reserveBytes(), GROWTH_BYTES);
       throw new IOException(
@@ -118,7 +118,7 @@ final class SegmentedLog implements Closeable {
     for (Segment unused : files.unused().reversed()) {
       drop(unused.directory());
     }
-    makeNext();
+    prepareNextSegment();
   }
 
   long last() {
@@ -143,7 +143,7 @@ final class SegmentedLog implements Closeable {
       throw new NoSpace("No space for " + bytes + " bytes in " + settings.journalDirectory());
     }
     if (full) {
-      changeOver();
+      rollOver();
     }
     active.append(events);
     last = events.getLast().sequenceNr();
@@ -181,15 +181,15 @@ final class SegmentedLog implements Closeable {
     List<Path> gone = new ArrayList<>();
     long newest = active.hasEvents() || closed.isEmpty() ? Long.MAX_VALUE : closed.getLast().last();
     while (!closed.isEmpty()
-        && JournalFold.isNeedless(closed.getFirst().last(), sequenceNr, newest)) {
+        && JournalFold.isObsolete(closed.getFirst().last(), sequenceNr, newest)) {
       gone.add(closed.removeFirst().directory());
     }
     return inBackground(
         () -> {
-          needless.addAll(gone);
-          while (!needless.isEmpty()) {
-            drop(needless.peek());
-            needless.remove();
+          segmentsToDelete.addAll(gone);
+          while (!segmentsToDelete.isEmpty()) {
+            drop(segmentsToDelete.peek());
+            segmentsToDelete.remove();
           }
           return null;
         });
@@ -208,14 +208,14 @@ final class SegmentedLog implements Closeable {
     }
   }
 
-  private void changeOver() throws IOException {
+  private void rollOver() throws IOException {
     LeveldbSegment following = awaitNext();
     active.finish();
     LeveldbSegment full = active;
     closed.add(
         new Closed(Segment.directory(settings.journalDirectory(), full.number()), full.last()));
     active = following;
-    makeNext();
+    prepareNextSegment();
     inBackground(
         () -> {
           full.close();
@@ -223,9 +223,9 @@ final class SegmentedLog implements Closeable {
         });
   }
 
-  private void makeNext() {
+  private void prepareNextSegment() {
     long previous = active.number();
-    Future<LeveldbSegment> made =
+    Future<LeveldbSegment> created =
         inBackground(
             () -> {
               if (reserve.isLow() || !reserve.fits(GROWTH_BYTES)) {
@@ -233,7 +233,7 @@ final class SegmentedLog implements Closeable {
               }
               return create(previous + 1, previous);
             });
-    next = asJava(made).toCompletableFuture();
+    next = asJava(created).toCompletableFuture();
   }
 
   private LeveldbSegment awaitNext() throws IOException {

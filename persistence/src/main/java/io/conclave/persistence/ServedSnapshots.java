@@ -54,18 +54,18 @@ final class ServedSnapshots {
    * @throws IOException if the file is damaged or unreadable
    */
   synchronized Optional<SnapshotOffer> offer(LogPosition position) throws IOException {
-    return opened(position).map(found -> found.file.sent());
+    return opened(position).map(found -> found.file.offer());
   }
 
   synchronized Optional<Bytes> read(LogPosition position, long offset, int length)
       throws IOException {
     Optional<Open> found =
-        opened(position).filter(held -> offset >= 0 && offset < held.file.sent().sizeBytes());
+        opened(position).filter(held -> offset >= 0 && offset < held.file.offer().sizeBytes());
     return found.isEmpty() ? Optional.empty() : Optional.of(read(found.get(), offset, length));
   }
 
   private static Bytes read(Open held, long offset, int length) throws IOException {
-    int bytes = (int) Math.min(length, held.file.sent().sizeBytes() - offset);
+    int bytes = (int) Math.min(length, held.file.offer().sizeBytes() - offset);
     ByteBuffer buffer = ByteBuffer.allocate(bytes);
     while (buffer.hasRemaining()) {
       long at = SnapshotFile.BEGIN + offset + buffer.position();

@@ -103,13 +103,13 @@ final class SnapshotDirectory {
     SnapshotWriter.save(
         name.in(directory),
         handle,
-        bytes -> requireRoom(bytes + MARGIN_BYTES + reserve.reserveBytes()));
+        bytes -> requireSpace(bytes + MARGIN_BYTES + reserve.reserveBytes()));
     verified.add(name);
     dropOld();
   }
 
   /** Ensures that {@code bytes} fit on the disk, deleting older snapshots if necessary. */
-  void requireRoom(long bytes) throws IOException {
+  void requireSpace(long bytes) throws IOException {
     for (int keep = KEPT_MIN; !reserve.fits(bytes); keep--) {
       if (keep == 0) {
         throw new NoSpace("No space for a snapshot in " + directory);
@@ -122,7 +122,7 @@ final class SnapshotDirectory {
    * Deletes the files that no recovery needs: all snapshots older than the two newest valid ones,
    * and partial downloads that are not newer than the newest valid one.
    */
-  void dropNeedless() throws IOException {
+  void dropUnneeded() throws IOException {
     dropAllBut(KEPT_MIN);
   }
 
@@ -137,7 +137,7 @@ final class SnapshotDirectory {
     for (SnapshotName name : names(directory).reversed()) {
       if (good.size() == keep) {
         delete(name);
-      } else if (keep > 1 && verified.contains(name) || isRight(name)) {
+      } else if (keep > 1 && verified.contains(name) || isValid(name)) {
         good.add(name);
       }
     }
@@ -146,7 +146,7 @@ final class SnapshotDirectory {
     }
   }
 
-  private boolean isRight(SnapshotName name) {
+  private boolean isValid(SnapshotName name) {
     try {
       read(name.in(directory), name, piece -> {});
       verified.add(name);

@@ -24,9 +24,9 @@ import java.util.zip.CRC32C;
  * over its ordinal in the file, its kind and its content. So a moved, missing or repeated piece is
  * detected like a flipped bit.
  *
- * @param sent the metadata, length and CRC32C of the transferable part
+ * @param offer the metadata, length and CRC32C of the transferable part
  */
-record SnapshotFile(Path path, SnapshotOffer sent, SnapshotOwner owner) {
+record SnapshotFile(Path path, SnapshotOffer offer, SnapshotOwner owner) {
   static final byte META = 1;
   static final byte TREE = 2;
   static final byte TREE_END = 3;
@@ -46,7 +46,7 @@ record SnapshotFile(Path path, SnapshotOffer sent, SnapshotOwner owner) {
   static final int BEGIN = MAGIC.length() + 1;
 
   SnapshotMeta meta() {
-    return sent.meta();
+    return offer.meta();
   }
 
   static ByteBuffer magic() {

@@ -50,7 +50,7 @@ final class SnapshotReader {
   static SnapshotFile read(Path path, Consumer<Bytes> tree) throws IOException {
     try (FileChannel channel = FileChannel.open(path, READ)) {
       var reader = new SnapshotReader(path, channel);
-      SnapshotOffer sent = reader.readSent(tree);
+      SnapshotOffer sent = reader.readTransferablePart(tree);
       return new SnapshotFile(path, sent, reader.readOwner(sent));
     } catch (MalformedData | BufferUnderflowException e) {
       throw damage(path, "it has parts that can't be read, " + e.getMessage());
@@ -62,20 +62,20 @@ final class SnapshotReader {
    *
    * @param pieces the number of pieces in that part
    */
-  record Sent(Path path, SnapshotOffer offer, long pieces) {}
+  record TransferablePart(Path path, SnapshotOffer offer, long pieces) {}
 
   /** Reads only the transferable part of a file, which may end there. */
-  static Sent readSent(Path path, Consumer<Bytes> tree) throws IOException {
+  static TransferablePart readTransferablePart(Path path, Consumer<Bytes> tree) throws IOException {
     try (FileChannel channel = FileChannel.open(path, READ)) {
       var reader = new SnapshotReader(path, channel);
-      SnapshotOffer offer = reader.readSent(tree);
-      return new Sent(path, offer, reader.pieces);
+      SnapshotOffer offer = reader.readTransferablePart(tree);
+      return new TransferablePart(path, offer, reader.pieces);
     } catch (MalformedData | BufferUnderflowException e) {
       throw damage(path, "it has parts that can't be read, " + e.getMessage());
     }
   }
 
-  private SnapshotOffer readSent(Consumer<Bytes> tree) throws IOException {
+  private SnapshotOffer readTransferablePart(Consumer<Bytes> tree) throws IOException {
     ByteBuffer magic = ByteBuffer.allocate(SnapshotFile.BEGIN);
     fill(magic);
     check(magic.equals(SnapshotFile.magic()), "this version can't read it");

@@ -19,19 +19,19 @@ final class SnapshotWriter {
   /**
    * Checks for disk space before each piece of the tree is written. An exception aborts the save.
    */
-  interface Room {
+  interface SpaceCheck {
     void require(long bytes) throws IOException;
   }
 
   private final FileChannel channel;
-  private final Room room;
+  private final SpaceCheck spaceCheck;
   private final CRC32C transferred = new CRC32C();
   private long ordinal;
   private long treeBytes;
 
-  private SnapshotWriter(FileChannel channel, Room room) {
+  private SnapshotWriter(FileChannel channel, SpaceCheck spaceCheck) {
     this.channel = channel;
-    this.room = room;
+    this.spaceCheck = spaceCheck;
   }
 
   /**
@@ -39,17 +39,17 @@ final class SnapshotWriter {
    * target}. If the temporary file is deleted meanwhile, the save fails at the next piece, which
    * releases the tree.
    */
-  static void save(Path target, SnapshotHandle handle, Room room) throws IOException {
+  static void save(Path target, SnapshotHandle handle, SpaceCheck spaceCheck) throws IOException {
     Path temporary = target.resolveSibling(target.getFileName() + SnapshotName.TEMPORARY);
-    Room whileWanted =
+    SpaceCheck checkNotDeleted =
         bytes -> {
           if (Files.notExists(temporary)) {
             throw new NoSuchFileException(temporary.toString());
           }
-          room.require(bytes);
+          spaceCheck.require(bytes);
         };
     try {
-      write(temporary, handle, whileWanted, true);
+      write(temporary, handle, checkNotDeleted, true);
       SnapshotReader.verify(temporary);
       DurableFiles.replace(temporary, target);
     } finally {
@@ -63,10 +63,10 @@ final class SnapshotWriter {
    * @param durable whether to sync; false for a file that is useless after a crash, because syncing
    *     it would delay the journal's own syncs
    */
-  static void write(Path file, SnapshotHandle handle, Room room, boolean durable)
+  static void write(Path file, SnapshotHandle handle, SpaceCheck spaceCheck, boolean durable)
       throws IOException {
     try (FileChannel channel = DurableFiles.rewrite(file)) {
-      new SnapshotWriter(channel, room).write(handle);
+      new SnapshotWriter(channel, spaceCheck).write(handle);
       if (durable) {
         channel.force(true);
       }
@@ -90,7 +90,7 @@ final class SnapshotWriter {
    * Completes a snapshot received from another member: appends the owner section and the manifest,
    * and syncs the file. Safe to repeat after an interrupted attempt.
    */
-  static void finish(SnapshotReader.Sent sent, SnapshotOwner owner) throws IOException {
+  static void finish(SnapshotReader.TransferablePart sent, SnapshotOwner owner) throws IOException {
     long end = SnapshotFile.BEGIN + sent.offer().sizeBytes();
     try (FileChannel channel = FileChannel.open(sent.path(), WRITE)) {
       channel.truncate(end).position(end);
@@ -126,7 +126,7 @@ final class SnapshotWriter {
     try {
       for (int from = 0; from < part.length(); from += SnapshotFile.CONTENT_BYTES_MAX) {
         int to = Math.min(part.length(), from + SnapshotFile.CONTENT_BYTES_MAX);
-        room.require(to - from);
+        spaceCheck.require(to - from);
         piece(SnapshotFile.TREE, part.slice(from, to).asBuffer());
       }
     } catch (IOException e) {

@@ -39,10 +39,10 @@ final class TransferredSnapshots implements SnapshotFiles {
   /**
    * The fully received snapshot that waits for the Raft core's decision or the journal, or null.
    */
-  private final AtomicReference<Whole> whole = new AtomicReference<>();
+  private final AtomicReference<ReceivedSnapshot> completed = new AtomicReference<>();
 
   /** A fully received snapshot, still without its owner section. */
-  record Whole(KeySpace tree, SnapshotReader.Sent sent) {
+  record ReceivedSnapshot(KeySpace tree, SnapshotReader.TransferablePart sent) {
     private boolean is(SnapshotMeta meta) {
       return sent.offer().meta().equals(meta);
     }
@@ -79,7 +79,7 @@ final class TransferredSnapshots implements SnapshotFiles {
       }
       requireSpace(offer.sizeBytes() - length);
       channel.position(SnapshotFile.BEGIN + length);
-      return new Arriving(offer, path, channel, length);
+      return new Download(offer, path, channel, length);
     } catch (IOException failed) {
       channel.close();
       throw failed;
@@ -89,7 +89,7 @@ final class TransferredSnapshots implements SnapshotFiles {
   @Override
   public boolean wants(SnapshotOffer offer) throws IOException {
     long index = offer.meta().position().index();
-    return whole.get() == null
+    return completed.get() == null
         && SnapshotDirectory.names(directory).stream()
             .allMatch(name -> name.position().index() < index);
   }
@@ -97,10 +97,10 @@ final class TransferredSnapshots implements SnapshotFiles {
   private static String nameOf(SnapshotOffer offer) {
     return String.format(
         "%s%016x-%08x%s",
-        beginOfName(offer.meta().position()), offer.sizeBytes(), offer.crc32c(), SUFFIX);
+        namePrefix(offer.meta().position()), offer.sizeBytes(), offer.crc32c(), SUFFIX);
   }
 
-  private static String beginOfName(LogPosition position) {
+  private static String namePrefix(LogPosition position) {
     return String.format("%016x-%016x-", position.index(), position.term());
   }
 
@@ -128,7 +128,7 @@ final class TransferredSnapshots implements SnapshotFiles {
    */
   private void requireSpace(long bytes) throws IOException {
     try {
-      new SnapshotDirectory(directory, 0, reserve).requireRoom(bytes + reserve.reserveBytes());
+      new SnapshotDirectory(directory, 0, reserve).requireSpace(bytes + reserve.reserveBytes());
     } catch (NoSpace full) {
       throw new IOException(
           "no space for a snapshot from another member, which takes " + bytes + " bytes more",
@@ -138,8 +138,8 @@ final class TransferredSnapshots implements SnapshotFiles {
 
   /** Returns the tree of the received snapshot. Unlike the other methods, it does no file I/O. */
   @Override
-  public KeySpace arrived(SnapshotMeta meta) {
-    Whole received = whole.get();
+  public KeySpace receivedTree(SnapshotMeta meta) {
+    ReceivedSnapshot received = completed.get();
     require(received != null && received.is(meta), "no snapshot %s has come", meta.position());
     return received.tree();
   }
@@ -150,15 +150,15 @@ final class TransferredSnapshots implements SnapshotFiles {
    * not be repeated.
    */
   void forgetReceived() {
-    whole.set(null);
+    completed.set(null);
   }
 
   @Override
   public synchronized void discard(SnapshotMeta meta) throws IOException {
-    Whole over = whole.get();
+    ReceivedSnapshot over = completed.get();
     if (over != null && over.is(meta)) {
       Files.deleteIfExists(over.sent().path()); // an installed file has been renamed
-      whole.set(null);
+      completed.set(null);
     }
   }
 
@@ -166,11 +166,11 @@ final class TransferredSnapshots implements SnapshotFiles {
    * Makes the received snapshot a regular one of this member, now that the journal refers to it.
    */
   void adopt(SnapshotOwner owner) throws IOException {
-    adopt(whole.get(), owner);
+    adopt(completed.get(), owner);
   }
 
   /** Makes {@code named} a regular snapshot. Recovery passes the result of {@link #read}. */
-  void adopt(Whole named, SnapshotOwner owner) throws IOException {
+  void adopt(ReceivedSnapshot named, SnapshotOwner owner) throws IOException {
     SnapshotWriter.finish(named.sent(), owner);
     SnapshotName name = SnapshotName.of(named.sent().offer().meta(), owner);
     DurableFiles.replace(named.sent().path(), name.in(directory));
@@ -182,10 +182,10 @@ final class TransferredSnapshots implements SnapshotFiles {
    *
    * @throws DamagedData if it is missing or damaged, because no other snapshot can replace it
    */
-  static Whole read(Path directory, SnapshotMeta meta) throws IOException {
+  static ReceivedSnapshot read(Path directory, SnapshotMeta meta) throws IOException {
     for (Path file : DurableFiles.list(directory)) {
       String name = file.getFileName().toString();
-      if (name.startsWith(beginOfName(meta.position())) && name.endsWith(SUFFIX)) {
+      if (name.startsWith(namePrefix(meta.position())) && name.endsWith(SUFFIX)) {
         return read(file);
       }
     }
@@ -193,18 +193,19 @@ final class TransferredSnapshots implements SnapshotFiles {
         "The snapshot at " + meta.position() + " that came from another member is missing.");
   }
 
-  private static Whole read(Path file) throws IOException {
+  private static ReceivedSnapshot read(Path file) throws IOException {
     var tree = new TreeCodec.Reader();
-    SnapshotReader.Sent sent = SnapshotReader.readSent(file, tree::accept);
-    return new Whole(tree.finish(), sent);
+    SnapshotReader.TransferablePart sent = SnapshotReader.readTransferablePart(file, tree::accept);
+    return new ReceivedSnapshot(tree.finish(), sent);
   }
 
   /**
    * Reads and verifies a finished download. Returns empty if it is damaged or not the offered one.
    */
-  private static Optional<Whole> check(SnapshotOffer offer, Path path) throws IOException {
+  private static Optional<ReceivedSnapshot> check(SnapshotOffer offer, Path path)
+      throws IOException {
     try {
-      Whole read = read(path);
+      ReceivedSnapshot read = read(path);
       if (!read.sent().offer().equals(offer)) {
         throw new DamagedData("It is not what was offered.");
       }
@@ -220,13 +221,13 @@ final class TransferredSnapshots implements SnapshotFiles {
     }
   }
 
-  private final class Arriving implements Incoming {
+  private final class Download implements Incoming {
     private final SnapshotOffer offer;
     private final Path path;
     private final FileChannel channel;
     private long length;
 
-    private Arriving(SnapshotOffer offer, Path path, FileChannel channel, long length) {
+    private Download(SnapshotOffer offer, Path path, FileChannel channel, long length) {
       this.offer = offer;
       this.path = path;
       this.channel = channel;
@@ -249,8 +250,8 @@ final class TransferredSnapshots implements SnapshotFiles {
       channel.force(true);
       channel.close();
       DurableFiles.forceDirectory(directory);
-      Optional<Whole> checked = check(offer, path);
-      checked.ifPresentOrElse(whole::set, () -> path.toFile().delete());
+      Optional<ReceivedSnapshot> checked = check(offer, path);
+      checked.ifPresentOrElse(completed::set, () -> path.toFile().delete());
       return checked.isPresent();
     }
 

@@ -28,7 +28,7 @@ final class WitnessWriter {
   }
 
   /** Raises the commit index for the next note. A lower value is ignored. */
-  void note(long newCommit) {
+  void raiseCommit(long newCommit) {
     commit = Math.max(commit, newCommit);
   }
 

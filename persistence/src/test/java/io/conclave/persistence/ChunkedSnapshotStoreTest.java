@@ -200,7 +200,7 @@ final class ChunkedSnapshotStoreTest {
     }
     damage(5);
     snapshots = reopened(5);
-    snapshots.dropNeedless();
+    snapshots.dropUnneeded();
     assertEquals(List.of(3L, 4L, 5L), kept());
   }
 

@@ -71,7 +71,7 @@ final class JournalFixture {
               last[0] = sequenceNr;
             });
     JournalFiles files = JournalFileCheck.read(settings.journalDirectory(), replay);
-    JournalFileCheck.compare(files, WitnessNote.read(settings.witnessFile()));
+    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.witnessFile()));
     if (files.last() != last[0]) {
       throw new AssertionError("read " + last[0] + " events of " + files.last());
     }
@@ -81,7 +81,7 @@ final class JournalFixture {
   /** Checks the files as a start does; sequence number of the newest event, 0 if there is none. */
   static long check(PersistenceSettings settings) throws IOException {
     JournalFiles files = JournalFileCheck.read(settings.journalDirectory(), EventVisitor.NONE);
-    JournalFileCheck.compare(files, WitnessNote.read(settings.witnessFile()));
+    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.witnessFile()));
     return files.last();
   }
 

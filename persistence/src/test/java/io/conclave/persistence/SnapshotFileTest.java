@@ -105,7 +105,7 @@ final class SnapshotFileTest {
         SnapshotReader.verify(write("own", SnapshotFixture.handle(12, 40, false, 500_000)));
     SnapshotFile other =
         SnapshotReader.verify(write("other", SnapshotFixture.handle(12, 77, true, 500_000)));
-    assertEquals(own.sent().crc32c(), other.sent().crc32c());
+    assertEquals(own.offer().crc32c(), other.offer().crc32c());
     assertArrayEquals(sent(own), sent(other));
   }
 
@@ -142,6 +142,6 @@ final class SnapshotFileTest {
   private static byte[] sent(SnapshotFile file) throws IOException {
     byte[] bytes = Files.readAllBytes(file.path());
     return Arrays.copyOfRange(
-        bytes, SnapshotFile.BEGIN, SnapshotFile.BEGIN + (int) file.sent().sizeBytes());
+        bytes, SnapshotFile.BEGIN, SnapshotFile.BEGIN + (int) file.offer().sizeBytes());
   }
 }

@@ -50,10 +50,10 @@ final class TransferredSnapshotsTest {
     SnapshotOffer offer = sender.offer(META).orElseThrow();
     assertTrue(offer.sizeBytes() > 2 * CHUNK, "has " + offer.sizeBytes());
     assertTrue(transfer(offer));
-    assertEquals(tree, receiver.arrived(META));
+    assertEquals(tree, receiver.receivedTree(META));
     receiver.discard(META);
     assertEquals(List.of(), DurableFiles.list(receiving));
-    assertThrows(IllegalStateException.class, () -> receiver.arrived(META));
+    assertThrows(IllegalStateException.class, () -> receiver.receivedTree(META));
   }
 
   @Test
@@ -67,7 +67,7 @@ final class TransferredSnapshotsTest {
     assertEquals(CHUNK, second.length());
     second.close();
     assertTrue(transfer(offer));
-    assertEquals(tree, receiver.arrived(META));
+    assertEquals(tree, receiver.receivedTree(META));
   }
 
   @Test
@@ -118,11 +118,11 @@ final class TransferredSnapshotsTest {
     SnapshotOffer offer = sender.offer(META).orElseThrow();
     assertTrue(transfer(offer));
     receiver.forgetReceived();
-    assertThrows(IllegalStateException.class, () -> receiver.arrived(META));
+    assertThrows(IllegalStateException.class, () -> receiver.receivedTree(META));
     Incoming again = receiver.open(offer);
     assertEquals(offer.sizeBytes(), again.length());
     assertTrue(again.finish());
-    assertEquals(tree, receiver.arrived(META));
+    assertEquals(tree, receiver.receivedTree(META));
   }
 
   @Test
@@ -148,7 +148,7 @@ final class TransferredSnapshotsTest {
       Files.delete(file);
     }
     assertTrue(transfer(offer));
-    assertEquals(tree, receiver.arrived(META));
+    assertEquals(tree, receiver.receivedTree(META));
   }
 
   @Test

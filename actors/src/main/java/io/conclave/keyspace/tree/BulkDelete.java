@@ -81,8 +81,8 @@ final class BulkDelete {
             affects.test(prefixBelow, below)
                 ? split(below, prefixBelow)
                 : new Split(below, emptyLike(below));
-        addSettled(kept, isDeleted ? halves.kept.withOwn(null) : halves.kept);
-        addSettled(deleted, isDeleted ? halves.deleted.withOwn(file) : halves.deleted);
+        addPruned(kept, isDeleted ? halves.kept.withOwn(null) : halves.kept);
+        addPruned(deleted, isDeleted ? halves.deleted.withOwn(file) : halves.deleted);
       } else {
         (isDeleted ? deleted : kept).add(child);
       }
@@ -102,10 +102,10 @@ final class BulkDelete {
         : parentPrefix.concat(Bytes.adopt(directory.name())).concat(SLASH);
   }
 
-  private static void addSettled(List<Node> nodes, Directory directory) {
-    Node settled = directory.settledOrNull();
-    if (settled != null) {
-      nodes.add(settled);
+  private static void addPruned(List<Node> nodes, Directory directory) {
+    Node pruned = directory.prunedOrNull();
+    if (pruned != null) {
+      nodes.add(pruned);
     }
   }
 }

@@ -19,15 +19,15 @@ public final class ChangeHistory {
   private static final long RETAINED_MILLIS = 10_000;
 
   /** Retained and current changes, one for each revision that changed a key, without gaps. */
-  private final RecentRow<RevisionChanges> row;
+  private final BoundedLog<RevisionChanges> log;
 
   private final Extent extent;
   private final Retention retention;
 
   /**
-   * The part of {@link #row} that is replicated state.
+   * The part of {@link #log} that is replicated state.
    *
-   * @param oldest the position in {@link #row} of the oldest replicated changes
+   * @param oldest the position in {@link #log} of the oldest replicated changes
    */
   private record Extent(long oldest, long bytes, long first, long compacted) {
     private Extent without(RevisionChanges dropped) {
@@ -38,14 +38,14 @@ public final class ChangeHistory {
   /**
    * The member-local state of the retained changes.
    *
-   * @param first the oldest revision from which on all changes are in {@link #row}
+   * @param first the oldest revision from which on all changes are in {@link #log}
    * @param releasedBytes see {@link ChangeHistory#releasedBytes}
-   * @param duePlace the changes before this position are released at {@code dueTime}
+   * @param duePosition the changes before this position are released at {@code dueTime}
    */
-  private record Retention(long first, long releasedBytes, long duePlace, long dueTime) {}
+  private record Retention(long first, long releasedBytes, long duePosition, long dueTime) {}
 
-  private ChangeHistory(RecentRow<RevisionChanges> row, Extent extent, Retention retention) {
-    this.row = row;
+  private ChangeHistory(BoundedLog<RevisionChanges> log, Extent extent, Retention retention) {
+    this.log = log;
     this.extent = extent;
     this.retention = retention;
   }
@@ -67,7 +67,7 @@ public final class ChangeHistory {
     // One very large revision fits into the log beside others, and two of them do not.
     long weightMax = limits.bytesMax() / 2 + 1;
     return new ChangeHistory(
-        RecentRow.startingAfter(
+        BoundedLog.startingAfter(
             0,
             new HistoryLimits(Integer.MAX_VALUE, limits.bytesMax()),
             changes -> Math.min(changes.bytes(), weightMax)),
@@ -104,7 +104,7 @@ public final class ChangeHistory {
 
   /** Returns the number of revisions in the history, not counting retained ones. */
   public int size() {
-    return (int) (row.newest() - extent.oldest + 1);
+    return (int) (log.newest() - extent.oldest + 1);
   }
 
   /** Returns the first changes that were made at {@code revision} or later. */
@@ -114,19 +114,19 @@ public final class ChangeHistory {
 
   /** Like {@link #from}, but includes the retained changes. */
   public Optional<RevisionChanges> retainedFrom(long revision) {
-    long place = placeOf(revision);
-    return place > row.newest() ? Optional.empty() : Optional.of(row.at(place));
+    long position = positionOf(revision);
+    return position > log.newest() ? Optional.empty() : Optional.of(log.at(position));
   }
 
-  private long placeOf(long revision) {
-    long low = row.oldest();
-    long high = row.newest() + 1;
-    if (high - low > 2 && row.at(high - 2).revision() < revision) {
+  private long positionOf(long revision) {
+    long low = log.oldest();
+    long high = log.newest() + 1;
+    if (high - low > 2 && log.at(high - 2).revision() < revision) {
       low = high - 1; // fast path: up-to-date watches request the newest revision or the next
     }
     while (low < high) {
       long middle = (low + high) >>> 1;
-      if (row.at(middle).revision() < revision) {
+      if (log.at(middle).revision() < revision) {
         low = middle + 1;
       } else {
         high = middle;
@@ -139,24 +139,24 @@ public final class ChangeHistory {
    * Returns the revision of the last write if that write ended at {@code index}, else the index.
    */
   long revisionAt(long index) {
-    RevisionChanges last = size() == 0 ? null : row.at(row.newest());
+    RevisionChanges last = size() == 0 ? null : log.at(log.newest());
     return last != null && last.lastIndex() == index ? last.revision() : index;
   }
 
   ChangeHistory append(RevisionChanges next) {
     Extent kept = extent;
-    while (kept.oldest <= row.newest() && kept.bytes + next.bytes() > row.limits().bytesMax()) {
-      kept = kept.without(row.at(kept.oldest));
+    while (kept.oldest <= log.newest() && kept.bytes + next.bytes() > log.limits().bytesMax()) {
+      kept = kept.without(log.at(kept.oldest));
     }
     return with(
-        row.append(next),
+        log.append(next),
         new Extent(kept.oldest, kept.bytes + next.bytes(), kept.first, kept.compacted));
   }
 
   ChangeHistory resized(HistoryLimits limits) {
     ChangeHistory resized = restored(extent.first, extent.compacted, limits);
-    for (long place = extent.oldest; place <= row.newest(); place++) {
-      resized = resized.append(row.at(place));
+    for (long position = extent.oldest; position <= log.newest(); position++) {
+      resized = resized.append(log.at(position));
     }
     return resized;
   }
@@ -169,35 +169,35 @@ public final class ChangeHistory {
    */
   ChangeHistory compact(long revision, boolean allowsGap) {
     Extent kept = extent;
-    while (kept.oldest <= row.newest() && row.at(kept.oldest).revision() < revision) {
-      kept = kept.without(row.at(kept.oldest));
+    while (kept.oldest <= log.newest() && log.at(kept.oldest).revision() < revision) {
+      kept = kept.without(log.at(kept.oldest));
     }
     long first = allowsGap && kept.first > 0 ? kept.first : Math.max(kept.first, revision);
-    return with(row, new Extent(kept.oldest, kept.bytes, first, revision));
+    return with(log, new Extent(kept.oldest, kept.bytes, first, revision));
   }
 
   /** Releases the retained changes that running watches have had enough time to read. */
   ChangeHistory releasedAt(long clusterTime) {
-    if (row.oldest() == extent.oldest) {
+    if (log.oldest() == extent.oldest) {
       return this;
     }
-    if (retention.duePlace <= row.oldest()) {
+    if (retention.duePosition <= log.oldest()) {
       long dueTime = clusterTime + RETAINED_MILLIS;
       return new ChangeHistory(
-          row,
+          log,
           extent,
           new Retention(retention.first, retention.releasedBytes, extent.oldest, dueTime));
     }
-    return clusterTime < retention.dueTime ? this : with(row.from(retention.duePlace), extent);
+    return clusterTime < retention.dueTime ? this : with(log.from(retention.duePosition), extent);
   }
 
-  /** Accounts for the changes that are in {@link #row} and not in {@code changed}. */
-  private ChangeHistory with(RecentRow<RevisionChanges> changed, Extent changedExtent) {
+  /** Accounts for the changes that are in {@link #log} and not in {@code changed}. */
+  private ChangeHistory with(BoundedLog<RevisionChanges> changed, Extent changedExtent) {
     Retention left = retention;
-    for (long place = row.oldest(); place < changed.oldest(); place++) {
-      RevisionChanges released = row.at(place);
+    for (long position = log.oldest(); position < changed.oldest(); position++) {
+      RevisionChanges released = log.at(position);
       long releasedBytes = left.releasedBytes + released.replacedBytes();
-      left = new Retention(released.revision() + 1, releasedBytes, left.duePlace, left.dueTime);
+      left = new Retention(released.revision() + 1, releasedBytes, left.duePosition, left.dueTime);
     }
     return new ChangeHistory(changed, changedExtent, left);
   }
@@ -209,17 +209,17 @@ public final class ChangeHistory {
 
   /** Rolls {@code tree} back from revision {@code later} to {@code revision}. */
   void undo(long later, long revision, TreeEdit tree) {
-    long last = placeOf(revision + 1);
-    for (long place = placeOf(later + 1) - 1; place >= last; place--) {
-      row.at(place).undo(tree);
+    long last = positionOf(revision + 1);
+    for (long position = positionOf(later + 1) - 1; position >= last; position--) {
+      log.at(position).undo(tree);
     }
   }
 
   /** Writes the replicated part of the history to {@code to}, for a snapshot. */
-  public void tell(StoredChanges to) {
+  public void writeTo(StoredChanges to) {
     to.changesFrom(extent.first, extent.compacted);
-    for (long place = extent.oldest; place <= row.newest(); place++) {
-      row.at(place).tell(to);
+    for (long position = extent.oldest; position <= log.newest(); position++) {
+      log.at(position).writeTo(to);
     }
   }
 
@@ -232,9 +232,9 @@ public final class ChangeHistory {
         || size() != that.size()) {
       return false;
     }
-    long apart = that.row.newest() - row.newest();
-    for (long place = extent.oldest; place <= row.newest(); place++) {
-      if (!row.at(place).equals(that.row.at(place + apart))) {
+    long apart = that.log.newest() - log.newest();
+    for (long position = extent.oldest; position <= log.newest(); position++) {
+      if (!log.at(position).equals(that.log.at(position + apart))) {
         return false;
       }
     }

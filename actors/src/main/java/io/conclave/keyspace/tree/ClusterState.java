@@ -48,7 +48,8 @@ public record ClusterState(
    * expired keys in a different order, and what it reported to its clients must stay true.
    */
   boolean isOfFirstRelease() {
-    return published.values().stream().anyMatch(told -> told.commandVersion() == FIRST_RELEASE);
+    return published.values().stream()
+        .anyMatch(attributes -> attributes.commandVersion() == FIRST_RELEASE);
   }
 
   /**
@@ -58,7 +59,7 @@ public record ClusterState(
    */
   boolean isFounding(int wanted) {
     return commandVersion < wanted
-        && published.values().stream().allMatch(told -> told.commandVersion() >= wanted)
+        && published.values().stream().allMatch(attributes -> attributes.commandVersion() >= wanted)
         && (commandVersion == NONE.commandVersion
             || !published.keySet().containsAll(membership.voters()));
   }
@@ -72,11 +73,11 @@ public record ClusterState(
   List<String> membersBelow(int wanted) {
     List<String> below = new ArrayList<>();
     for (ClusterMember member : members()) {
-      Attributes told = published.get(member.id());
+      Attributes attributes = published.get(member.id());
       String name = member.name().isEmpty() ? member.id().toString() : member.name();
-      if (told == null) {
+      if (attributes == null) {
         below.add(name + " has never started");
-      } else if (told.commandVersion() < wanted) {
+      } else if (attributes.commandVersion() < wanted) {
         below.add(name + " last started with an older version");
       }
     }
@@ -113,10 +114,10 @@ public record ClusterState(
 
   /** Returns all members, ordered by id. */
   List<ClusterMember> members() {
-    return membership.members().values().stream().map(this::shown).toList();
+    return membership.members().values().stream().map(this::toClusterMember).toList();
   }
 
-  private ClusterMember shown(Membership.Member member) {
+  private ClusterMember toClusterMember(Membership.Member member) {
     Attributes attributes =
         published.getOrDefault(member.id(), new Attributes(member.name(), List.of(), 1));
     return new ClusterMember(

@@ -89,7 +89,7 @@ public sealed interface Command {
    * @param slash whether the requested key ended with a slash, which affects permissions
    * @param recursive whether the request was recursive, which also affects permissions
    */
-  record Asked(Caller caller, boolean slash, boolean recursive, Command command)
+  record WithCaller(Caller caller, boolean slash, boolean recursive, Command command)
       implements Command {}
 
   /** Executes a v3 put, delete or transaction atomically. */

@@ -30,14 +30,14 @@ final class Deadline {
         ttl instanceof Ttl.Seconds(long seconds)
             && !fits(seconds, stamp)
             && wrappedNanos(seconds, stamp) < YEAR_2000_NANOS;
-    return wraps ? NEVER : ofKeptNode(ttl, stamp);
+    return wraps ? NEVER : ofUpdatedNode(ttl, stamp);
   }
 
   /**
    * Returns the deadline of a node that is updated in place. Here a TTL that wraps into the past
    * expires the node at once.
    */
-  static long ofKeptNode(Ttl ttl, Stamp stamp) {
+  static long ofUpdatedNode(Ttl ttl, Stamp stamp) {
     return switch (ttl) {
       case Ttl.Permanent() -> NEVER;
       case Ttl.Seconds(long seconds) when fits(seconds, stamp) -> plain(seconds, stamp);

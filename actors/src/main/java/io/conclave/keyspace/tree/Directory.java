@@ -111,7 +111,7 @@ final class Directory extends Node {
   /**
    * Returns this directory as one that is not loose, because v2 expects it to stay after a write.
    */
-  Directory kept() {
+  Directory asExplicit() {
     return loose ? with(deadline, ownOrNull, false) : this;
   }
 
@@ -139,7 +139,7 @@ final class Directory extends Node {
   }
 
   /** Returns a copy with other children and the totals that belong to them. */
-  private Directory holding(
+  private Directory withChildren(
       OrderedMap<Object> all,
       long bytes,
       ExpiryIndex deadlines,
@@ -153,7 +153,7 @@ final class Directory extends Node {
    * Returns what replaces this directory after a v3 delete in it. A loose directory without
    * children is replaced by its own key, or by null if it has none. Any other directory stays.
    */
-  Node settledOrNull() {
+  Node prunedOrNull() {
     return loose && !hasChildren() ? ownOrNull : this;
   }
 
@@ -243,7 +243,7 @@ final class Directory extends Node {
     int count = keys + keysOf(afterOrNull) - keysOf(beforeOrNull);
     boolean holdsLease = leased || afterOrNull != null && afterOrNull.hasLease();
     ExpiryIndex moved = before == after ? expiry : expiry.moved(childName, before, after, owner);
-    return holding(changed, bytes, moved, count, holdsLease);
+    return withChildren(changed, bytes, moved, count, holdsLease);
   }
 
   /** Returns the earliest deadline of all descendants and of this directory's own v3 key. */
@@ -275,7 +275,7 @@ final class Directory extends Node {
       bytes += bytesOf(child);
       count += keysOf(child);
     }
-    return holding(
+    return withChildren(
         OrderedMap.ofSorted(BY_NAME, entries),
         bytes,
         ExpiryIndex.ofAll(all),

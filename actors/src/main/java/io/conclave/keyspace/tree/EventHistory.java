@@ -14,15 +14,15 @@ import java.util.stream.Stream;
  * <em>silent</em> slots, which no watcher sees.
  */
 public final class EventHistory {
-  private final RecentRow<KeyEvent> events;
+  private final BoundedLog<KeyEvent> events;
 
-  private EventHistory(RecentRow<KeyEvent> events) {
+  private EventHistory(BoundedLog<KeyEvent> events) {
     this.events = events;
   }
 
   /** Returns an empty history whose next event has the index after {@code newest}. */
   static EventHistory startingAfter(long newest, HistoryLimits limits) {
-    return new EventHistory(RecentRow.startingAfter(newest, limits, HistoryLimits::bytesOf));
+    return new EventHistory(BoundedLog.startingAfter(newest, limits, HistoryLimits::bytesOf));
   }
 
   public HistoryLimits limits() {

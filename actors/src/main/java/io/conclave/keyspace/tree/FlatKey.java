@@ -61,7 +61,7 @@ final class FlatKey {
       return null;
     }
     for (Iterator<byte[]> names = names(key); names.hasNext(); ) {
-      if (!isOfV2(names.next())) {
+      if (!isV2Name(names.next())) {
         return null;
       }
     }
@@ -72,7 +72,7 @@ final class FlatKey {
    * Whether v2 can address this name. v2 paths are cleaned, so no name in them is empty, a dot, two
    * dots or a slash.
    */
-  static boolean isOfV2(byte[] name) {
+  static boolean isV2Name(byte[] name) {
     return switch (name.length) {
       case 0 -> false;
       case 1 -> name[0] != '.' && name[0] != SLASH;

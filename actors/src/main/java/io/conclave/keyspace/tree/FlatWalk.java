@@ -96,7 +96,7 @@ final class FlatWalk {
      * Subdirectories whose names have been passed but whose keys are still to come; the next one is
      * on top.
      */
-    private final Deque<Directory> later = new ArrayDeque<>();
+    private final Deque<Directory> deferred = new ArrayDeque<>();
 
     private Level(
         Directory directory, Location locationOrNull, byte[] prefix, byte[] from, byte[] toOrNull) {
@@ -106,7 +106,7 @@ final class FlatWalk {
       this.from = from;
       this.toOrNull = toOrNull;
       byte[] first = firstName(from);
-      findLater(first);
+      deferEarlierDirectories(first);
       this.children = directory.childrenFrom(first);
       step();
     }
@@ -124,7 +124,7 @@ final class FlatWalk {
      * Queues the subdirectories whose names sort before {@code first} but whose keys may sort after
      * it.
      */
-    private void findLater(byte[] first) {
+    private void deferEarlierDirectories(byte[] first) {
       for (int length = 0; length < first.length; ) {
         Iterator<Node> rest = directory.childrenFrom(copyOf(first, length));
         if (!rest.hasNext()) {
@@ -137,15 +137,15 @@ final class FlatWalk {
           return;
         }
         if (common == name.length && first[common] < SLASH && first[common] >= 0) {
-          keep(child);
+          deferIfDirectory(child);
         }
         length = common + 1;
       }
     }
 
-    private void keep(Node child) {
+    private void deferIfDirectory(Node child) {
       if (child instanceof Directory below) {
-        later.push(below);
+        deferred.push(below);
       }
     }
 
@@ -161,10 +161,10 @@ final class FlatWalk {
     /** Removes and returns the subdirectory to enter before the next child, or null if none. */
     private Directory dueOrNull() {
       boolean due =
-          !later.isEmpty()
+          !deferred.isEmpty()
               && (nextOrNull == null
-                  || compareUnsigned(slashed(later.element().name()), nextOrNull.name()) < 0);
-      return due ? later.pop() : null;
+                  || compareUnsigned(slashed(deferred.element().name()), nextOrNull.name()) < 0);
+      return due ? deferred.pop() : null;
     }
 
     private boolean isWhole() {
@@ -273,7 +273,7 @@ final class FlatWalk {
       if (name.length == 1 && name[0] == SLASH) {
         continue;
       }
-      level.keep(child);
+      level.deferIfDirectory(child);
       file = child.fileOrNull();
       if (file != null && compareUnsigned(name, level.from) >= 0) {
         prefix = level.prefix;

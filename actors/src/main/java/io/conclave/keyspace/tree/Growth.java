@@ -34,7 +34,7 @@ final class Growth {
           ofNode(key, value, dir, ttl, refresh);
       case Command.CompareAndSwap swap ->
           ofNode(swap.key(), swap.value(), swap.dir(), swap.ttl(), swap.refresh());
-      case Command.Asked asked -> of(asked.command());
+      case Command.WithCaller withCaller -> of(withCaller.command());
       case Command.Operate(KeyOperation operation) -> of(operation);
       case Command.Grant grant -> HeapBytes.LEASE_BYTES;
       case Command.Revoke revoke -> 0;
@@ -79,7 +79,7 @@ final class Growth {
     long deadline =
         ttl instanceof Ttl.Seconds && replaced != null && replaced.expires()
             ? replaced.deadline()
-            : Deadline.ofKeptNode(ttl, before.stamp());
+            : Deadline.ofUpdatedNode(ttl, before.stamp());
     if (replaced instanceof Directory directory) {
       tree.put(key, directory.withDeadline(deadline), 0);
     } else {

@@ -15,7 +15,7 @@ final class HeapBytes {
   static final int SHARED_VALUE_BYTES_MIN = 1 << 10;
 
   /** An entry's share of the arrays that an {@link OrderedMap} is made of. */
-  private static final int PLACE_BYTES = 12;
+  private static final int MAP_ENTRY_BYTES = 12;
 
   /**
    * Size of a directory object, its map of children and that map's first array, without the name.
@@ -43,7 +43,7 @@ final class HeapBytes {
 
   /** Returns the size of a file, not counting a shared value. */
   static long ofFile(int packedLength) {
-    return HeapArray.bytesOf(packedLength) + PLACE_BYTES;
+    return HeapArray.bytesOf(packedLength) + MAP_ENTRY_BYTES;
   }
 
   /** Returns the size that a value adds to its file. A shared value is counted in full. */
@@ -60,7 +60,7 @@ final class HeapBytes {
 
   /** Returns the size of a key's entry in its lease. */
   static long ofLeasedKey(int length) {
-    return HeapArray.bytesOf(length) + PLACE_BYTES;
+    return HeapArray.bytesOf(length) + MAP_ENTRY_BYTES;
   }
 
   /**
@@ -74,6 +74,6 @@ final class HeapBytes {
 
   /** Returns the size of a node's entry in the {@link ExpiryIndex} of its directory. */
   static long ofDeadline(int nameLength) {
-    return HeapArray.bytesOf(Long.BYTES + (long) nameLength) + PLACE_BYTES;
+    return HeapArray.bytesOf(Long.BYTES + (long) nameLength) + MAP_ENTRY_BYTES;
   }
 }

@@ -53,7 +53,7 @@ public record KeyEvent(
   /**
    * Returns the event without its value and previous node, for when there is no memory for them.
    */
-  public KeyEvent inShort() {
+  public KeyEvent withoutValues() {
     return new KeyEvent(action, node.withoutValue(), null, index, refresh, created);
   }
 

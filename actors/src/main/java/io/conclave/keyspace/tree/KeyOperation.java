@@ -148,14 +148,14 @@ public sealed interface KeyOperation {
   record Compare(KeyRange keys, Target target, Relation relation, long number, Bytes value) {}
 
   /** Whether it puts a key with a lease. */
-  default boolean givesLease() {
+  default boolean attachesLease() {
     return switch (this) {
       case Range range -> false;
       case Put put -> put.lease != 0;
       case DeleteRange delete -> false;
       case Txn txn ->
-          txn.success.stream().anyMatch(KeyOperation::givesLease)
-              || txn.failure.stream().anyMatch(KeyOperation::givesLease);
+          txn.success.stream().anyMatch(KeyOperation::attachesLease)
+              || txn.failure.stream().anyMatch(KeyOperation::attachesLease);
     };
   }
 

@@ -26,19 +26,19 @@ public final class KeyPath {
 
   /**
    * The whole path with a slash before each component, or only the last component if {@link
-   * #aboveOrNull} is set.
+   * #parentOrNull} is set.
    */
   private final byte[] path;
 
-  private final KeyPath aboveOrNull;
+  private final KeyPath parentOrNull;
   private final int depth;
   private final int length;
 
-  private KeyPath(byte[] path, int depth, KeyPath aboveOrNull) {
+  private KeyPath(byte[] path, int depth, KeyPath parentOrNull) {
     this.path = path;
-    this.aboveOrNull = aboveOrNull;
+    this.parentOrNull = parentOrNull;
     this.depth = depth;
-    this.length = aboveOrNull == null ? path.length : aboveOrNull.length + 1 + path.length;
+    this.length = parentOrNull == null ? path.length : parentOrNull.length + 1 + path.length;
   }
 
   /** Splits an already decoded path at its slashes; empty components are dropped. */
@@ -98,7 +98,7 @@ public final class KeyPath {
   /** The last component; throws for the root. */
   public Bytes name() {
     require(!isRoot(), "the root has no name");
-    return Bytes.adopt(aboveOrNull != null ? path : FlatKey.name(bytes()));
+    return Bytes.adopt(parentOrNull != null ? path : FlatKey.name(bytes()));
   }
 
   /** Returns this path with one more component, which must neither be empty nor contain a slash. */
@@ -146,13 +146,13 @@ public final class KeyPath {
    * modified. It is rebuilt on each call if this path refers to its parent.
    */
   byte[] array() {
-    if (aboveOrNull == null) {
+    if (parentOrNull == null) {
       return path;
     }
     byte[] whole = new byte[length];
     int end = length;
     KeyPath at = this;
-    for (; at.aboveOrNull != null; at = at.aboveOrNull) {
+    for (; at.parentOrNull != null; at = at.parentOrNull) {
       end -= at.path.length;
       System.arraycopy(at.path, 0, whole, end, at.path.length);
       whole[--end] = SLASH;

@@ -322,7 +322,7 @@ public final class KeySpace {
    */
   public Optional<Map<Long, KeySpace>> at(NavigableSet<Long> revisions) {
     require(revisions.last() <= index, "revision %d is not there yet", revisions.last());
-    if (!knows(revisions.first())) {
+    if (!canReadAt(revisions.first())) {
       return Optional.empty();
     }
     Map<Long, KeySpace> trees = new HashMap<>();
@@ -344,7 +344,7 @@ public final class KeySpace {
   }
 
   /** Whether the keys at {@code revision} can still be read. */
-  public boolean knows(long revision) {
+  public boolean canReadAt(long revision) {
     return revision == revision() || changes.reaches(revision);
   }
 
@@ -420,7 +420,7 @@ public final class KeySpace {
   }
 
   /** Explains to a client which members keep {@link #commandVersion} below {@code wanted}. */
-  public String whyNotYet(int wanted) {
+  public String unsupportedVersionMessage(int wanted) {
     return "not possible yet: every member has to run a version of Conclave that knows this, but "
         + String.join(", ", cluster.membersBelow(wanted))
         + "; start, upgrade or remove these members";
@@ -436,7 +436,7 @@ public final class KeySpace {
    * Command.Operate}.
    */
   public boolean allows(Caller caller, Command command) {
-    return rights().allow(new Command.Asked(caller, false, false, command));
+    return rights().allow(new Command.WithCaller(caller, false, false, command));
   }
 
   /** Whether {@code caller} may read all keys of a lease; true if there is no such lease. */

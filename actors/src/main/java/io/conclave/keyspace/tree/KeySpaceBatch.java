@@ -19,8 +19,8 @@ import java.util.List;
  * #seal}.
  */
 public final class KeySpaceBatch {
-  /** The command version that introduced {@link Command.Asked}. */
-  public static final int ASKED_VERSION = 3;
+  /** The command version that introduced {@link Command.WithCaller}. */
+  public static final int WITH_CALLER_VERSION = 3;
 
   /** The command version that introduced {@link Command.Operate} and keys' {@link Revisions}. */
   public static final int OPERATE_VERSION = 4;
@@ -80,7 +80,7 @@ public final class KeySpaceBatch {
         case Outcome.Refused(V2Error error) -> HistoryLimits.EVENT_BYTES + error.causeBytes();
         case Outcome.AuthChanged changed -> HistoryLimits.EVENT_BYTES;
         case Outcome.Forbidden forbidden -> 0;
-        case Outcome.Unfit unfit -> 0;
+        case Outcome.Rejected rejected -> 0;
         case Outcome.Done done -> eventBytes();
         case Outcome.Renewed renewed -> Long.BYTES * (long) renewed.seconds().size();
         case Outcome.Operated operated -> eventBytes() + operated.result().bytes();
@@ -95,24 +95,24 @@ public final class KeySpaceBatch {
   public Applied apply(Command command, Stamp stampOfEntry) {
     begin(stampOfEntry);
     return applied(
-        command instanceof Command.Asked asked
-            ? allows(asked) ? outcome(asked.command()) : new Outcome.Forbidden()
-            : isForAnybody(command) ? outcome(command) : new Outcome.Forbidden());
+        command instanceof Command.WithCaller withCaller
+            ? allows(withCaller) ? outcome(withCaller.command()) : new Outcome.Forbidden()
+            : allowsWithoutCaller(command) ? outcome(command) : new Outcome.Forbidden());
   }
 
   /**
    * Whether a command without a caller may be applied. A client's command has no caller if it was
-   * proposed before auth was enabled, or before all members could read {@link Command.Asked}. Once
-   * both are the case, it gets the permissions of a guest.
+   * proposed before auth was enabled, or before all members could read {@link Command.WithCaller}.
+   * Once both are the case, it gets the permissions of a guest.
    */
-  private boolean isForAnybody(Command command) {
+  private boolean allowsWithoutCaller(Command command) {
     return !auth.isEnabled()
-        || cluster.commandVersion() < ASKED_VERSION
-        || allows(new Command.Asked(new Caller.Guest(), false, false, command));
+        || cluster.commandVersion() < WITH_CALLER_VERSION
+        || allows(new Command.WithCaller(new Caller.Guest(), false, false, command));
   }
 
-  private boolean allows(Command.Asked asked) {
-    return new Rights(auth, writes.leases(), cluster.commandVersion()).allow(asked);
+  private boolean allows(Command.WithCaller withCaller) {
+    return new Rights(auth, writes.leases(), cluster.commandVersion()).allow(withCaller);
   }
 
   private Outcome outcome(Command command) {
@@ -137,7 +137,7 @@ public final class KeySpaceBatch {
       case Command.RaiseVersion(int version) -> raiseVersion(version);
       case Command.SetClusterVersion(String version) -> setClusterVersion(version);
       case Command.ChangeAuth(AuthChange change) -> changeAuth(change);
-      case Command.Asked twice -> new Outcome.Forbidden();
+      case Command.WithCaller twice -> new Outcome.Forbidden();
     };
   }
 

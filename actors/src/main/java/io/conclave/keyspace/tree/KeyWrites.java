@@ -72,7 +72,7 @@ final class KeyWrites {
     now = stampOfEntry;
     if (version != this.version) {
       // Continue with the revision that a batch would have if it began with this entry.
-      rememberChanges();
+      flushChanges();
       revision = changes.revisionAt(index);
       revisionEnd = index;
     }
@@ -120,7 +120,7 @@ final class KeyWrites {
   }
 
   KeySpace seal(Stamp stamp, ClusterState cluster, AuthState auth) {
-    rememberChanges();
+    flushChanges();
     ChangeHistory known =
         keepsChanges
             ? changes.releasedAt(stamp.clusterTime())
@@ -135,7 +135,7 @@ final class KeyWrites {
   private void change(long at, RevisionChanges.Part part) {
     if (keepsChanges) {
       if (at != revision) {
-        rememberChanges();
+        flushChanges();
         revision = at;
       }
       changed.add(part);
@@ -147,7 +147,7 @@ final class KeyWrites {
     change(at, new RevisionChanges.Changed(key, afterOrNull, beforeOrNull));
   }
 
-  private void rememberChanges() {
+  private void flushChanges() {
     if (!changed.isEmpty()) {
       changes = changes.append(new RevisionChanges(revision, changed));
       changed = new ArrayList<>();
@@ -156,12 +156,12 @@ final class KeyWrites {
 
   Outcome compact(long to) {
     if (to > revision()) {
-      return Outcome.Unfit.FUTURE_REVISION;
+      return Outcome.Rejected.FUTURE_REVISION;
     }
     if (to <= changes.compacted()) {
-      return Outcome.Unfit.COMPACTED;
+      return Outcome.Rejected.COMPACTED;
     }
-    rememberChanges();
+    flushChanges();
     changes = changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
     return new Outcome.Done(revision());
   }
@@ -223,20 +223,20 @@ final class KeyWrites {
       return refused(Counter.UPDATE_FAIL, Code.NOT_A_DIRECTORY, key.bytes());
     }
     Bytes value = update.refresh() ? before.value() : update.value();
-    Node node = keptFile(key, value, before, update.ttl());
+    Node node = updatedFile(key, value, before, update.ttl());
     return changed(Counter.UPDATE_SUCCESS, Action.UPDATE, key, node, before, update.refresh());
   }
 
   /** Changes only the TTL. The response shows the new index, but later reads show the old one. */
   private Outcome updateDirectory(Command.Update update, Directory before) {
-    Directory after = before.withDeadline(Deadline.ofKeptNode(update.ttl(), now));
+    Directory after = before.withDeadline(Deadline.ofUpdatedNode(update.ttl(), now));
     KeyPath key = update.key();
     NodeView shown = after.view(key, now, leases).modifiedAt(index + 1);
     NodeView shownBefore = before.view(key, now, leases);
     count(Counter.UPDATE_SUCCESS);
     index++;
     tree.put(key, after, index);
-    return happened(
+    return recordEvent(
         new KeyEvent(Action.UPDATE, shown, shownBefore, index, update.refresh(), false), null);
   }
 
@@ -261,7 +261,7 @@ final class KeyWrites {
           Counter.COMPARE_AND_SWAP_FAIL, new V2Error(Code.COMPARE_FAILED, mismatch, index));
     }
     Bytes value = swap.refresh() ? before.value() : swap.value();
-    Node node = keptFile(key, value, before, swap.ttl());
+    Node node = updatedFile(key, value, before, swap.ttl());
     return changed(
         Counter.COMPARE_AND_SWAP_SUCCESS,
         Action.COMPARE_AND_SWAP,
@@ -362,7 +362,7 @@ final class KeyWrites {
 
   Outcome grant(Command.Grant grant) {
     if (leases.findOrNull(grant.lease()) != null) {
-      return Outcome.Unfit.LEASE_EXISTS;
+      return Outcome.Rejected.LEASE_EXISTS;
     }
     Lease lease =
         Lease.of(grant.lease(), grant.seconds()).renewed(now.clusterTime(), leases.clock());
@@ -373,7 +373,7 @@ final class KeyWrites {
   Outcome revoke(long id) {
     Lease lease = leases.findOrNull(id);
     if (lease == null) {
-      return Outcome.Unfit.LEASE_NOT_FOUND;
+      return Outcome.Rejected.LEASE_NOT_FOUND;
     }
     end(lease);
     return new Outcome.Done(revision());
@@ -407,9 +407,9 @@ final class KeyWrites {
    * Executes a v3 put. If v2 can see the key, it gets a set event.
    *
    * @param lease the id of the lease to attach, or 0 for none
-   * @param madeAt the revision of the transaction
+   * @param txnRevision the revision of the transaction
    */
-  void put(Bytes key, Bytes value, long lease, long madeAt) {
+  void put(Bytes key, Bytes value, long lease, long txnRevision) {
     Node at = tree.root().descendantOrNull(FlatKey.names(key));
     FileNode before = at == null ? null : at.fileOrNull();
     count(Counter.SETS_SUCCESS);
@@ -421,19 +421,19 @@ final class KeyWrites {
             before == null ? index : before.createdIndex(),
             index,
             Deadline.NEVER,
-            before == null ? Revisions.first(madeAt) : before.revisions().next(madeAt),
+            before == null ? Revisions.first(txnRevision) : before.revisions().next(txnRevision),
             lease);
     detach(key, before);
     if (lease != 0) {
       leases = leases.withKey(key, lease, leasesOwner);
     }
     tree.putKey(key, file, index);
-    change(madeAt, key, file, before);
+    change(txnRevision, key, file, before);
     KeyPath path = at instanceof Directory ? null : FlatKey.pathOrNull(key);
     if (path == null) {
       history = history.append(null);
     } else {
-      written(Action.SET, path, file, before, false);
+      recordWriteEvent(Action.SET, path, file, before, false);
     }
   }
 
@@ -476,7 +476,7 @@ final class KeyWrites {
     if (path == null) {
       history = history.append(null);
     } else {
-      gone(action, path, before, false);
+      recordRemoveEvent(action, path, before, false);
     }
   }
 
@@ -514,13 +514,13 @@ final class KeyWrites {
             : Revisions.first(index + 1);
   }
 
-  private Node keptFile(KeyPath key, Bytes value, Node before, Ttl ttl) {
+  private Node updatedFile(KeyPath key, Bytes value, Node before, Ttl ttl) {
     return FileNode.of(
         key.name().unsafeArray(),
         value,
         before.createdIndex(),
         index + 1,
-        Deadline.ofKeptNode(ttl, now),
+        Deadline.ofUpdatedNode(ttl, now),
         revisions(before, before.createdIndex()));
   }
 
@@ -535,14 +535,14 @@ final class KeyWrites {
     if (after != null || replaced != null) {
       change(index, key.bytes(), after, replaced);
     }
-    return written(action, key, node, beforeOrNull, refresh);
+    return recordWriteEvent(action, key, node, beforeOrNull, refresh);
   }
 
-  private Outcome written(
+  private Outcome recordWriteEvent(
       Action action, KeyPath key, Node node, Node beforeOrNull, boolean refresh) {
     NodeView before = beforeOrNull == null ? null : beforeOrNull.view(key, now, leases);
     NodeView shown = node.view(key, now, leases);
-    return happened(new KeyEvent(action, shown, before, index, refresh, before == null), null);
+    return recordEvent(new KeyEvent(action, shown, before, index, refresh, before == null), null);
   }
 
   private Outcome removed(
@@ -556,18 +556,18 @@ final class KeyWrites {
     } else if (before instanceof Directory directory && directory.holdsKeys()) {
       change(index, RevisionChanges.Removed.of(key, directory));
     }
-    return gone(action, key, before, showDir);
+    return recordRemoveEvent(action, key, before, showDir);
   }
 
-  private Outcome gone(Action action, KeyPath key, Node before, boolean showDir) {
+  private Outcome recordRemoveEvent(Action action, KeyPath key, Node before, boolean showDir) {
     NodeView shown =
         new NodeView(
             key, false, Bytes.EMPTY, showDir, false, 0, 0, List.of(), index, before.createdIndex());
     NodeView shownBefore = before.view(key, now, leases);
-    return happened(new KeyEvent(action, shown, shownBefore, index, false, false), before);
+    return recordEvent(new KeyEvent(action, shown, shownBefore, index, false, false), before);
   }
 
-  private Outcome happened(KeyEvent event, Node removedOrNull) {
+  private Outcome recordEvent(KeyEvent event, Node removedOrNull) {
     history = history.append(event.refresh() ? null : event);
     if (!event.refresh()) {
       LiveEvent live = new LiveEvent(event, removedOrNull);

@@ -167,23 +167,23 @@ final class Leases implements Iterable<Lease> {
   }
 
   /**
-   * Passes each leased key at or below {@code node} to {@code told}, with its lease id.
+   * Passes each leased key at or below {@code node} to {@code action}, with its lease id.
    *
    * @param names the names on the path from the root to {@code node}
    */
-  private static void forEachKey(Node node, List<byte[]> names, BiConsumer<Bytes, Long> told) {
+  private static void forEachKey(Node node, List<byte[]> names, BiConsumer<Bytes, Long> action) {
     if (!node.hasLease()) {
       return;
     }
     FileNode file = node.fileOrNull();
     if (file != null && file.lease() != 0) {
-      told.accept(FlatKey.of(names), file.lease());
+      action.accept(FlatKey.of(names), file.lease());
     }
     if (node instanceof Directory directory) {
       for (Iterator<Node> children = directory.children(); children.hasNext(); ) {
         Node child = children.next();
         names.add(child.name());
-        forEachKey(child, names, told);
+        forEachKey(child, names, action);
         names.removeLast();
       }
     }

@@ -58,14 +58,14 @@ public final class LiveEvent {
         recursive
             ? key.isAtOrBelow(watched) && (hidden || !key.isHiddenBelow(watched))
             : key.equals(watched);
-    return !event.refresh() && (direct || tookAway(watched));
+    return !event.refresh() && (direct || removedPath(watched));
   }
 
   /**
    * Whether {@code path} existed at or below the node that this event removed. For an event from
    * the history, whether it may have existed.
    */
-  private boolean tookAway(KeyPath path) {
+  private boolean removedPath(KeyPath path) {
     if (past) {
       NodeView before = event.prevNodeOrNull();
       boolean removesDirectory = event.action().removes() && before != null && before.dir();

@@ -62,7 +62,7 @@ abstract sealed class Node permits FileNode, Directory {
   final boolean isListed(boolean hidden) {
     return switch (firstByte()) {
       case HIDDEN -> hidden;
-      case -1, '.', '/' -> FlatKey.isOfV2(name());
+      case -1, '.', '/' -> FlatKey.isV2Name(name());
       default -> true;
     };
   }

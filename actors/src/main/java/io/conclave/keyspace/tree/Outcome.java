@@ -45,7 +45,7 @@ public sealed interface Outcome {
   }
 
   /** The reason why a v3 command was rejected; nothing changed. */
-  enum Unfit implements Outcome {
+  enum Rejected implements Outcome {
     /** A put should keep the value or lease of a key that does not exist. */
     KEY_NOT_FOUND,
 

@@ -195,15 +195,15 @@ public final class RevisionChanges {
         .sum();
   }
 
-  /** Passes each changed key to {@code told}. This is cheaper than {@link #forEach}. */
-  public void forEachKey(Consumer<Bytes> told) {
+  /** Passes each changed key to {@code sink}. This is cheaper than {@link #forEach}. */
+  public void forEachKey(Consumer<Bytes> sink) {
     for (Part part : parts) {
       switch (part) {
-        case Changed changed -> told.accept(changed.key);
+        case Changed changed -> sink.accept(changed.key);
         case Removed(Directory root) -> {
           FlatWalk walk = new FlatWalk(root, KeyRange.ALL);
           while (walk.next()) {
-            told.accept(walk.key());
+            sink.accept(walk.key());
           }
         }
       }
@@ -231,7 +231,7 @@ public final class RevisionChanges {
     }
   }
 
-  void tell(StoredChanges to) {
+  void writeTo(StoredChanges to) {
     for (Part part : parts) {
       switch (part) {
         case Changed changed ->
@@ -250,10 +250,10 @@ public final class RevisionChanges {
     return Optional.ofNullable(fileOrNull).map(file -> StoredNode.of(1, file));
   }
 
-  private List<KeyChange> told() {
-    List<KeyChange> told = new ArrayList<>();
-    forEach(KeyRange.ALL, told::add);
-    return told;
+  private List<KeyChange> allChanges() {
+    List<KeyChange> sink = new ArrayList<>();
+    forEach(KeyRange.ALL, sink::add);
+    return sink;
   }
 
   /** True if both describe the same changes at the same revision. */
@@ -262,7 +262,7 @@ public final class RevisionChanges {
     return other instanceof RevisionChanges that
         && revision == that.revision
         && bytes == that.bytes
-        && told().equals(that.told());
+        && allChanges().equals(that.allChanges());
   }
 
   @Override

@@ -18,17 +18,17 @@ record Rights(AuthState auth, Leases leases, int commandVersion) {
 
   private static final Bytes SLASH = Bytes.utf8("/");
 
-  boolean allow(Command.Asked asked) {
-    Caller caller = asked.caller();
+  boolean allow(Command.WithCaller withCaller) {
+    Caller caller = withCaller.caller();
     return !auth.isEnabled()
-        || switch (asked.command()) {
-          case Command.Set set -> allow(asked, set.key());
-          case Command.Create create -> allow(asked, create.key());
-          case Command.CreateInOrder create -> allow(asked, create.parent());
-          case Command.Update update -> allow(asked, update.key());
-          case Command.CompareAndSwap swap -> allow(asked, swap.key());
-          case Command.Delete delete -> allow(asked, delete.key());
-          case Command.CompareAndDelete delete -> allow(asked, delete.key());
+        || switch (withCaller.command()) {
+          case Command.Set set -> allow(withCaller, set.key());
+          case Command.Create create -> allow(withCaller, create.key());
+          case Command.CreateInOrder create -> allow(withCaller, create.parent());
+          case Command.Update update -> allow(withCaller, update.key());
+          case Command.CompareAndSwap swap -> allow(withCaller, swap.key());
+          case Command.Delete delete -> allow(withCaller, delete.key());
+          case Command.CompareAndDelete delete -> allow(withCaller, delete.key());
           case Command.Operate(KeyOperation operation) -> allow(caller, operation);
           case Command.Grant grant -> AccessRule.allowsLeases(auth, caller);
           case Command.Revoke(long lease) ->
@@ -45,13 +45,13 @@ record Rights(AuthState auth, Leases leases, int commandVersion) {
           case Command.ExpireLeases expiry -> true;
           case Command.Publish publish -> true;
           case Command.SetClusterVersion version -> true;
-          case Command.Asked twice -> false;
+          case Command.WithCaller twice -> false;
         };
   }
 
-  private boolean allow(Command.Asked asked, KeyPath key) {
-    Bytes sent = asked.slash() && !key.isRoot() ? key.bytes().concat(SLASH) : key.bytes();
-    return AccessRule.allowsKey(auth, asked.caller(), sent, true, asked.recursive());
+  private boolean allow(Command.WithCaller withCaller, KeyPath key) {
+    Bytes sent = withCaller.slash() && !key.isRoot() ? key.bytes().concat(SLASH) : key.bytes();
+    return AccessRule.allowsKey(auth, withCaller.caller(), sent, true, withCaller.recursive());
   }
 
   /**

@@ -110,8 +110,8 @@ public record StoredNode(
   }
 
   /** Whether v2 can address this node, provided that it can address its parent. */
-  public boolean isOfV2() {
-    return kind != Kind.OWN_KEY && FlatKey.isOfV2(name.unsafeArray());
+  public boolean hasV2Name() {
+    return kind != Kind.OWN_KEY && FlatKey.isV2Name(name.unsafeArray());
   }
 
   /** Whether the revisions can be derived from the indexes. */

@@ -14,7 +14,7 @@ final class StoredNodes implements Iterator<StoredNode> {
 
   StoredNodes(Directory root) {
     open.push(root.children());
-    leaveWhatIsDone();
+    popFinishedLevels();
   }
 
   @Override
@@ -39,11 +39,11 @@ final class StoredNodes implements Iterator<StoredNode> {
         ownOrNull = directory.fileOrNull();
       }
     }
-    leaveWhatIsDone();
+    popFinishedLevels();
     return stored;
   }
 
-  private void leaveWhatIsDone() {
+  private void popFinishedLevels() {
     while (ownOrNull == null && !open.isEmpty() && !open.element().hasNext()) {
       open.remove();
     }

@@ -7,7 +7,7 @@ import io.conclave.keyspace.tree.KeyOperation.Range;
 import io.conclave.keyspace.tree.KeyOperation.Relation;
 import io.conclave.keyspace.tree.KeyOperation.Target;
 import io.conclave.keyspace.tree.KeyOperation.Txn;
-import io.conclave.keyspace.tree.Outcome.Unfit;
+import io.conclave.keyspace.tree.Outcome.Rejected;
 import io.conclave.raft.core.Bytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ final class Transaction {
 
   Outcome apply(KeyOperation operation) {
     long before = writes.revision();
-    Optional<Unfit> problem = decide(operation);
+    Optional<Rejected> problem = decide(operation);
     if (problem.isPresent()) {
       return problem.get();
     }
@@ -73,38 +73,38 @@ final class Transaction {
     return new Outcome.Operated(result, writes.index() < revision ? before : revision, before);
   }
 
-  private Optional<Unfit> decide(KeyOperation operation) {
+  private Optional<Rejected> decide(KeyOperation operation) {
     switch (operation) {
-      case Range range -> lookAt(range.keys());
-      case DeleteRange delete -> lookAt(delete.keys());
+      case Range range -> countScannedBytes(range.keys());
+      case DeleteRange delete -> countScannedBytes(delete.keys());
       case Put put -> {
         boolean mustExist = put.keepsValue() || put.keepsLease();
         if (mustExist && writes.root().keyOrNull(put.key()) == null) {
-          return Optional.of(Unfit.KEY_NOT_FOUND);
+          return Optional.of(Rejected.KEY_NOT_FOUND);
         }
         Lease lease = put.lease() == 0 ? null : writes.leases().findOrNull(put.lease());
         if (put.lease() != 0 && lease == null) {
-          return Optional.of(Unfit.LEASE_NOT_FOUND);
+          return Optional.of(Rejected.LEASE_NOT_FOUND);
         }
         if (limitsBytes && lease != null && lease.isLarge()) {
-          return Optional.of(Unfit.LEASE_FULL);
+          return Optional.of(Rejected.LEASE_FULL);
         }
       }
       case Txn txn -> {
         boolean holds = txn.compares().stream().allMatch(this::holds);
         decisions.add(holds);
         for (KeyOperation each : holds ? txn.success() : txn.failure()) {
-          Optional<Unfit> problem = isTooLarge() ? Optional.empty() : decide(each);
+          Optional<Rejected> problem = isTooLarge() ? Optional.empty() : decide(each);
           if (problem.isPresent()) {
             return problem;
           }
         }
       }
     }
-    return isTooLarge() ? Optional.of(Unfit.TOO_LARGE) : Optional.empty();
+    return isTooLarge() ? Optional.of(Rejected.TOO_LARGE) : Optional.empty();
   }
 
-  private void lookAt(KeyRange keys) {
+  private void countScannedBytes(KeyRange keys) {
     if (limitsBytes) {
       // Counting stops on reaching the limit, not above it: old entries must keep their outcome.
       scannedBytes += RangeReader.bytes(writes.root(), keys, BYTES_MAX - 1);
@@ -116,7 +116,7 @@ final class Transaction {
   }
 
   private boolean holds(Compare compare) {
-    lookAt(compare.keys());
+    countScannedBytes(compare.keys());
     if (isTooLarge()) {
       return false;
     }

@@ -86,7 +86,7 @@ final class TreeEdit {
     change(
         FlatKey.names(key),
         before ->
-            before instanceof Directory directory ? directory.withOwn(null).settledOrNull() : null,
+            before instanceof Directory directory ? directory.withOwn(null).prunedOrNull() : null,
         0,
         true);
   }
@@ -95,15 +95,14 @@ final class TreeEdit {
    * Replaces a node and rebuilds all its ancestors.
    *
    * @param change maps the existing node to its replacement; null stands for no node in both
-   * @param ofKey whether this is a v3 change, which creates and removes loose directories
+   * @param isV3 whether this is a v3 change, which creates and removes loose directories
    */
-  private void change(
-      Iterator<byte[]> path, UnaryOperator<Node> change, long index, boolean ofKey) {
+  private void change(Iterator<byte[]> path, UnaryOperator<Node> change, long index, boolean isV3) {
     List<byte[]> names = new ArrayList<>();
-    List<Node> way = new ArrayList<>();
+    List<Node> ancestors = new ArrayList<>();
     Node at = root;
     while (path.hasNext()) {
-      way.add(at);
+      ancestors.add(at);
       byte[] name = path.next();
       names.add(name);
       at = at instanceof Directory directory ? directory.childOrNull(name) : null;
@@ -111,23 +110,23 @@ final class TreeEdit {
     Node before = at;
     Node after = change.apply(before);
     for (int i = names.size() - 1; i >= 0; i--) {
-      Node above = way.get(i);
+      Node above = ancestors.get(i);
       Directory directory =
           above instanceof Directory there
-              ? ofKey ? there : there.kept()
-              : made(names.get(i - 1), above, index, ofKey);
+              ? isV3 ? there : there.asExplicit()
+              : newParent(names.get(i - 1), above, index, isV3);
       Directory changed =
           after == null
               ? directory.withoutChild(before, owner)
               : directory.withChild(after, before, owner);
-      after = ofKey && i > 0 ? changed.settledOrNull() : changed;
+      after = isV3 && i > 0 ? changed.prunedOrNull() : changed;
       before = above;
     }
     root = (Directory) after;
   }
 
-  private static Directory made(byte[] name, Node fileOrNull, long index, boolean ofKey) {
-    return ofKey
+  private static Directory newParent(byte[] name, Node fileOrNull, long index, boolean isV3) {
+    return isV3
         ? Directory.loose(name, index).withOwn((FileNode) fileOrNull)
         : Directory.empty(name, index, Deadline.NEVER);
   }

@@ -84,8 +84,8 @@ final class Candidate extends RoleRules {
           count(from, granted);
         }
       }
-      case RaftMessage.AppendEntries append -> giveWay(from, append);
-      case RaftMessage.Heartbeat heartbeat -> giveWay(from, heartbeat);
+      case RaftMessage.AppendEntries append -> followLeader(from, append);
+      case RaftMessage.Heartbeat heartbeat -> followLeader(from, heartbeat);
       case RaftMessage.TimeoutNow ignored -> {
         if (stage == Stage.PRE_VOTE && member.mayTakeOver()) {
           member.becomeCandidate(true);
@@ -104,7 +104,7 @@ final class Candidate extends RoleRules {
   }
 
   /** Becomes a follower of the leader that this term already has, and handles its message. */
-  private void giveWay(MemberId leader, RaftMessage message) {
+  private void followLeader(MemberId leader, RaftMessage message) {
     member.becomeFollower(member.term(), leader);
     member.rules().receive(leader, message);
   }

@@ -17,8 +17,8 @@ import java.util.OptionalLong;
  * so a truncation also lowers the index that the event in flight will confirm.
  */
 final class DiskQueue {
-  private record Promise(Effect.Send send, long index, long hardStateVersion) {
-    private boolean replaces(Promise older) {
+  private record DeferredSend(Effect.Send send, long index, long hardStateVersion) {
+    private boolean replaces(DeferredSend older) {
       return index == older.index
           && hardStateVersion == older.hardStateVersion
           && send.to().equals(older.send.to())
@@ -32,7 +32,7 @@ final class DiskQueue {
   /** Last index that the event in flight will make durable; empty if no event is in flight. */
   private OptionalLong writingTo = OptionalLong.empty();
 
-  private final List<Promise> promises = new ArrayList<>();
+  private final List<DeferredSend> deferredSends = new ArrayList<>();
   private long version;
   private long handedVersion;
   private long durableVersion;
@@ -58,24 +58,24 @@ final class DiskQueue {
    * durable. While the disk is stalled, the leader keeps repeating its request, so a new response
    * replaces an equivalent one at the end of the queue.
    */
-  void promise(MemberId to, RaftMessage message, long index) {
-    Promise promise = new Promise(new Effect.Send(to, message), index, version);
-    if (!promises.isEmpty() && promise.replaces(promises.getLast())) {
-      promises.removeLast();
+  void sendWhenDurable(MemberId to, RaftMessage message, long index) {
+    DeferredSend deferred = new DeferredSend(new Effect.Send(to, message), index, version);
+    if (!deferredSends.isEmpty() && deferred.replaces(deferredSends.getLast())) {
+      deferredSends.removeLast();
     }
-    promises.add(promise);
+    deferredSends.add(deferred);
   }
 
   /** Drops all queued messages. Called when the term changes, which makes them obsolete. */
-  void forgetPromises() {
-    promises.clear();
+  void dropDeferredSends() {
+    deferredSends.clear();
   }
 
   void truncatedFrom(long index) {
     if (writingTo.isPresent()) {
       writingTo = OptionalLong.of(Math.min(writingTo.getAsLong(), index - 1));
     }
-    promises.removeIf(promise -> promise.index() >= index);
+    deferredSends.removeIf(deferred -> deferred.index() >= index);
   }
 
   /**
@@ -130,14 +130,14 @@ final class DiskQueue {
 
   /** Removes and returns the queued messages whose writes are now durable, in queue order. */
   List<Effect.Send> released() {
-    if (promises.isEmpty()) {
+    if (deferredSends.isEmpty()) {
       return List.of();
     }
     List<Effect.Send> released = new ArrayList<>();
-    for (Iterator<Promise> each = promises.iterator(); each.hasNext(); ) {
-      Promise promise = each.next();
-      if (promise.index() <= log.persisted() && promise.hardStateVersion() <= durableVersion) {
-        released.add(promise.send());
+    for (Iterator<DeferredSend> each = deferredSends.iterator(); each.hasNext(); ) {
+      DeferredSend deferred = each.next();
+      if (deferred.index() <= log.persisted() && deferred.hardStateVersion() <= durableVersion) {
+        released.add(deferred.send());
         each.remove();
       }
     }

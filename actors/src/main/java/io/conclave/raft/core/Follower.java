@@ -51,11 +51,11 @@ final class Follower extends RoleRules {
   void receive(MemberId from, RaftMessage message) {
     switch (message) {
       case AppendEntries append -> {
-        hear(from);
+        onLeaderContact(from);
         onAppend(from, append);
       }
       case Heartbeat heartbeat -> {
-        hear(from);
+        onLeaderContact(from);
         onHeartbeat(from, heartbeat);
       }
       case RaftMessage.TimeoutNow ignored -> onTimeoutNow();
@@ -74,7 +74,7 @@ final class Follower extends RoleRules {
     }
   }
 
-  private void hear(MemberId from) {
+  private void onLeaderContact(MemberId from) {
     member.follow(from);
     ticksWithoutLeader = 0;
     suspicion.end();
@@ -93,12 +93,12 @@ final class Follower extends RoleRules {
       member.send(from, new AppendEntriesRejected(member.term(), append.number(), hint));
       return;
     }
-    List<LogEntry> taken = taken(append);
-    if (taken.isEmpty() && !append.entries().isEmpty()) {
+    List<LogEntry> accepted = acceptableEntries(append);
+    if (accepted.isEmpty() && !append.entries().isEmpty()) {
       return; // the leader probes after a while without a response
     }
-    member.appendReceived(taken);
-    long last = beforeIndex + taken.size();
+    member.appendReceived(accepted);
+    long last = beforeIndex + accepted.size();
     log.commitTo(Math.min(append.commit(), last));
     acknowledge(from, append, last);
   }
@@ -109,7 +109,7 @@ final class Follower extends RoleRules {
    * so are the uncommitted entries of earlier terms before it: otherwise no read could succeed in
    * the new term. Those are bounded by the limit on one leader's uncommitted entries.
    */
-  private List<LogEntry> taken(AppendEntries append) {
+  private List<LogEntry> acceptableEntries(AppendEntries append) {
     if (member.diskHasSpace && !member.snapshots.mustFollowerWait()) {
       return append.entries();
     }
@@ -122,8 +122,9 @@ final class Follower extends RoleRules {
   }
 
   private void acknowledge(MemberId leader, AppendEntries append, long index) {
-    AppendEntriesResponse answer = new AppendEntriesResponse(member.term(), append.number(), index);
-    member.sendWhenDurable(leader, answer, index);
+    AppendEntriesResponse response =
+        new AppendEntriesResponse(member.term(), append.number(), index);
+    member.sendWhenDurable(leader, response, index);
   }
 
   private void onHeartbeat(MemberId from, Heartbeat heartbeat) {

@@ -12,7 +12,7 @@ import java.util.Deque;
 final class Inflight {
   private record Sent(long number, long bytes) {}
 
-  private final Deque<Sent> onTheirWay = new ArrayDeque<>();
+  private final Deque<Sent> unacknowledged = new ArrayDeque<>();
   private long last;
   private long bytes;
 
@@ -24,7 +24,7 @@ final class Inflight {
   long sent(long size) {
     last++;
     if (size > 0) {
-      onTheirWay.add(new Sent(last, size));
+      unacknowledged.add(new Sent(last, size));
       bytes += size;
     }
     return last;
@@ -34,9 +34,9 @@ final class Inflight {
    * Records the peer's response to message {@code number}, which covers all earlier messages; 0
    * covers none.
    */
-  void answered(long number) {
-    while (!onTheirWay.isEmpty() && onTheirWay.peek().number() <= number) {
-      bytes -= onTheirWay.poll().bytes();
+  void acknowledged(long number) {
+    while (!unacknowledged.isEmpty() && unacknowledged.peek().number() <= number) {
+      bytes -= unacknowledged.poll().bytes();
     }
   }
 
@@ -52,6 +52,6 @@ final class Inflight {
 
   /** Number of messages in flight that carry entries. */
   int messages() {
-    return onTheirWay.size();
+    return unacknowledged.size();
   }
 }

@@ -32,13 +32,13 @@ public final class JournalFold {
 
   /**
    * @param snapshot the newest snapshot that passes verification, or empty
-   * @param owned the hard state saved with that snapshot, {@link HardState#INITIAL} if there is
-   *     none
+   * @param snapshotHardState the hard state saved with that snapshot, {@link HardState#INITIAL} if
+   *     there is none
    * @param cut sequence number of the last event that replay skips (S), 0 for none
    */
-  public JournalFold(Optional<SnapshotMeta> snapshot, HardState owned, long cut) {
+  public JournalFold(Optional<SnapshotMeta> snapshot, HardState snapshotHardState, long cut) {
     this.snapshot = snapshot;
-    this.hardState = owned;
+    this.hardState = snapshotHardState;
     this.cut = cut;
     this.lastSeq = cut;
     this.before = snapshot.map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
@@ -220,7 +220,7 @@ public final class JournalFold {
    * @param olderVerifiedCut the cut that {@link #snapshotSaved} returned
    * @param newestSeq highest sequence number in all segments; the segment that holds it is kept
    */
-  public static boolean isNeedless(long lastSeq, long olderVerifiedCut, long newestSeq) {
+  public static boolean isObsolete(long lastSeq, long olderVerifiedCut, long newestSeq) {
     return lastSeq <= olderVerifiedCut && lastSeq < newestSeq;
   }
 

@@ -85,14 +85,14 @@ final class Leader extends RoleRules {
   void receive(MemberId from, RaftMessage message) {
     switch (message) {
       case AppendEntriesResponse response ->
-          heard(from).ifPresent(progress -> onAppended(progress, response));
+          recordResponse(from).ifPresent(progress -> onAppended(progress, response));
       case AppendEntriesRejected rejection ->
-          heard(from).ifPresent(progress -> replication.rejected(progress, rejection));
+          recordResponse(from).ifPresent(progress -> replication.rejected(progress, rejection));
       case HeartbeatResponse response ->
-          heard(from).ifPresent(progress -> onHeartbeatAnswered(from, progress, response));
-      case ReadIndexRequest request -> onAsked(from, request.question());
+          recordResponse(from).ifPresent(progress -> onHeartbeatResponse(from, progress, response));
+      case ReadIndexRequest request -> onReadIndexRequest(from, request.question());
       case ForwardedProposals forwarded -> {
-        replication.of(from).ifPresent(Progress::heardFrom);
+        replication.of(from).ifPresent(Progress::markActive);
         onForwarded(from, forwarded);
       }
       case RaftMessage.AppendEntries append -> throw secondLeader(from, append);
@@ -112,10 +112,10 @@ final class Leader extends RoleRules {
         "%s leads term %d too: %s".formatted(from, member.term(), message));
   }
 
-  private Optional<Progress> heard(MemberId from) {
+  private Optional<Progress> recordResponse(MemberId from) {
     Optional<Progress> progress = replication.of(from);
-    progress.ifPresent(Progress::heardFrom);
-    removal.heard(from);
+    progress.ifPresent(Progress::markActive);
+    removal.responded(from);
     removal.takeReady().ifPresent(this::appendChecked);
     return progress;
   }
@@ -131,10 +131,10 @@ final class Leader extends RoleRules {
     }
   }
 
-  private void onHeartbeatAnswered(MemberId from, Progress progress, HeartbeatResponse response) {
-    progress.answeredRound(response.round());
-    if (progress.isInDoubt()) {
-      replication.ask(from, progress);
+  private void onHeartbeatResponse(MemberId from, Progress progress, HeartbeatResponse response) {
+    progress.acknowledgedRound(response.round());
+    if (progress.needsProbe()) {
+      replication.probe(from, progress);
     }
     confirmRound();
   }
@@ -182,7 +182,7 @@ final class Leader extends RoleRules {
   }
 
   private Optional<Refusal> append(RequestId id, Bytes command) {
-    Optional<Refusal> refusal = refusalOfAnything();
+    Optional<Refusal> refusal = generalRefusal();
     RaftOptions.Batching limits = member.options.batching();
     long uncommitted = member.log.lastIndex() - member.log.commit();
     if (refusal.isPresent()) {
@@ -200,7 +200,7 @@ final class Leader extends RoleRules {
     return Optional.empty();
   }
 
-  private Optional<Refusal> refusalOfAnything() {
+  private Optional<Refusal> generalRefusal() {
     if (!member.diskHasSpace) {
       return Optional.of(Refusal.NO_SPACE);
     }
@@ -220,7 +220,7 @@ final class Leader extends RoleRules {
     if (removal.isWaiting()) {
       return Optional.of(Refusal.CHANGE_IN_PROGRESS);
     }
-    return refusalOfAnything().or(() -> reconfiguration.refusal(change));
+    return generalRefusal().or(() -> reconfiguration.refusal(change));
   }
 
   private void appendChecked(StrictRemoval.Request request) {
@@ -260,7 +260,7 @@ final class Leader extends RoleRules {
 
   @Override
   void read(long question) {
-    onAsked(member.self, question);
+    onReadIndexRequest(member.self, question);
   }
 
   /**
@@ -268,9 +268,9 @@ final class Leader extends RoleRules {
    * two form a majority, no other leader can have been elected by then, so the request is as good
    * as a heartbeat response and needs no round.
    */
-  private void onAsked(MemberId from, long question) {
+  private void onReadIndexRequest(MemberId from, long question) {
     if (hasCommittedOwn() && replication.isMajorityWith(from)) {
-      answer(from, question, member.log.commit());
+      sendReadIndex(from, question, member.log.commit());
     } else {
       reads.add(from, question);
     }
@@ -299,7 +299,7 @@ final class Leader extends RoleRules {
   @Override
   void peerUnreachable(MemberId peer) {
     heartbeatDue = true; // the current round may have gone to this peer only
-    replication.of(peer).ifPresent(progress -> replication.ask(peer, progress));
+    replication.of(peer).ifPresent(progress -> replication.probe(peer, progress));
   }
 
   @Override
@@ -343,7 +343,7 @@ final class Leader extends RoleRules {
       heartbeatDue = false;
       replication.heartbeat(reads.newest());
     } else if (begins) {
-      replication.askQuickest(reads.newest());
+      replication.heartbeatQuickest(reads.newest());
     }
     confirmRound();
     replication.sendAll();
@@ -357,11 +357,13 @@ final class Leader extends RoleRules {
         .ifPresent(
             round -> {
               replication.confirmed(reads.newest());
-              round.questions().forEach((from, last) -> answer(from, last, round.index()));
+              round
+                  .requestNumbers()
+                  .forEach((from, last) -> sendReadIndex(from, last, round.index()));
             });
   }
 
-  private void answer(MemberId from, long question, long index) {
+  private void sendReadIndex(MemberId from, long question, long index) {
     if (from.equals(member.self)) {
       member.emit(new Effect.ReadConfirmed(question, index));
     } else {
@@ -379,7 +381,7 @@ final class Leader extends RoleRules {
             && member.configurations.inForceSince() <= member.log.commit();
     if (removed) {
       replication.heartbeat(reads.newest());
-      replication.bestSuccessor(Set.of()).ifPresent(transfer::tell);
+      replication.bestSuccessor(Set.of()).ifPresent(transfer::sendTimeoutNow);
       member.becomeFollower(member.term(), MemberId.NONE);
     }
   }

@@ -18,7 +18,7 @@ final class LeadershipTransfer {
 
   private MemberId target = MemberId.NONE;
   private int ticks;
-  private boolean told;
+  private boolean timeoutNowSent;
 
   LeadershipTransfer(MemberState member, Replication replication) {
     this.member = member;
@@ -43,7 +43,7 @@ final class LeadershipTransfer {
     if (chosen.isPresent() && member.membership().isVoter(chosen.get())) {
       target = chosen.get();
       ticks = 0;
-      told = false;
+      timeoutNowSent = false;
     }
   }
 
@@ -65,18 +65,18 @@ final class LeadershipTransfer {
 
   /** Sends TimeoutNow to the target as soon as it has the whole log. */
   void flush() {
-    if (!isUnderWay() || told) {
+    if (!isUnderWay() || timeoutNowSent) {
       return;
     }
     Optional<Progress> progress = replication.of(target);
     if (progress.isPresent() && progress.get().match() == member.log.lastIndex()) {
-      told = true;
-      tell(target);
+      timeoutNowSent = true;
+      sendTimeoutNow(target);
     }
   }
 
   /** Sends TimeoutNow to {@code successor}, whether or not it has the whole log. */
-  void tell(MemberId successor) {
+  void sendTimeoutNow(MemberId successor) {
     member.send(successor, new RaftMessage.TimeoutNow(member.term()));
   }
 }

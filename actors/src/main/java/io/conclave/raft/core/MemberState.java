@@ -92,10 +92,10 @@ final class MemberState {
    * (thesis §4.2.2).
    */
   boolean isPromotable() {
-    return membership().isVoter(self) || isRemovalOpen();
+    return membership().isVoter(self) || isRemovalUncommitted();
   }
 
-  private boolean isRemovalOpen() {
+  private boolean isRemovalUncommitted() {
     return configurations.inForceSince() > log.commit()
         && configurations.at(log.commit()).isVoter(self);
   }
@@ -131,7 +131,7 @@ final class MemberState {
 
   /** Sends a message once the term, the vote and the entries up to {@code index} are durable. */
   void sendWhenDurable(MemberId to, RaftMessage message, long index) {
-    disk.promise(to, message, index);
+    disk.sendWhenDurable(to, message, index);
   }
 
   /** Appends an entry of this leader's term. */
@@ -176,7 +176,7 @@ final class MemberState {
     term = newTerm;
     vote = MemberId.NONE;
     disk.hardStateChanged();
-    disk.forgetPromises();
+    disk.dropDeferredSends();
   }
 
   void voteFor(MemberId candidate) {

@@ -28,7 +28,7 @@ final class Progress {
    * Number of the last message sent before the current probe or offer. Rejections up to this number
    * are stale.
    */
-  private long knownUpTo;
+  private long staleUpTo;
 
   private boolean movedInInterval;
   private boolean quiet;
@@ -44,7 +44,7 @@ final class Progress {
 
   Progress(Inflight inflight, long next, boolean recentlyActive) {
     this.inflight = inflight;
-    this.knownUpTo = inflight.last();
+    this.staleUpTo = inflight.last();
     this.next = next;
     this.recentlyActive = recentlyActive;
   }
@@ -86,7 +86,7 @@ final class Progress {
     return recentlyActive || activeBefore;
   }
 
-  void heardFrom() {
+  void markActive() {
     recentlyActive = true;
   }
 
@@ -96,8 +96,8 @@ final class Progress {
     recentlyActive = false;
   }
 
-  void answeredRound(long answered) {
-    round = Math.max(round, answered);
+  void acknowledgedRound(long acknowledged) {
+    round = Math.max(round, acknowledged);
   }
 
   /** Whether the state allows another AppendEntries now. The caller checks the size limits. */
@@ -114,14 +114,14 @@ final class Progress {
    */
   long sent(List<LogEntry> entries, long commit) {
     next += entries.size();
-    told(Math.min(commit, next - 1));
+    commitSent(Math.min(commit, next - 1));
     probeSent = true;
     moved();
     return inflight.sent(entries.stream().mapToLong(RaftLog::sizeOf).sum());
   }
 
   /** Records that this commit index was sent to the peer. */
-  void told(long commit) {
+  void commitSent(long commit) {
     sentCommit = Math.max(sentCommit, commit);
   }
 
@@ -132,23 +132,23 @@ final class Progress {
    * @param number number of the acknowledged message, 0 for none
    */
   boolean acknowledged(long number, long index) {
-    inflight.answered(number);
-    boolean news = index > match;
+    inflight.acknowledged(number);
+    boolean advanced = index > match;
     match = Math.max(match, index);
     next = Math.max(next, match + 1);
-    if (news) {
+    if (advanced) {
       moved();
     }
     boolean agrees =
         switch (state) {
-          case PROBE -> number > knownUpTo || match == next - 1;
+          case PROBE -> number > staleUpTo || match == next - 1;
           case REPLICATE -> false;
           case SNAPSHOT -> match == next - 1;
         };
     if (agrees) {
       state = State.REPLICATE;
     }
-    return news;
+    return advanced;
   }
 
   /**
@@ -158,8 +158,8 @@ final class Progress {
    * @param agreed the highest index at which the two logs can match
    */
   void rejected(long number, long agreed) {
-    inflight.answered(number);
-    if (state != State.SNAPSHOT && number > knownUpTo) {
+    inflight.acknowledged(number);
+    if (state != State.SNAPSHOT && number > staleUpTo) {
       next = Math.max(match, agreed) + 1;
       enter(State.PROBE);
     }
@@ -175,7 +175,7 @@ final class Progress {
    * Whether the peer must be probed: nothing was sent or acknowledged for a heartbeat interval,
    * although a probe, entries or messages are unacknowledged.
    */
-  boolean isInDoubt() {
+  boolean needsProbe() {
     return quiet && (state == State.PROBE || next - 1 > match || inflight.messages() > 0);
   }
 
@@ -213,7 +213,7 @@ final class Progress {
   private void enter(State entered) {
     state = entered;
     probeSent = false;
-    knownUpTo = inflight.last();
+    staleUpTo = inflight.last();
   }
 
   void removedBy(long index) {
@@ -228,7 +228,7 @@ final class Progress {
    * Whether a removed peer can be dropped: it has been sent its committed removal, or {@code
    * ticksMax} ticks have passed since the commit. Call once per tick, because it counts them.
    */
-  boolean isOver(long commit, int ticksMax) {
+  boolean tickRemoval(long commit, int ticksMax) {
     if (removedBy == 0 || commit < removedBy) {
       return false;
     }

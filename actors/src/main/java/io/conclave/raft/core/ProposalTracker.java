@@ -161,9 +161,9 @@ public final class ProposalTracker<R> {
     if (leader.isNone() || held.isEmpty()) {
       return List.of();
     }
-    List<Failed<R>> over = new ArrayList<>();
-    dropNotTaken(held, pending -> pending.waited && isAbandoned.test(pending.reply), over);
-    return over;
+    List<Failed<R>> failed = new ArrayList<>();
+    dropNotTaken(held, pending -> pending.waited && isAbandoned.test(pending.reply), failed);
+    return failed;
   }
 
   /**
@@ -210,7 +210,7 @@ public final class ProposalTracker<R> {
   public Optional<Failed<R>> refused(Effect.ProposalRefused refused) {
     arrived(refused.id());
     Pending<R> pending = attempted.remove(refused.id());
-    if (pending != null && !refused.why().passes()) {
+    if (pending != null && !refused.why().isTemporary()) {
       return Optional.of(fail(pending, new Failure.Refused(refused.why())));
     }
     if (pending != null) {
@@ -271,38 +271,38 @@ public final class ProposalTracker<R> {
    * Fails all attempts with an unknown outcome, because the installed snapshot may contain them.
    */
   public List<Failed<R>> snapshotInstalled() {
-    List<Failed<R>> over = new ArrayList<>();
+    List<Failed<R>> failed = new ArrayList<>();
     for (Pending<R> pending : attempted.values()) {
-      over.add(fail(pending, new Failure.Unknown(pending.leaderChanged, pending.leaderLost)));
+      failed.add(fail(pending, new Failure.Unknown(pending.leaderChanged, pending.leaderLost)));
     }
     attempted.clear();
-    return over;
+    return failed;
   }
 
   /** Removes and returns the proposals whose deadline has passed. */
   public List<Failed<R>> expire(long nowNanos) {
-    List<Failed<R>> over = new ArrayList<>();
+    List<Failed<R>> failed = new ArrayList<>();
     Predicate<Pending<R>> isLate = pending -> nowNanos - pending.deadlineNanos >= 0;
-    dropNotTaken(held, isLate, over);
-    dropNotTaken(parked, isLate, over);
+    dropNotTaken(held, isLate, failed);
+    dropNotTaken(parked, isLate, failed);
     for (Iterator<Pending<R>> each = attempted.values().iterator(); each.hasNext(); ) {
       Pending<R> pending = each.next();
       if (nowNanos - pending.deadlineNanos >= 0) {
         each.remove();
-        over.add(fail(pending, new Failure.Unknown(pending.leaderChanged, pending.leaderLost)));
+        failed.add(fail(pending, new Failure.Unknown(pending.leaderChanged, pending.leaderLost)));
         overdueBytes += pending.bytes();
         overdueUpTo = nextCounter - 1;
       }
     }
-    return over;
+    return failed;
   }
 
   private void dropNotTaken(
-      List<Pending<R>> waiting, Predicate<Pending<R>> isOver, List<Failed<R>> over) {
+      List<Pending<R>> waiting, Predicate<Pending<R>> shouldDrop, List<Failed<R>> failed) {
     waiting.removeIf(
         pending ->
-            isOver.test(pending)
-                && over.add(
+            shouldDrop.test(pending)
+                && failed.add(
                     fail(
                         pending, new Failure.NotTaken(pending.leaderChanged, pending.leaderLost))));
   }

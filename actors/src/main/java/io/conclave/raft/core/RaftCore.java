@@ -29,8 +29,8 @@ import java.util.random.RandomGenerator;
  */
 public final class RaftCore {
   private final MemberState member;
-  private Effect.RoleChanged told;
-  private Membership toldMembership;
+  private Effect.RoleChanged reportedRole;
+  private Membership reportedMembership;
 
   /**
    * Creates a follower with the state recovered from its disk.
@@ -40,8 +40,8 @@ public final class RaftCore {
   public RaftCore(
       MemberId self, RaftOptions options, RecoveredState recovered, RandomGenerator random) {
     this.member = new MemberState(self, options, recovered, random);
-    this.told = roleNow();
-    this.toldMembership = member.membership();
+    this.reportedRole = roleNow();
+    this.reportedMembership = member.membership();
   }
 
   /** Processes one input. Its effects accumulate until {@link #drain} is called. */
@@ -68,7 +68,7 @@ public final class RaftCore {
       case Input.LeaderSuspected() -> member.rules().suspectLeader();
       case Input.DiskSpace(boolean enough) -> onDiskSpace(enough);
     }
-    tellRole();
+    reportChanges();
   }
 
   /**
@@ -77,7 +77,7 @@ public final class RaftCore {
   public List<Effect> drain() {
     release();
     member.rules().flush();
-    tellRole();
+    reportChanges();
     member.snapshots.flush();
     member.disk.next(member.hardState()).ifPresent(member::emit);
     release();
@@ -160,7 +160,7 @@ public final class RaftCore {
 
   private void receive(MemberId from, RaftMessage message) {
     if (message instanceof ForwardRefused refused) {
-      refused.ids().forEach(id -> tellRefused(id, refused)); // valid in any term
+      refused.ids().forEach(id -> reportRefused(id, refused)); // valid in any term
     }
     if (message instanceof PreVote request) {
       Voting.onPreVote(member, from, request);
@@ -172,11 +172,11 @@ public final class RaftCore {
       }
       return;
     }
-    if (message instanceof RequestVote request && !Voting.isHeard(member, request)) {
+    if (message instanceof RequestVote request && !Voting.isAdmissible(member, request)) {
       return;
     }
     if (message.term() < member.term()) {
-      answerOldTerm(from, message);
+      respondToOldTerm(from, message);
       return;
     }
     if (message.term() > member.term()) {
@@ -191,7 +191,7 @@ public final class RaftCore {
     }
   }
 
-  private void tellRefused(RequestId id, ForwardRefused refused) {
+  private void reportRefused(RequestId id, ForwardRefused refused) {
     member.emit(new Effect.ProposalRefused(id, refused.meantFor(), refused.why()));
   }
 
@@ -199,7 +199,7 @@ public final class RaftCore {
    * Responds to a message of an older term with the current term, so that a stale leader or
    * candidate steps down. Other stale messages are ignored.
    */
-  private void answerOldTerm(MemberId from, RaftMessage message) {
+  private void respondToOldTerm(MemberId from, RaftMessage message) {
     long term = member.term();
     switch (message) {
       case AppendEntries append ->
@@ -220,15 +220,15 @@ public final class RaftCore {
     return new Effect.RoleChanged(member.rules().role(), member.term(), member.leader());
   }
 
-  private void tellRole() {
+  private void reportChanges() {
     Effect.RoleChanged now = roleNow();
-    if (!now.equals(told)) {
-      told = now;
+    if (!now.equals(reportedRole)) {
+      reportedRole = now;
       member.emit(now);
     }
     Membership membership = member.membership();
-    if (membership != toldMembership) {
-      toldMembership = membership;
+    if (membership != reportedMembership) {
+      reportedMembership = membership;
       member.emit(new Effect.MembershipChanged(membership));
     }
   }

@@ -59,7 +59,7 @@ public record RaftOptions(
         new Batching(4096, Sizes.EVENT_MAX, 1024, 128 << 10, 1024, 2 << 20, 65536, 64 << 20, 4096);
 
     /** Returns a copy with different limits on uncommitted entries and bytes. */
-    public Batching waiting(int uncommittedEntries, int uncommittedBytes) {
+    public Batching withUncommittedLimits(int uncommittedEntries, int uncommittedBytes) {
       return new Batching(
           persistEntriesMax,
           persistBytesMax,

@@ -23,20 +23,20 @@ public final class ReadBarrier<R> {
    * Low bits of a request number, which count within one boot: enough for 10,000 requests a second
    * for three years.
    */
-  private static final int QUESTION_BITS = 40;
+  private static final int REQUEST_NUMBER_BITS = 40;
 
   /**
-   * @param question number of the first ReadIndex request that covers this read
+   * @param requestNumber number of the first ReadIndex request that covers this read
    */
-  private record Waiting<R>(R reply, long deadlineNanos, long question) {}
+  private record Waiting<R>(R reply, long deadlineNanos, long requestNumber) {}
 
   private record Confirmed<R>(long index, Waiting<R> read) {}
 
-  private final Deque<Waiting<R>> unanswered = new ArrayDeque<>();
+  private final Deque<Waiting<R>> unconfirmed = new ArrayDeque<>();
   private final Deque<Confirmed<R>> confirmed = new ArrayDeque<>();
   private boolean leaderKnown;
   private boolean due;
-  private long nextQuestion;
+  private long nextRequestNumber;
   private long applied;
 
   /**
@@ -44,27 +44,27 @@ public final class ReadBarrier<R> {
    *     a request of an earlier boot therefore covers no read of this one
    */
   public ReadBarrier(long boot, long applied) {
-    this.nextQuestion = boot << QUESTION_BITS;
+    this.nextRequestNumber = boot << REQUEST_NUMBER_BITS;
     this.applied = applied;
   }
 
   public void register(R reply, long deadlineNanos) {
-    unanswered.add(new Waiting<>(reply, deadlineNanos, nextQuestion));
+    unconfirmed.add(new Waiting<>(reply, deadlineNanos, nextRequestNumber));
     due = true;
   }
 
   /** Returns the next ReadIndex request for the core, if one is due and a leader is known. */
-  public Optional<Input> question() {
+  public Optional<Input> nextRequest() {
     if (!due || !leaderKnown) {
       return Optional.empty();
     }
     due = false;
-    return Optional.of(new Input.ReadIndex(nextQuestion++));
+    return Optional.of(new Input.ReadIndex(nextRequestNumber++));
   }
 
   /** Schedules another request if a read still waits for its index. Call it periodically. */
   public void retry() {
-    due = !unanswered.isEmpty();
+    due = !unconfirmed.isEmpty();
   }
 
   public void roleChanged(Effect.RoleChanged change) {
@@ -72,9 +72,10 @@ public final class ReadBarrier<R> {
     retry();
   }
 
-  public void confirmed(Effect.ReadConfirmed answer) {
-    while (!unanswered.isEmpty() && unanswered.peek().question() <= answer.question()) {
-      confirmed.add(new Confirmed<>(answer.index(), unanswered.poll()));
+  public void confirmed(Effect.ReadConfirmed confirmation) {
+    while (!unconfirmed.isEmpty()
+        && unconfirmed.peek().requestNumber() <= confirmation.question()) {
+      confirmed.add(new Confirmed<>(confirmation.index(), unconfirmed.poll()));
     }
   }
 
@@ -96,29 +97,29 @@ public final class ReadBarrier<R> {
    * Removes and returns the reads that wait for entries after {@code index}. Used when this member
    * accepts no more entries.
    */
-  public List<R> giveUpBehind(long index) {
+  public List<R> abandonAfter(long index) {
     return takeConfirmed(read -> read.index() > index);
   }
 
   /** Removes and returns the reads whose deadline has passed. */
   public List<R> expire(long nowNanos) {
     Predicate<Waiting<R>> late = read -> nowNanos - read.deadlineNanos() >= 0;
-    List<R> over = takeConfirmed(read -> late.test(read.read()));
-    for (Iterator<Waiting<R>> each = unanswered.iterator(); each.hasNext(); ) {
+    List<R> expired = takeConfirmed(read -> late.test(read.read()));
+    for (Iterator<Waiting<R>> each = unconfirmed.iterator(); each.hasNext(); ) {
       Waiting<R> read = each.next();
       if (late.test(read)) {
         each.remove();
-        over.add(read.reply());
+        expired.add(read.reply());
       }
     }
-    return over;
+    return expired;
   }
 
   /** Removes and returns all reads, because this member is stopping. */
   public List<R> abandon() {
     List<R> all = takeConfirmed(_ -> true);
-    unanswered.forEach(read -> all.add(read.reply()));
-    unanswered.clear();
+    unconfirmed.forEach(read -> all.add(read.reply()));
+    unconfirmed.clear();
     return all;
   }
 

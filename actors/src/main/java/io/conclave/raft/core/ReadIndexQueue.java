@@ -16,9 +16,9 @@ final class ReadIndexQueue {
   /**
    * A confirmed round.
    *
-   * @param questions the newest request number of each requesting member
+   * @param requestNumbers the newest request number of each requesting member
    */
-  record Confirmed(Map<MemberId, Long> questions, long index) {}
+  record Confirmed(Map<MemberId, Long> requestNumbers, long index) {}
 
   private final Map<MemberId, Long> waiting = new TreeMap<>();
   private Map<MemberId, Long> underWay = Map.of();

@@ -49,7 +49,7 @@ public record RecoveredState(
   }
 
   /** Returns a copy with the cluster time that is stored outside the log. */
-  public RecoveredState with(long notedClusterTime) {
+  public RecoveredState withClusterTime(long notedClusterTime) {
     return new RecoveredState(hardState, snapshot, before, entries, notedClusterTime);
   }
 
@@ -81,7 +81,7 @@ public record RecoveredState(
 
   private static Optional<Long> hashOf(LogEntry first) {
     return first.payload() instanceof LogEntry.Payload.Bootstrap(Membership founders)
-        ? Optional.of(FirstEntry.hash(founders))
+        ? Optional.of(BootstrapEntry.hash(founders))
         : Optional.empty();
   }
 }

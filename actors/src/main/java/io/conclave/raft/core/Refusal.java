@@ -37,11 +37,11 @@ public enum Refusal {
       "re-configuration failed due to not enough started members";
 
   private final String cause;
-  private final boolean passes;
+  private final boolean isTemporary;
 
-  Refusal(String cause, boolean passes) {
+  Refusal(String cause, boolean temporary) {
     this.cause = cause;
-    this.passes = passes;
+    this.isTemporary = temporary;
   }
 
   /** The error text for the client, in etcd's words where etcd has them (spec v2-keys §19). */
@@ -50,7 +50,7 @@ public enum Refusal {
   }
 
   /** Whether the refusal is temporary, so that the proposal should be retried. */
-  boolean passes() {
-    return passes;
+  boolean isTemporary() {
+    return isTemporary;
   }
 }

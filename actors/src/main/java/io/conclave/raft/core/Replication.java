@@ -66,7 +66,7 @@ final class Replication {
   /** Drops removed peers that were sent their removal, or whose time for that has run out. */
   void tick() {
     int ticksMax = member.options.timing().electionTicks();
-    peers.values().removeIf(progress -> progress.isOver(member.log.commit(), ticksMax));
+    peers.values().removeIf(progress -> progress.tickRemoval(member.log.commit(), ticksMax));
   }
 
   /**
@@ -127,7 +127,7 @@ final class Replication {
    * Sends the heartbeat of a round to as few voters as can confirm it. If one of them is down, the
    * next regular heartbeat goes to all peers.
    */
-  void askQuickest(long round) {
+  void heartbeatQuickest(long round) {
     if (quickest.isEmpty()) {
       heartbeat(round);
     }
@@ -141,7 +141,7 @@ final class Replication {
   private void heartbeat(MemberId id, long round) {
     Progress progress = peers.get(id);
     long commit = knownCommit(progress);
-    progress.told(commit);
+    progress.commitSent(commit);
     member.send(id, new Heartbeat(member.term(), round, commit));
   }
 
@@ -162,7 +162,7 @@ final class Replication {
       return;
     }
     while (progress.mayAppend()) {
-      List<LogEntry> entries = next(progress, room(progress.inflight()));
+      List<LogEntry> entries = next(progress, sendBudget(progress.inflight()));
       if (entries.isEmpty() && progress.state() != Progress.State.PROBE) {
         break;
       }
@@ -177,7 +177,7 @@ final class Replication {
    * Returns how many more bytes may be sent to a peer. Each peer may have one full message in
    * flight, however much is in flight to the others.
    */
-  private long room(Inflight inflight) {
+  private long sendBudget(Inflight inflight) {
     RaftOptions.Batching limits = member.options.batching();
     if (inflight.messages() >= limits.peerMessagesMax()) {
       return 0;
@@ -189,13 +189,13 @@ final class Replication {
   }
 
   /**
-   * Returns the entries that may be sent now. An entry larger than {@code room} waits until nothing
-   * else is in flight to this peer. It is then sent regardless of the other peers, because
+   * Returns the entries that may be sent now. An entry larger than {@code budget} waits until
+   * nothing else is in flight to this peer. It is then sent regardless of the other peers, because
    * otherwise one stalled peer could block all.
    */
-  private List<LogEntry> next(Progress progress, long room) {
+  private List<LogEntry> next(Progress progress, long budget) {
     boolean alone = progress.inflight().bytes() == 0;
-    if (progress.next() > member.log.lastIndex() || room == 0 && !alone) {
+    if (progress.next() > member.log.lastIndex() || budget == 0 && !alone) {
       return List.of();
     }
     RaftOptions.Batching limits = member.options.batching();
@@ -204,8 +204,8 @@ final class Replication {
             progress.next(),
             member.log.lastIndex(),
             limits.messageEntriesMax(),
-            (int) Math.min(limits.messageBytesMax(), room));
-    return alone || RaftLog.sizeOf(entries.getFirst()) <= room ? entries : List.of();
+            (int) Math.min(limits.messageBytesMax(), budget));
+    return alone || RaftLog.sizeOf(entries.getFirst()) <= budget ? entries : List.of();
   }
 
   /** Whether the peer's next entry has been compacted, so that the peer can't even be probed. */
@@ -260,7 +260,7 @@ final class Replication {
    * it arrived. The probe follows the earlier messages, so its response is conclusive. Nothing is
    * resent until then.
    */
-  void ask(MemberId id, Progress progress) {
+  void probe(MemberId id, Progress progress) {
     if (!isBehindLog(progress)) {
       append(id, progress, List.of());
     }

@@ -51,7 +51,7 @@ final class Snapshots {
       bytesSince += RaftLog.sizeOf(entry);
       heapBytesSince += RaftLog.heapBytesOf(entry);
       if (entry.payload() instanceof Payload.Bootstrap(Membership membership)) {
-        bootstrapHash = FirstEntry.hash(membership);
+        bootstrapHash = BootstrapEntry.hash(membership);
       }
     }
   }

@@ -20,7 +20,7 @@ final class StrictRemoval {
   record Request(RequestId id, MemberId from, Membership.Change change) {}
 
   private final MemberState member;
-  private final Set<MemberId> heard = new HashSet<>();
+  private final Set<MemberId> responded = new HashSet<>();
   private Optional<Request> held = Optional.empty();
   private int ticks;
 
@@ -36,13 +36,13 @@ final class StrictRemoval {
   void hold(Request request) {
     held = Optional.of(request);
     ticks = 0;
-    heard.clear();
-    heard.add(member.self);
+    responded.clear();
+    responded.add(member.self);
   }
 
-  void heard(MemberId from) {
+  void responded(MemberId from) {
     if (isWaiting()) {
-      heard.add(from);
+      responded.add(from);
     }
   }
 
@@ -73,6 +73,6 @@ final class StrictRemoval {
       return true;
     }
     Membership next = member.membership().after(request.change());
-    return next.voters().stream().filter(heard::contains).count() >= next.quorum();
+    return next.voters().stream().filter(responded::contains).count() >= next.quorum();
   }
 }

@@ -28,7 +28,7 @@ final class Voting {
    * are ignored and don't raise the term, unless the leader requested the election (§6, thesis
    * §4.2.3).
    */
-  static boolean isHeard(MemberState member, RequestVote request) {
+  static boolean isAdmissible(MemberState member, RequestVote request) {
     return request.transfer()
         || request.term() <= member.term()
         || !member.rules().protectsLeader();
@@ -41,13 +41,13 @@ final class Voting {
   static void onRequestVote(MemberState member, MemberId from, RequestVote request) {
     boolean free = member.vote().isNone() && member.leader().isNone();
     boolean granted = (free || member.vote().equals(from)) && member.log.isUpToDate(request.last());
-    RequestVoteResponse answer = new RequestVoteResponse(member.term(), granted);
+    RequestVoteResponse response = new RequestVoteResponse(member.term(), granted);
     if (granted) {
       member.voteFor(from);
       member.rules().voted();
-      member.sendWhenDurable(from, answer, 0);
+      member.sendWhenDurable(from, response, 0);
     } else {
-      member.send(from, answer);
+      member.send(from, response);
     }
   }
 }

@@ -15,13 +15,13 @@ final class MemberClock {
   private final Clocks clocks;
   private final long tickNanos;
   private long lastTick;
-  private long toldNanos;
+  private long reportedNanos;
 
   MemberClock(Clocks clocks, long tickNanos) {
     this.clocks = clocks;
     this.tickNanos = tickNanos;
     this.lastTick = nanos();
-    this.toldNanos = clocks.clusterNanos().getAsLong();
+    this.reportedNanos = clocks.clusterNanos().getAsLong();
   }
 
   /** The current monotonic time, on the scale of deadlines. */
@@ -34,11 +34,11 @@ final class MemberClock {
    * millisecond.
    */
   Optional<Input.TimePassed> passed() {
-    long millis = (clocks.clusterNanos().getAsLong() - toldNanos) / NANOS_PER_MILLI;
+    long millis = (clocks.clusterNanos().getAsLong() - reportedNanos) / NANOS_PER_MILLI;
     if (millis == 0) {
       return Optional.empty();
     }
-    toldNanos += millis * NANOS_PER_MILLI;
+    reportedNanos += millis * NANOS_PER_MILLI;
     return Optional.of(new Input.TimePassed(millis, clocks.wallMillis().getAsLong()));
   }
 
@@ -71,6 +71,6 @@ final class MemberClock {
    * @param led whether there is a leader, so that cluster time advances
    */
   ClusterNow now(Stamp known, boolean led) {
-    return new ClusterNow(known, toldNanos, led && clocks.isClusterTimeReal());
+    return new ClusterNow(known, reportedNanos, led && clocks.isClusterTimeReal());
   }
 }

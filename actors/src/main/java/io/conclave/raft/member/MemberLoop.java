@@ -19,11 +19,11 @@ import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.SnapshotMeta;
-import io.conclave.raft.peer.Acquaintances;
 import io.conclave.raft.peer.BulkIntake;
 import io.conclave.raft.peer.Introduction;
 import io.conclave.raft.peer.PeerDirectory;
 import io.conclave.raft.peer.PeerEnvelope;
+import io.conclave.raft.peer.PeerHandshakes;
 import io.conclave.raft.peer.PeerLane;
 import io.conclave.raft.peer.PeerMessage;
 import io.conclave.raft.peer.PeerMessage.LeaseRequest;
@@ -59,7 +59,7 @@ public final class MemberLoop {
   private final LeaseRequests leases;
   private final MemberSnapshots snapshots;
   private final HistoryLimits history;
-  private final Acquaintances acquaintances;
+  private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
   private final Interval greetings;
@@ -85,7 +85,7 @@ public final class MemberLoop {
       RaftOptions core,
       long proposalBytesMax,
       HistoryLimits history,
-      Pace pace) {}
+      Intervals intervals) {}
 
   /**
    * Intervals, in nanoseconds.
@@ -93,9 +93,9 @@ public final class MemberLoop {
    * @param tick length of one tick of the core
    * @param greeting interval between two checks for silent peers
    * @param note minimum interval between two writes of the commit index to the witness note
-   * @param patience timeout of the member's own proposals
+   * @param ownProposalTimeout timeout of the member's own proposals
    */
-  public record Pace(long tick, long greeting, long note, long patience) {}
+  public record Intervals(long tick, long greeting, long note, long ownProposalTimeout) {}
 
   /**
    * The state that the member starts with.
@@ -130,7 +130,7 @@ public final class MemberLoop {
 
   /**
    * @param directory the peer directory of this boot; only this loop changes it
-   * @param acquainting does the I/O of the handshakes
+   * @param handshakeEffects does the I/O of the handshakes
    * @param random the source of randomized election timeouts
    */
   public MemberLoop(
@@ -139,19 +139,19 @@ public final class MemberLoop {
       Start start,
       Clocks clocks,
       MemberPort port,
-      Acquaintances.Effects acquainting,
+      PeerHandshakes.Effects handshakeEffects,
       RandomGenerator random) {
-    Pace pace = settings.pace();
+    Intervals intervals = settings.intervals();
     this.directory = directory;
     this.port = port;
-    this.clock = new MemberClock(clocks, pace.tick());
+    this.clock = new MemberClock(clocks, intervals.tick());
     this.core = new RaftCore(settings.identity().self(), settings.core(), start.log(), random);
     this.applied = new Applied(start.tree(), start.log().covered());
     this.requests =
         new Requests(directory.origin(), settings.proposalBytesMax(), applied.position().index());
-    this.own = new OwnProposals(settings.identity(), pace.patience());
-    this.leaseTiming = LeaseTiming.of(settings.core().timing(), pace.tick());
-    this.leases = new LeaseRequests(requests, this::askLeader, leaseTiming, clock.nanos());
+    this.own = new OwnProposals(settings.identity(), intervals.ownProposalTimeout());
+    this.leaseTiming = LeaseTiming.of(settings.core().timing(), intervals.tick());
+    this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.history = settings.history();
     Introduction introduction =
@@ -159,27 +159,28 @@ public final class MemberLoop {
             new Pins.Known(directory.origin().durableSeq(), core.lastPosition().index()),
             core.bootstrapHash(),
             start.address());
-    this.acquaintances =
-        new Acquaintances(directory, start.pins(), introduction, acquainting, this::lost);
+    this.handshakes =
+        new PeerHandshakes(
+            directory, start.pins(), introduction, handshakeEffects, this::probePeer);
     this.heartbeats =
-        new Interval(settings.core().timing().heartbeatTicks() * pace.tick(), clock.nanos());
-    this.greetings = new Interval(pace.greeting(), clock.nanos());
-    this.notes = new Interval(pace.note(), clock.nanos());
-    followCluster();
+        new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
+    this.greetings = new Interval(intervals.greeting(), clock.nanos());
+    this.notes = new Interval(intervals.note(), clock.nanos());
+    updatePeers();
   }
 
   public void take(Request request) {
     switch (request) {
       case Request.Propose propose -> requests.propose(propose, applied.tree());
       case Request.Read read -> requests.read(read);
-      case Request.Leases asked -> leases.take(asked, applied.tree(), clock.nanos());
-      case Request.HandOver order -> handOver(order);
-      case Request.PeerSilent(MemberId peer) -> lost(peer);
+      case Request.Leases leaseRequest -> leases.take(leaseRequest, applied.tree(), clock.nanos());
+      case Request.HandOver transfer -> handOver(transfer);
+      case Request.PeerSilent(MemberId peer) -> probePeer(peer);
       case Request.ConnectionLost() -> connectionLost();
     }
   }
 
-  private void askLeader(MemberId leader, LeaseRequest request) {
+  private void sendLeaseRequest(MemberId leader, LeaseRequest request) {
     if (leader.equals(core.self())) {
       leading().ifPresent(term -> term.leases().serve(request, leases::received));
     } else {
@@ -195,44 +196,45 @@ public final class MemberLoop {
   private Optional<LeaderTerm> leading() {
     leaderTerm = leaderTerm.filter(LeaderTerm::isCurrent);
     if (leaderTerm.isEmpty() && leads()) {
-      leaderTerm = Optional.of(new LeaderTerm(core, this::give, this::readAsLeader, leaseTiming));
+      leaderTerm =
+          Optional.of(new LeaderTerm(core, this::stepCore, this::readAsLeader, leaseTiming));
     }
     return leaderTerm;
   }
 
   private void readAsLeader(Request.Reader reader) {
-    long patience = leaseTiming.electionMillis() * LeaseTiming.NANOS_PER_MILLI;
-    requests.read(new Request.Read(clock.nanos() + patience, reader));
+    long timeoutNanos = leaseTiming.electionMillis() * LeaseTiming.NANOS_PER_MILLI;
+    requests.read(new Request.Read(clock.nanos() + timeoutNanos, reader));
   }
 
   /**
    * Starts a leadership transfer. It ends at once if this member does not lead or is the only
    * voter.
    */
-  private void handOver(Request.HandOver order) {
+  private void handOver(Request.HandOver transfer) {
     if (!leads() || core.membership().voters().equals(List.of(core.self()))) {
-      order.ended().run();
+      transfer.ended().run();
       return;
     }
-    handOvers.add(order);
-    step(new Input.TransferLeadership(order.to()));
+    handOvers.add(transfer);
+    step(new Input.TransferLeadership(transfer.to()));
   }
 
   private void endHandOvers(Predicate<Request.HandOver> over) {
-    handOvers.stream().filter(over).forEach(order -> order.ended().run());
+    handOvers.stream().filter(over).forEach(transfer -> transfer.ended().run());
     handOvers.removeIf(over);
   }
 
   /** Checks whether the leader is still alive, after a connection from some peer broke. */
   private void connectionLost() {
     if (!core.leader().isNone() && !leads()) {
-      acquaintances.greet(core.leader());
+      handshakes.greet(core.leader());
       step(new Input.LeaderSuspected());
     }
   }
 
   /** Makes a leader probe this peer, because messages to it may have been lost. */
-  private void lost(MemberId peer) {
+  private void probePeer(MemberId peer) {
     step(new Input.PeerUnreachable(peer));
   }
 
@@ -251,10 +253,10 @@ public final class MemberLoop {
         leases.received(response);
       }
     } else if (!(envelope.message() instanceof PeerMessage.Raft raft)) {
-      acquaintances.received(envelope, core.leader());
+      handshakes.received(envelope, core.leader());
     } else if (directory.accept(PeerLane.MEMBER, envelope)) {
       if (!raft.knownPeers().isEmpty()) {
-        acquaintances.heard(raft.knownPeers());
+        handshakes.mergeKnownPeers(raft.knownPeers());
       }
       step(new Input.PeerMessage(envelope.origin().member(), raft.message()));
     }
@@ -276,9 +278,9 @@ public final class MemberLoop {
     return whole.isPresent();
   }
 
-  /** Reports the result of {@link Acquaintances.Effects#save}. */
+  /** Reports the result of {@link PeerHandshakes.Effects#save}. */
   public void pinsSaved(boolean durable) {
-    acquaintances.saved(durable);
+    handshakes.saved(durable);
   }
 
   /**
@@ -292,12 +294,12 @@ public final class MemberLoop {
   }
 
   /** Reports that {@link MemberPort#save} has succeeded. */
-  public void saved(long sizeBytes) {
+  public void snapshotSaved(long sizeBytes) {
     step(new Input.SnapshotSaved(snapshots.ended(), sizeBytes));
   }
 
   /** Reports that {@link MemberPort#save} has failed. */
-  public void notSaved() {
+  public void snapshotFailed() {
     snapshots.ended();
     step(new Input.SnapshotFailed());
   }
@@ -308,16 +310,16 @@ public final class MemberLoop {
   }
 
   /** Reports that a peer requested a chunk of a snapshot. */
-  public void fetched(MemberId by) {
+  public void snapshotChunkFetched(MemberId by) {
     snapshots.fetched(by);
   }
 
   /**
-   * Reports the result of {@link MemberPort#find}.
+   * Reports the result of {@link MemberPort#findSnapshot}.
    *
    * @param offer empty if the snapshot's file is gone or damaged
    */
-  public void found(Optional<SnapshotOffer> offer, MemberId to) {
+  public void snapshotFound(Optional<SnapshotOffer> offer, MemberId to) {
     snapshots.found(offer, to);
     if (offer.isEmpty()) {
       step(new Input.SnapshotGone(to));
@@ -328,7 +330,7 @@ public final class MemberLoop {
   public void applied(KeySpace tree, LogPosition position) {
     applied = new Applied(tree, position);
     step(new Input.Applied(position.index()));
-    followCluster();
+    updatePeers();
     requests.applied(tree);
     introduce();
     expire(); // one Sync expires a limited number of keys; the rest follow at once
@@ -345,7 +347,7 @@ public final class MemberLoop {
    * {@link KeySpace#wantsSync}.
    */
   public void expire() {
-    tellTime();
+    reportTime();
     if (leads()) {
       own.sync(applied, core.now().clusterTime(), clock.nanos())
           .ifPresent(proposal -> requests.propose(proposal, applied.tree()));
@@ -358,24 +360,24 @@ public final class MemberLoop {
 
   /** Handles the timer: ticks the core, and does the periodic work. */
   public void tick() {
-    tellTime();
+    reportTime();
     if (clock.takeTick()) {
-      give(new Input.Tick());
+      stepCore(new Input.Tick());
     }
     long now = clock.nanos();
     boolean hasSpace = port.diskHasSpace();
     step(new Input.DiskSpace(hasSpace));
     if (!hasSpace) {
-      requests.lackSpace(core.lastPosition().index());
+      requests.failReadsForLackOfSpace(core.lastPosition().index());
     }
     requests.expire(now);
     leases.tick(applied.tree(), now);
     leading().ifPresent(term -> term.advance(applied));
     introduce();
-    endHandOvers(order -> now - order.deadlineNanos() >= 0);
+    endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
     note(now);
     if (greetings.isOver(now)) {
-      acquaintances.tick();
+      handshakes.tick();
     }
     if (heartbeats.isOver(now)) {
       onHeartbeatInterval();
@@ -386,15 +388,15 @@ public final class MemberLoop {
     long commit = core.durableCommit();
     if (commit != notedCommit && notes.isOver(now)) {
       notedCommit = commit;
-      port.note(commit);
+      port.noteCommit(commit);
     }
   }
 
   private void onHeartbeatInterval() {
     requests.retry();
-    followCluster();
+    updatePeers();
     if (leads()) {
-      core.peers().forEach(this::remember);
+      core.peers().forEach(this::recordDurableIndex);
       applied.tree().members().stream()
           .filter(each -> inForce.isLearner(each.id()) && !each.clientUrls().isEmpty())
           .map(ClusterMember::id)
@@ -406,19 +408,19 @@ public final class MemberLoop {
    * Records how much of the log a peer has on disk, so that a handshake can detect lost writes in
    * its data dir.
    */
-  private void remember(PeerProgress progress) {
+  private void recordDurableIndex(PeerProgress progress) {
     long known = Math.min(progress.matchIndex(), core.commitIndex());
     directory
         .peer(progress.peer())
         .filter(_ -> known > 0)
-        .ifPresent(peer -> acquaintances.committed(progress.peer(), peer.boot(), known));
+        .ifPresent(peer -> handshakes.committed(progress.peer(), peer.boot(), known));
   }
 
   /**
    * Passes the current members and the removed ones to the handshakes. Removals are taken from the
    * applied tree, because only those are certainly committed.
    */
-  private void followCluster() {
+  private void updatePeers() {
     Set<MemberId> gone = applied.tree().membership().removed();
     if (core.membership() != inForce || !gone.equals(removed)) {
       if (gone.contains(core.self()) && !removed.contains(core.self())) {
@@ -426,9 +428,9 @@ public final class MemberLoop {
       }
       inForce = core.membership();
       removed = gone;
-      acquaintances.configured(inForce, gone);
+      handshakes.configured(inForce, gone);
     }
-    acquaintances.joined(core.bootstrapHash());
+    handshakes.joined(core.bootstrapHash());
   }
 
   /**
@@ -437,18 +439,18 @@ public final class MemberLoop {
    * that the others have long left.
    */
   private void step(Input input) {
-    tellTime();
+    reportTime();
     if (clock.takeLateTick()) {
-      give(new Input.Tick());
+      stepCore(new Input.Tick());
     }
-    give(input);
+    stepCore(input);
   }
 
-  private void tellTime() {
-    clock.passed().ifPresent(this::give);
+  private void reportTime() {
+    clock.passed().ifPresent(this::stepCore);
   }
 
-  private void give(Input input) {
+  private void stepCore(Input input) {
     stepped = true;
     core.step(input);
     port.stepped(input, core);
@@ -458,13 +460,13 @@ public final class MemberLoop {
   public void flush() {
     do {
       requests.attempt(this::step);
-      tellTime();
+      reportTime();
       List<Effect> effects = core.drain();
       port.drained(effects, core);
       stepped = false;
       effects.forEach(this::carryOut);
     } while (stepped);
-    requests.answerReads(applied);
+    requests.completeReads(applied);
   }
 
   private void carryOut(Effect effect) {
@@ -473,7 +475,7 @@ public final class MemberLoop {
       case Effect.Send(MemberId to, RaftMessage message) -> port.send(to, message);
       case Effect.Apply(List<LogEntry> entries) -> port.apply(requests.attachReplies(entries));
       case Effect.RoleChanged change -> onRoleChanged(change);
-      case Effect.MembershipChanged _ -> followCluster();
+      case Effect.MembershipChanged _ -> updatePeers();
       case Effect.ReadConfirmed confirmed -> requests.confirmed(confirmed);
       case Effect.ProposalRefused refused -> requests.refused(refused);
       case Effect.TakeSnapshot() -> {
@@ -488,7 +490,7 @@ public final class MemberLoop {
   }
 
   private void install(SnapshotMeta meta) {
-    port.replace(port.arrived(meta).withHistory(history), meta.position());
+    port.replace(port.receivedTree(meta).withHistory(history), meta.position());
     port.discard(meta);
     requests.snapshotInstalled();
   }

@@ -28,8 +28,8 @@ public interface MemberPort {
   void append(JournalEvent event);
 
   /**
-   * Saves a snapshot beside the running journal; {@link MemberLoop#saved} or {@link
-   * MemberLoop#notSaved} follows, before the next call.
+   * Saves a snapshot beside the running journal; {@link MemberLoop#snapshotSaved} or {@link
+   * MemberLoop#snapshotFailed} follows, before the next call.
    */
   void save(Snapshot snapshot);
 
@@ -50,24 +50,24 @@ public interface MemberPort {
    * Returns the tree of a snapshot received from another member. It stays in memory until {@link
    * #discard}.
    */
-  KeySpace arrived(SnapshotMeta meta);
+  KeySpace receivedTree(SnapshotMeta meta);
 
   /** Releases a received snapshot that has been installed or is not needed. */
   void discard(SnapshotMeta arrived);
 
   /**
-   * Finds and checks the file of a saved snapshot, which may take long; {@link MemberLoop#found}
-   * follows.
+   * Finds and checks the file of a saved snapshot, which may take long; {@link
+   * MemberLoop#snapshotFound} follows.
    *
    * @param to the member to which it will be offered
    */
-  void find(SnapshotMeta saved, MemberId to);
+  void findSnapshot(SnapshotMeta saved, MemberId to);
 
   /**
    * Writes the commit index to the witness note, unsynced. Recovery treats it as committed, so it
    * must not cover entries that are not durable here.
    */
-  void note(long commit);
+  void noteCommit(long commit);
 
   /** Whether the disk has enough free space for appends. Returns within microseconds. */
   boolean diskHasSpace();

@@ -61,7 +61,7 @@ final class MemberSnapshots {
   /** Starts to offer a snapshot, unless the follower is fetching or its lookup is still running. */
   void offer(SnapshotMeta meta, MemberId to) {
     if (!fetching.remove(to) && finding.add(to)) {
-      port.find(meta, to);
+      port.findSnapshot(meta, to);
     }
   }
 

@@ -21,7 +21,7 @@ final class OwnProposals {
   private static final String CLUSTER_VERSION = "2.3.0";
 
   private final MemberIdentity identity;
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private Pending introduction = Pending.NONE;
   private Pending sync = Pending.NONE;
   private boolean published;
@@ -61,9 +61,9 @@ final class OwnProposals {
     }
   }
 
-  OwnProposals(MemberIdentity identity, long patienceNanos) {
+  OwnProposals(MemberIdentity identity, long timeoutNanos) {
     this.identity = identity;
-    this.patienceNanos = patienceNanos;
+    this.timeoutNanos = timeoutNanos;
   }
 
   /** Returns the next startup proposal, if one is needed and none is pending. */
@@ -101,6 +101,6 @@ final class OwnProposals {
   }
 
   private Request.Propose propose(Command command, Pending pending, long nowNanos) {
-    return new Request.Propose(CommandCodec.encode(command), nowNanos + patienceNanos, pending);
+    return new Request.Propose(CommandCodec.encode(command), nowNanos + timeoutNanos, pending);
   }
 }

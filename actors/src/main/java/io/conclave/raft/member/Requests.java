@@ -36,7 +36,7 @@ final class Requests {
   private final Deque<Applying> applying = new ArrayDeque<>();
 
   /** Commands that a new cluster cannot take until a quorum of its founders has started. */
-  private final List<Request.Propose> early = new ArrayList<>();
+  private final List<Request.Propose> awaitingFounders = new ArrayList<>();
 
   private record Applying(long lastIndex, List<Proposer> waiting) {}
 
@@ -58,7 +58,7 @@ final class Requests {
   void propose(Request.Propose request, KeySpace tree) {
     if (request.content() instanceof Proposal.Command(Bytes command)
         && CommandCodec.awaitsFounders(command, tree)) {
-      early.add(request);
+      awaitingFounders.add(request);
       return;
     }
     Optional<String> refusal =
@@ -74,8 +74,8 @@ final class Requests {
 
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */
   void applied(KeySpace tree) {
-    if (!early.isEmpty() && !tree.isFounding(CommandCodec.VERSION)) {
-      for (Request.Propose request : takeEarly(_ -> true)) {
+    if (!awaitingFounders.isEmpty() && !tree.isFounding(CommandCodec.VERSION)) {
+      for (Request.Propose request : takeAwaitingFounders(_ -> true)) {
         if (request.proposer().isAbandoned()) {
           request.failed(new Failure.NotTaken(false, false));
         } else {
@@ -85,9 +85,9 @@ final class Requests {
     }
   }
 
-  private List<Request.Propose> takeEarly(Predicate<Request.Propose> wanted) {
-    List<Request.Propose> taken = early.stream().filter(wanted).toList();
-    early.removeIf(wanted);
+  private List<Request.Propose> takeAwaitingFounders(Predicate<Request.Propose> wanted) {
+    List<Request.Propose> taken = awaitingFounders.stream().filter(wanted).toList();
+    awaitingFounders.removeIf(wanted);
     return taken;
   }
 
@@ -97,9 +97,9 @@ final class Requests {
 
   /** Passes the proposal attempts and the ReadIndex request that are due to the core. */
   void attempt(Consumer<Input> core) {
-    proposals.dropAbandoned(Proposer::isAbandoned).forEach(Requests::tell);
+    proposals.dropAbandoned(Proposer::isAbandoned).forEach(Requests::reportFailure);
     proposals.attempts().forEach(core);
-    reads.question().ifPresent(core);
+    reads.nextRequest().ifPresent(core);
   }
 
   void roleChanged(Effect.RoleChanged change) {
@@ -108,11 +108,11 @@ final class Requests {
   }
 
   void refused(Effect.ProposalRefused refused) {
-    proposals.refused(refused).ifPresent(Requests::tell);
+    proposals.refused(refused).ifPresent(Requests::reportFailure);
   }
 
-  private static void tell(ProposalTracker.Failed<Proposer> over) {
-    over.reply().failed(over.failure());
+  private static void reportFailure(ProposalTracker.Failed<Proposer> failed) {
+    failed.reply().failed(failed.failure());
   }
 
   void confirmed(Effect.ReadConfirmed confirmed) {
@@ -130,7 +130,7 @@ final class Requests {
 
   /** Fails the attempted proposals, whose outcome is unknown after a snapshot replaced the tree. */
   void snapshotInstalled() {
-    proposals.snapshotInstalled().forEach(Requests::tell);
+    proposals.snapshotInstalled().forEach(Requests::reportFailure);
   }
 
   List<Attached<Proposer>> attachReplies(List<LogEntry> entries) {
@@ -143,7 +143,7 @@ final class Requests {
   }
 
   /** Completes the reads that this tree may serve. */
-  void answerReads(MemberLoop.Applied applied) {
+  void completeReads(MemberLoop.Applied applied) {
     long index = applied.position().index();
     while (!applying.isEmpty() && applying.peek().lastIndex() <= index) {
       applying.poll();
@@ -154,8 +154,8 @@ final class Requests {
 
   /** Fails the requests whose deadline has passed. */
   void expire(long nowNanos) {
-    proposals.expire(nowNanos).forEach(Requests::tell);
-    takeEarly(request -> nowNanos - request.deadlineNanos() >= 0)
+    proposals.expire(nowNanos).forEach(Requests::reportFailure);
+    takeAwaitingFounders(request -> nowNanos - request.deadlineNanos() >= 0)
         .forEach(request -> request.failed(new Failure.NotTaken(false, false)));
     reads.expire(nowNanos).forEach(reader -> reader.failed(new Failure.NotTaken(false, false)));
   }
@@ -164,9 +164,9 @@ final class Requests {
    * Fails the reads that need entries after {@code lastIndex}. The disk is nearly full, so this
    * member accepts no more entries.
    */
-  void lackSpace(long lastIndex) {
+  void failReadsForLackOfSpace(long lastIndex) {
     reads
-        .giveUpBehind(lastIndex)
+        .abandonAfter(lastIndex)
         .forEach(reader -> reader.failed(new Failure.Refused(Refusal.NO_SPACE)));
   }
 
@@ -175,7 +175,7 @@ final class Requests {
     Failure stopped = new Failure.Stopped();
     applying.forEach(batch -> batch.waiting().forEach(each -> each.failed(stopped)));
     applying.clear();
-    takeEarly(_ -> true).forEach(request -> request.failed(stopped));
+    takeAwaitingFounders(_ -> true).forEach(request -> request.failed(stopped));
     proposals.abandon().forEach(each -> each.failed(stopped));
     reads.abandon().forEach(reader -> reader.failed(stopped));
   }

@@ -15,7 +15,7 @@ import org.apache.pekko.remote.artery.AssociationState;
  * Resets Artery's connections to another member. They have no timeout: data sent to a machine
  * without power waits until the kernel gives up, after 15 minutes. Artery also never lifts a
  * quarantine while both processes run. Pekko has no public API to change either, so this class uses
- * its internals; {@code PeerPostTest} checks that it works.
+ * its internals; {@code PeerTransportTest} checks that it works.
  */
 final class ArteryConnections {
   /**

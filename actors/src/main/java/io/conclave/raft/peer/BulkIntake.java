@@ -22,7 +22,7 @@ public final class BulkIntake {
   private final Map<MemberId, Unfinished> unfinished = new HashMap<>();
 
   private record Unfinished(Boot boot, long transmission, List<Bytes> pieces) {
-    private boolean goesOn(Origin origin, Piece piece) {
+    private boolean isContinuedBy(Origin origin, Piece piece) {
       return boot.equals(origin.boot())
           && transmission == piece.transmission()
           && pieces.size() == piece.part();
@@ -53,7 +53,7 @@ public final class BulkIntake {
             ? new Unfinished(origin.boot(), piece.transmission(), new ArrayList<>())
             : begun;
     if (message == null
-        || !message.goesOn(origin, piece)
+        || !message.isContinuedBy(origin, piece)
         || message.length() + piece.bytes().length() > Sizes.MESSAGE_MAX) {
       return Optional.empty();
     }

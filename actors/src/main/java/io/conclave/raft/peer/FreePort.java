@@ -24,7 +24,7 @@ public final class FreePort {
   /**
    * The shared instance. It starts at a random port, so that two JVMs seldom choose the same ones.
    */
-  private static final FreePort OF_THIS_JVM = anywhere(ephemeral());
+  private static final FreePort OF_THIS_JVM = withRandomStart(ephemeral());
 
   private final Range avoided;
   private final int start;
@@ -51,9 +51,9 @@ public final class FreePort {
    * Picks a random start outside the avoided range. With a start inside it, half of all JVMs would
    * begin at the first port after the range.
    */
-  private static FreePort anywhere(Range avoided) {
+  private static FreePort withRandomStart(Range avoided) {
     var ports = new FreePort(avoided, ThreadLocalRandom.current().nextInt(COUNT));
-    return ports.avoided.contains(LOWEST + ports.start) ? anywhere(avoided) : ports;
+    return ports.avoided.contains(LOWEST + ports.start) ? withRandomStart(avoided) : ports;
   }
 
   /**
@@ -101,7 +101,7 @@ public final class FreePort {
   private static boolean isFree(int port) {
     try (Socket listener = new Socket(InetAddress.getLoopbackAddress(), port)) {
       return !listener.isConnected();
-    } catch (IOException nobody) {
+    } catch (IOException notListening) {
       return true;
     }
   }

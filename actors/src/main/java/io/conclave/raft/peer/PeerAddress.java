@@ -61,7 +61,7 @@ public final class PeerAddress {
   }
 
   /** Returns the address with its host name unescaped, for display. */
-  public static String shown(String address) {
+  public static String forDisplay(String address) {
     int colon = address.lastIndexOf(':');
     return hostName(address.substring(0, colon)) + address.substring(colon);
   }

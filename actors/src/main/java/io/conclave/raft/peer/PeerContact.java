@@ -7,50 +7,50 @@ import java.util.Set;
 
 /**
  * Tracks the candidate addresses of one peer, and detects when the connections to it seem to be
- * lost. Timeouts are counted in ticks of {@link Acquaintances}. Not thread-safe.
+ * lost. Timeouts are counted in ticks of {@link PeerHandshakes}. Not thread-safe.
  */
 final class PeerContact {
   /**
    * Ticks without a response before {@link #isCutOff} returns true. The timeout doubles each time.
    */
-  private static final int PATIENCE = 5;
+  private static final int TIMEOUT_TICKS = 5;
 
-  private static final int PATIENCE_MAX = 60;
+  private static final int TIMEOUT_TICKS_MAX = 60;
 
   /**
    * Timeout for a peer that has never responded: a busy machine may need this long for the first
    * handshake.
    */
-  private static final int PATIENCE_AT_FIRST = 20;
+  private static final int FIRST_TIMEOUT_TICKS = 20;
 
   /** Initial timeout for the connection for large messages, on which one message may take long. */
-  private static final int PATIENCE_WITH_LARGE = 10;
+  private static final int LARGE_TIMEOUT_TICKS = 10;
 
   /**
    * Upper limit of that timeout. A link that needs longer for 1 MiB is also too slow for
    * heartbeats.
    */
-  private static final int PATIENCE_WITH_LARGE_MAX = 300;
+  private static final int LARGE_TIMEOUT_TICKS_MAX = 300;
 
   private List<String> configured = List.of();
-  private Optional<String> answered = Optional.empty();
+  private Optional<String> introducedAs = Optional.empty();
   private int attempts;
-  private long heardBefore = -1;
+  private long acceptedBefore = -1;
 
   /**
    * Whether the peer sent a greeting since the last tick, which means that it receives nothing from
    * this member.
    */
-  private boolean greets;
+  private boolean sentGreeting;
 
   /** Whether the peer responded to a greeting since the last tick. */
-  private boolean hears;
+  private boolean sentResponse;
 
-  private int unheard;
-  private int patience = PATIENCE_AT_FIRST;
+  private int ticksWithoutResponse;
+  private int timeoutTicks = FIRST_TIMEOUT_TICKS;
   private long largeBefore;
-  private int withoutLarge;
-  private int patienceWithLarge = PATIENCE_WITH_LARGE;
+  private int ticksWithoutLarge;
+  private int largeTimeoutTicks = LARGE_TIMEOUT_TICKS;
 
   void configure(List<String> peerUrls) {
     configured = peerUrls.stream().flatMap(url -> PeerAddress.ofUrl(url).stream()).toList();
@@ -59,19 +59,19 @@ final class PeerContact {
   /**
    * Records the address with which the peer introduced itself. It keeps that address while it runs.
    */
-  void answered(String address) {
-    answered = Optional.of(address);
+  void introducedAs(String address) {
+    introducedAs = Optional.of(address);
     attempts = 0;
   }
 
   /** Records a greeting from the peer. */
   void greeted() {
-    greets = true;
+    sentGreeting = true;
   }
 
   /** Records that the peer responded to a greeting, whether it accepted or refused it. */
-  void heard() {
-    hears = true;
+  void responded() {
+    sentResponse = true;
   }
 
   /**
@@ -79,7 +79,7 @@ final class PeerContact {
    */
   Set<String> addresses() {
     Set<String> candidates = new LinkedHashSet<>();
-    answered.ifPresent(candidates::add);
+    introducedAs.ifPresent(candidates::add);
     candidates.addAll(configured);
     return candidates;
   }
@@ -95,11 +95,12 @@ final class PeerContact {
   /**
    * Whether no message arrived since the last call.
    *
-   * @param heard number of messages accepted from the peer so far, -1 if no boot of it is trusted
+   * @param accepted number of messages accepted from the peer so far, -1 if no boot of it is
+   *     trusted
    */
-  boolean isSilent(long heard) {
-    boolean silent = heard < 0 || heard == heardBefore;
-    heardBefore = heard;
+  boolean isSilent(long accepted) {
+    boolean silent = accepted < 0 || accepted == acceptedBefore;
+    acceptedBefore = accepted;
     return silent;
   }
 
@@ -110,15 +111,15 @@ final class PeerContact {
    *
    * @param large number of messages accepted on that connection so far
    */
-  boolean lacksLarge(boolean silent, long large) {
-    boolean speaks = hears || greets || !silent;
-    withoutLarge = large != largeBefore ? 0 : withoutLarge + (speaks ? 1 : 0);
+  boolean isLargeConnectionLost(boolean silent, long large) {
+    boolean isActive = sentResponse || sentGreeting || !silent;
+    ticksWithoutLarge = large != largeBefore ? 0 : ticksWithoutLarge + (isActive ? 1 : 0);
     largeBefore = large;
-    if (withoutLarge < patienceWithLarge) {
+    if (ticksWithoutLarge < largeTimeoutTicks) {
       return false;
     }
-    withoutLarge = 0;
-    patienceWithLarge = Math.min(2 * patienceWithLarge, PATIENCE_WITH_LARGE_MAX);
+    ticksWithoutLarge = 0;
+    largeTimeoutTicks = Math.min(2 * largeTimeoutTicks, LARGE_TIMEOUT_TICKS_MAX);
     return true;
   }
 
@@ -128,16 +129,16 @@ final class PeerContact {
    * greeting.
    */
   boolean isCutOff(boolean silent) {
-    boolean isHeard = hears || !silent && !greets;
-    hears = false;
-    greets = false;
-    unheard = isHeard ? 0 : unheard + 1;
-    patience = isHeard ? PATIENCE : patience;
-    if (unheard < patience) {
+    boolean isReached = sentResponse || !silent && !sentGreeting;
+    sentResponse = false;
+    sentGreeting = false;
+    ticksWithoutResponse = isReached ? 0 : ticksWithoutResponse + 1;
+    timeoutTicks = isReached ? TIMEOUT_TICKS : timeoutTicks;
+    if (ticksWithoutResponse < timeoutTicks) {
       return false;
     }
-    unheard = 0;
-    patience = Math.min(2 * patience, PATIENCE_MAX);
+    ticksWithoutResponse = 0;
+    timeoutTicks = Math.min(2 * timeoutTicks, TIMEOUT_TICKS_MAX);
     return true;
   }
 }

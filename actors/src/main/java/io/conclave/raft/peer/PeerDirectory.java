@@ -62,7 +62,7 @@ public final class PeerDirectory {
    */
   public boolean accept(PeerLane lane, PeerEnvelope envelope) {
     Origin from = envelope.origin();
-    Optional<PeerLink> sender = peer(from.member()).filter(believed -> believed.sent(from));
+    Optional<PeerLink> sender = peer(from.member()).filter(trusted -> trusted.isSender(from));
     boolean accepted =
         sender.isPresent()
             && from.clusterId() == origin.clusterId()
@@ -83,7 +83,7 @@ public final class PeerDirectory {
    *
    * @param carrier sends envelopes to the peer; may lose them
    */
-  void met(Origin peer, BiConsumer<PeerLane, PeerEnvelope> carrier) {
+  void trust(Origin peer, BiConsumer<PeerLane, PeerEnvelope> carrier) {
     Map<MemberId, PeerLink> next = new HashMap<>(peers);
     next.put(peer.member(), new PeerLink(peer, this::origin, carrier));
     peers = Map.copyOf(next);

@@ -116,7 +116,7 @@ public final class PeerEnvelopeCodec {
       case Raft raft -> {
         PeerMessageCodec.write(out, raft.message());
         out.writeVarint(raft.knownPeers().size());
-        raft.knownPeers().forEach(told -> write(out, told));
+        raft.knownPeers().forEach(peer -> write(out, peer));
       }
       case Greeting(Introduction introduction) -> write(out, introduction);
       case Welcome(Introduction introduction) -> write(out, introduction);
@@ -205,11 +205,11 @@ public final class PeerEnvelopeCodec {
     out.writeVarint(origin.durableSeq());
   }
 
-  private static void write(BinaryWriter out, KnownPeer told) {
-    out.writeLong(told.member().value());
-    write(out, told.incarnation());
-    write(out, told.boot());
-    write(out, told.known());
+  private static void write(BinaryWriter out, KnownPeer peer) {
+    out.writeLong(peer.member().value());
+    write(out, peer.incarnation());
+    write(out, peer.boot());
+    write(out, peer.known());
   }
 
   private static KnownPeer readKnownPeer(BinaryReader in) {

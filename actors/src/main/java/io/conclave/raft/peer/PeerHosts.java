@@ -13,23 +13,23 @@ import java.util.stream.Stream;
  * It also shortens the JVM's DNS caching, so that a changed address is noticed soon.
  */
 public final class PeerHosts extends InetAddressResolverProvider {
-  private static final String SECONDS_TO_REMEMBER = "2";
+  private static final String CACHE_SECONDS = "2";
 
   /**
    * The default in the JVM's {@code java.security}: seconds for which a failed lookup is cached.
    */
-  private static final String USUAL_UNKNOWN_SECONDS = "10";
+  private static final String DEFAULT_NEGATIVE_CACHE_SECONDS = "10";
 
   /**
    * Called by the JVM before the first lookup, and therefore before it reads the cache lifetimes.
    */
   @Override
   public InetAddressResolver get(Configuration configuration) {
-    remember("networkaddress.cache.ttl", "sun.net.inetaddr.ttl", null);
-    remember(
+    shortenCacheTtl("networkaddress.cache.ttl", "sun.net.inetaddr.ttl", null);
+    shortenCacheTtl(
         "networkaddress.cache.negative.ttl",
         "sun.net.inetaddr.negative.ttl",
-        USUAL_UNKNOWN_SECONDS);
+        DEFAULT_NEGATIVE_CACHE_SECONDS);
     InetAddressResolver usual = configuration.builtinResolver();
     return new InetAddressResolver() {
       @Override
@@ -48,10 +48,10 @@ public final class PeerHosts extends InetAddressResolverProvider {
   /**
    * Shortens a cache lifetime, unless the user has set it through its security or system property.
    */
-  private static void remember(String security, String system, String usual) {
+  private static void shortenCacheTtl(String security, String system, String usual) {
     if (Objects.equals(Security.getProperty(security), usual)
         && System.getProperty(system) == null) {
-      Security.setProperty(security, SECONDS_TO_REMEMBER);
+      Security.setProperty(security, CACHE_SECONDS);
     }
   }
 

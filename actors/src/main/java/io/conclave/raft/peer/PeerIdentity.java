@@ -12,8 +12,8 @@ import java.util.Set;
  * if it comes from the same data dir as the member's earlier ones. A wiped, restored or copied data
  * dir is refused, and can rejoin only as a new member.
  *
- * <p>This class does no I/O. When {@link Verdict.Accepted#news} or {@link #heard} reports a change,
- * the caller must make {@link #pins} durable before acting on it. Not thread-safe.
+ * <p>This class does no I/O. When {@link Verdict.Accepted#pinsChanged} or {@link #merge} reports a
+ * change, the caller must make {@link #pins} durable before acting on it. Not thread-safe.
  */
 public final class PeerIdentity {
   private static final String REJOIN = ": remove the member and add it again";
@@ -25,9 +25,9 @@ public final class PeerIdentity {
   /** What to do about a greeting. */
   public sealed interface Verdict {
     /**
-     * @param news whether the pins have changed and must be saved
+     * @param pinsChanged whether the pins have changed and must be saved
      */
-    record Accepted(boolean news) implements Verdict {}
+    record Accepted(boolean pinsChanged) implements Verdict {}
 
     record Refused(IdentityRefusal why, String text) implements Verdict {}
 
@@ -83,10 +83,10 @@ public final class PeerIdentity {
           origin.member());
     }
     if (origin.member().equals(self.member())) {
-      return judgeNamesake(origin);
+      return judgeOwnId(origin);
     }
     Optional<Pin> pin = pins.of(origin.member());
-    return pin.isPresent() ? judge(origin, introduction, pin.get()) : meet(origin);
+    return pin.isPresent() ? judge(origin, introduction, pin.get()) : pinNewPeer(origin);
   }
 
   /** Records how far a peer's journal is durable, as reported by a message of its pinned boot. */
@@ -105,28 +105,32 @@ public final class PeerIdentity {
   /**
    * Merges what the leader reports about a member. Returns whether the pins must be made durable.
    */
-  public boolean heard(KnownPeer told) {
-    Known known = told.known();
-    Optional<Pin> pinned = pins.of(told.member());
-    if (told.member().equals(self.member())) {
+  public boolean merge(KnownPeer reported) {
+    Known known = reported.known();
+    Optional<Pin> pinned = pins.of(reported.member());
+    if (reported.member().equals(self.member())) {
       return false;
     }
     if (pinned.isEmpty()) {
       if (pins.byMember().size() >= Pins.MEMBERS_MAX) {
         return false;
       }
-      put(told.member(), new Pin(told.incarnation(), told.boot(), Known.NOTHING, known));
+      put(
+          reported.member(),
+          new Pin(reported.incarnation(), reported.boot(), Known.NOTHING, known));
       return true;
     }
     Pin pin = pinned.get();
-    if (!pin.incarnation().equals(told.incarnation())) {
+    if (!pin.incarnation().equals(reported.incarnation())) {
       return false;
     }
-    if (told.boot().counter() > pin.boot().counter()) {
-      put(told.member(), new Pin(pin.incarnation(), told.boot(), pin.now(), pin.now().max(known)));
+    if (reported.boot().counter() > pin.boot().counter()) {
+      put(
+          reported.member(),
+          new Pin(pin.incarnation(), reported.boot(), pin.now(), pin.now().max(known)));
       return true;
     }
-    learn(told.member(), told.boot(), known);
+    learn(reported.member(), reported.boot(), known);
     return false;
   }
 
@@ -146,7 +150,7 @@ public final class PeerIdentity {
     pins = pins.without(member);
   }
 
-  private Verdict meet(Origin origin) {
+  private Verdict pinNewPeer(Origin origin) {
     if (pins.byMember().size() >= Pins.MEMBERS_MAX) {
       return refuse(
           IdentityRefusal.TOO_MANY_MEMBERS, "more than %d members are known", Pins.MEMBERS_MAX);
@@ -205,7 +209,7 @@ public final class PeerIdentity {
    * Checks a greeting that carries this member's own id. A later boot of the same data dir is left
    * for the other members to check.
    */
-  private Verdict judgeNamesake(Origin origin) {
+  private Verdict judgeOwnId(Origin origin) {
     boolean sameDataDir = origin.incarnation().equals(self.incarnation());
     if (sameDataDir
         && (origin.boot().equals(self.boot()) || origin.boot().counter() > self.boot().counter())) {

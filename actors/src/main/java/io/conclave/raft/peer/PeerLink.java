@@ -45,7 +45,7 @@ public final class PeerLink {
     return peer.boot();
   }
 
-  boolean sent(Origin origin) {
+  boolean isSender(Origin origin) {
     return origin.boot().equals(peer.boot()) && origin.incarnation().equals(peer.incarnation());
   }
 
@@ -72,7 +72,7 @@ public final class PeerLink {
    * Number of greetings and messages received so far. It grows every few seconds while the peer is
    * reachable.
    */
-  public long heard() {
+  public long receivedCount() {
     return accepted.get() + acceptedLarge.get() + greetings.get();
   }
 

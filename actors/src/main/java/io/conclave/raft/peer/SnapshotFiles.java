@@ -40,7 +40,7 @@ public interface SnapshotFiles {
    * Returns the tree of a snapshot that was received and verified. It stays in memory until {@link
    * #discard}. Never blocks.
    */
-  KeySpace arrived(SnapshotMeta meta);
+  KeySpace receivedTree(SnapshotMeta meta);
 
   /**
    * Frees the tree of a received snapshot, and deletes its file unless the journal refers to it.

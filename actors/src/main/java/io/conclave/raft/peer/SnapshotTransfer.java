@@ -44,7 +44,7 @@ public final class SnapshotTransfer {
     private long next;
 
     /** Whether a chunk arrived since the last offer. */
-    private boolean moves;
+    private boolean progressed;
 
     private Incoming(MemberId from, SnapshotOffer offer, SnapshotFiles.Incoming file) {
       this.from = from;
@@ -85,17 +85,17 @@ public final class SnapshotTransfer {
     switch (message) {
       case FetchChunk(LogPosition snapshot, long offset) -> {
         fetched.accept(from);
-        PeerMessage answer =
+        PeerMessage response =
             files
                 .read(snapshot, offset, Sizes.SNAPSHOT_CHUNK)
                 .<PeerMessage>map(bytes -> new Chunk(snapshot, offset, bytes))
                 .orElseGet(() -> new SnapshotGone(snapshot));
-        send(from, PeerLane.SNAPSHOT_RECEIVER, answer);
+        send(from, PeerLane.SNAPSHOT_RECEIVER, response);
       }
       case SnapshotOffer offer -> offered(from, offer);
       case Chunk chunk when incoming != null && incoming.awaits(from, chunk) -> {
         incoming.file.append(chunk.bytes());
-        incoming.moves = true;
+        incoming.progressed = true;
         progress();
       }
       default -> {}
@@ -103,8 +103,8 @@ public final class SnapshotTransfer {
   }
 
   private void offered(MemberId from, SnapshotOffer offer) throws IOException {
-    if (incoming != null && incoming.moves) {
-      incoming.moves = false;
+    if (incoming != null && incoming.progressed) {
+      incoming.progressed = false;
     } else if (files.wants(offer)) {
       end();
       incoming = new Incoming(from, offer, files.open(offer));

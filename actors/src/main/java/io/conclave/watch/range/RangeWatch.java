@@ -16,12 +16,12 @@ import java.util.Optional;
  */
 final class RangeWatch {
   /** Size at which a response is closed. A revision is never split, so a response can be larger. */
-  private static final long ANSWER_BYTES_MAX = 256 << 10;
+  private static final long RESPONSE_BYTES_MAX = 256 << 10;
 
   /** The changes of a larger revision are not copied, and get a response of their own. */
   private static final long COPIED_BYTES_MAX = 1 << 20;
 
-  private final Wish wish;
+  private final WatchSpec spec;
   private final WatchStream stream;
 
   /**
@@ -38,14 +38,14 @@ final class RangeWatch {
   /**
    * @param next the first revision that the client wants to receive
    */
-  RangeWatch(Wish wish, WatchStream stream, long next) {
-    this.wish = wish;
+  RangeWatch(WatchSpec spec, WatchStream stream, long next) {
+    this.spec = spec;
     this.stream = stream;
     this.next = next;
   }
 
-  Wish wish() {
-    return wish;
+  WatchSpec spec() {
+    return spec;
   }
 
   WatchStream stream() {
@@ -72,7 +72,7 @@ final class RangeWatch {
   }
 
   /** Whether the history has already dropped changes that this watch still has to read. */
-  boolean isLost(ChangeHistory changes) {
+  boolean isCompacted(ChangeHistory changes) {
     return next < changes.firstRetained();
   }
 
@@ -87,7 +87,7 @@ final class RangeWatch {
   List<KeyChange> read(ChangeHistory changes, long newest, int revisionsMax) {
     List<KeyChange> found = new ArrayList<>();
     long bytes = 0;
-    for (int left = revisionsMax; left > 0 && bytes < ANSWER_BYTES_MAX; left--) {
+    for (int left = revisionsMax; left > 0 && bytes < RESPONSE_BYTES_MAX; left--) {
       Optional<RevisionChanges> revision = changes.retainedFrom(next);
       if (revision.isEmpty()) {
         next = Math.max(next, newest + 1);
@@ -117,7 +117,7 @@ final class RangeWatch {
     }
     List<KeyChange> copied = new ArrayList<>();
     long keyBytes = 0;
-    Iterator<KeyChange> wanted = wish.select(revision);
+    Iterator<KeyChange> wanted = spec.select(revision);
     while (wanted.hasNext() && keyBytes <= COPIED_BYTES_MAX) {
       copied.add(wanted.next());
       keyBytes += copied.getLast().key().length();
@@ -127,15 +127,15 @@ final class RangeWatch {
 
   private List<KeyChange> readLarge(RevisionChanges revision) {
     next = revision.revision() + 1;
-    int count = revision.count(wish.keys(), wish.puts(), wish.deletes());
-    return new LazyList<>(count, () -> wish.select(revision));
+    int count = revision.count(spec.keys(), spec.puts(), spec.deletes());
+    return new LazyList<>(count, () -> spec.select(revision));
   }
 
   /**
    * Moves the cursor back to {@code revision}, because the changes that were {@linkplain #read
    * read} from there on were not sent.
    */
-  void goBackTo(long revision) {
+  void rewindTo(long revision) {
     next = revision;
     behind = true;
   }
@@ -158,8 +158,8 @@ final class RangeWatch {
    * Returns whether a progress notification is due, and starts the next interval. Call it once for
    * each interval.
    */
-  boolean isNotified(long newest) {
-    boolean due = wish.notifies() && quiet && !behind && isAtMost(newest);
+  boolean pollProgressDue(long newest) {
+    boolean due = spec.progressNotify() && quiet && !behind && isAtMost(newest);
     quiet = true;
     return due;
   }

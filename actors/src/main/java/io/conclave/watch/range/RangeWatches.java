@@ -33,7 +33,7 @@ public final class RangeWatches {
   private final Map<Bytes, Set<RangeWatch>> byPrefix = new HashMap<>();
 
   /** Number of watches in {@link #byPrefix} for each prefix length. */
-  private final TreeMap<Integer, Integer> lengths = new TreeMap<>();
+  private final TreeMap<Integer, Integer> watchCountByPrefixLength = new TreeMap<>();
 
   /** The history up to {@link #newest}. It may be large, so it is null while no stream needs it. */
   private ChangeHistory changes;
@@ -104,9 +104,9 @@ public final class RangeWatches {
 
   private void fallBehind(Bytes key, long revision, Set<WatchStream> woken) {
     fallBehind(byKey.getOrDefault(key, Set.of()), revision, revision, woken);
-    for (int length : lengths.headMap(key.length(), true).keySet()) {
+    for (int length : watchCountByPrefixLength.headMap(key.length(), true).keySet()) {
       for (RangeWatch watch : byPrefix.getOrDefault(key.slice(0, length), Set.of())) {
-        if (watch.wish().keys().contains(key)) {
+        if (watch.spec().keys().contains(key)) {
           fallBehind(Set.of(watch), revision, revision, woken);
         }
       }
@@ -153,24 +153,25 @@ public final class RangeWatches {
   }
 
   void add(RangeWatch watch) {
-    KeyRange keys = watch.wish().keys();
+    KeyRange keys = watch.spec().keys();
     if (keys.isOneKey()) {
       byKey.computeIfAbsent(keys.key(), unseen -> new LinkedHashSet<>(4)).add(watch);
     } else {
       Bytes prefix = prefix(keys);
       byPrefix.computeIfAbsent(prefix, unseen -> new LinkedHashSet<>(4)).add(watch);
-      lengths.merge(prefix.length(), 1, Integer::sum);
+      watchCountByPrefixLength.merge(prefix.length(), 1, Integer::sum);
     }
   }
 
   void remove(RangeWatch watch) {
-    KeyRange keys = watch.wish().keys();
+    KeyRange keys = watch.spec().keys();
     if (keys.isOneKey()) {
       remove(byKey, keys.key(), watch);
     } else {
       Bytes prefix = prefix(keys);
       remove(byPrefix, prefix, watch);
-      lengths.computeIfPresent(prefix.length(), (length, count) -> count > 1 ? count - 1 : null);
+      watchCountByPrefixLength.computeIfPresent(
+          prefix.length(), (length, count) -> count > 1 ? count - 1 : null);
     }
   }
 

@@ -34,7 +34,7 @@ public final class WatchStream {
   private final RangeWatches all;
   private final Runnable wakeUp;
   private final Map<Long, RangeWatch> watches = new HashMap<>();
-  private final Deque<Told> answers = new ArrayDeque<>();
+  private final Deque<WatchResponse> responses = new ArrayDeque<>();
 
   /** The watches that are behind, in round-robin order. */
   private final Queue<RangeWatch> behind = new ArrayDeque<>();
@@ -46,13 +46,13 @@ public final class WatchStream {
   private long fragmentMillis;
 
   /** A fragment that could not be sent, and comes before the remaining ones. */
-  private final Deque<Told> unsent = new ArrayDeque<>(1);
+  private final Deque<WatchResponse> unsent = new ArrayDeque<>(1);
 
   /** Undoes the last {@link #next}, so that its response is produced again. */
-  private Runnable again = () -> {};
+  private Runnable undoNext = () -> {};
 
   private long nextId;
-  private boolean asksForProgress;
+  private boolean progressRequested;
   private long bytes;
 
   /**
@@ -67,26 +67,26 @@ public final class WatchStream {
    * Creates a watch, or queues a refusal. The newest tree must have been passed to {@link
    * RangeWatches#advance} first.
    *
-   * @param wish what to watch, with the id that the client chose, or 0 to assign a free one
+   * @param spec what to watch, with the id that the client chose, or 0 to assign a free one
    * @param from the first revision that the client wants to receive; 0 for the next one
    */
-  public void create(Wish wish, long from) {
+  public void create(WatchSpec spec, long from) {
     long newest = all.newest();
-    KeyRange keys = wish.keys();
+    KeyRange keys = spec.keys();
     if (keys.hasEnd() && !keys.isOneKey() && keys.key().compareTo(keys.end()) >= 0) {
       refuse("mvcc: watcher range is empty");
       return;
     }
-    if (wish.id() != 0 && watches.containsKey(wish.id())) {
+    if (spec.id() != 0 && watches.containsKey(spec.id())) {
       refuse("mvcc: duplicate watch ID provided on the WatchStream");
       return;
     }
-    Wish known = wish.id() != 0 ? wish : wish.withId(freeId());
+    WatchSpec known = spec.id() != 0 ? spec : spec.withId(freeId());
     RangeWatch watch = new RangeWatch(known, this, from > 0 ? from : newest + 1);
     watches.put(known.id(), watch);
     all.add(watch);
     bytes += known.bytes();
-    answers.add(new Told.Created(known.id(), newest));
+    responses.add(new WatchResponse.Created(known.id(), newest));
     if (from > 0 && from < all.changes().first()) {
       endAsCompacted(known.id());
     } else if (from > 0 && from <= newest && watch.fallBehind(from, newest)) {
@@ -116,8 +116,8 @@ public final class WatchStream {
     RangeWatch watch = watches.remove(id);
     all.remove(watch);
     behind.remove(watch);
-    bytes -= watch.wish().bytes();
-    answers.add(new Told.Canceled(id, all.newest(), compacted, reason));
+    bytes -= watch.spec().bytes();
+    responses.add(new WatchResponse.Canceled(id, all.newest(), compacted, reason));
   }
 
   /**
@@ -127,34 +127,34 @@ public final class WatchStream {
    */
   public void cancelIf(Function<KeyRange, Optional<String>> reason) {
     for (RangeWatch watch : List.copyOf(watches.values())) {
-      reason.apply(watch.wish().keys()).ifPresent(why -> end(watch.wish().id(), 0, why));
+      reason.apply(watch.spec().keys()).ifPresent(why -> end(watch.spec().id(), 0, why));
     }
   }
 
   /** Queues the response that a requested watch was not created. */
   public void refuse(String reason) {
-    answers.add(new Told.Refused(Told.ALL, all.newest(), reason));
+    responses.add(new WatchResponse.Refused(WatchResponse.ALL, all.newest(), reason));
   }
 
   /**
    * Records a progress request. The response is sent after all changes that the client has not
    * received yet.
    */
-  public void askForProgress() {
-    asksForProgress = true;
+  public void requestProgress() {
+    progressRequested = true;
   }
 
   /** Queues progress notifications for idle watches that requested them. Called periodically. */
   public void notifyOfProgress() {
-    if (!answers.isEmpty()) {
+    if (!responses.isEmpty()) {
       return; // the client is not reading its responses
     }
     for (RangeWatch watch : watches.values()) {
-      if (watch.isNotified(all.newest())) {
-        answers.add(new Told.Progress(watch.wish().id(), all.newest()));
+      if (watch.pollProgressDue(all.newest())) {
+        responses.add(new WatchResponse.Progress(watch.spec().id(), all.newest()));
       }
     }
-    if (!answers.isEmpty()) {
+    if (!responses.isEmpty()) {
       wake();
     }
   }
@@ -173,8 +173,8 @@ public final class WatchStream {
   }
 
   /** Returns the number of queued responses, which grows if a client sends without reading. */
-  public int answers() {
-    return answers.size();
+  public int responses() {
+    return responses.size();
   }
 
   /** Whether {@link #next} should be called again even though it returned nothing. */
@@ -184,51 +184,51 @@ public final class WatchStream {
 
   /** Undoes {@link #next} when its response could not be sent. Call it before any other method. */
   public void takeBack() {
-    again.run();
+    undoNext.run();
   }
 
   /** Returns the next response to send, or empty if none is ready; see {@link #isBehind()}. */
-  public Optional<Told> next() {
-    again = () -> {};
+  public Optional<WatchResponse> next() {
+    undoNext = () -> {};
     if (unsent.isEmpty() && fragmentsOrNull != null) {
       unsent.add(nextFragment());
     }
     if (!unsent.isEmpty()) {
       return first(unsent);
     }
-    if (!answers.isEmpty()) {
-      return first(answers);
+    if (!responses.isEmpty()) {
+      return first(responses);
     }
     int turns = behind.size();
     for (int i = 0; i < turns; i++) {
-      Optional<Told> told = next(behind.remove(), REVISIONS_MAX / turns + 1);
-      if (told.isPresent()) {
-        return told;
+      Optional<WatchResponse> response = next(behind.remove(), REVISIONS_MAX / turns + 1);
+      if (response.isPresent()) {
+        return response;
       }
     }
-    if (asksForProgress && behind.isEmpty()) {
+    if (progressRequested && behind.isEmpty()) {
       if (watches.values().stream().allMatch(watch -> watch.isAtMost(all.newest()))) {
-        asksForProgress = false;
-        answers.add(new Told.Progress(Told.ALL, all.newest()));
-        return first(answers);
+        progressRequested = false;
+        responses.add(new WatchResponse.Progress(WatchResponse.ALL, all.newest()));
+        return first(responses);
       }
       all.wakeWithNext(this);
     }
     return Optional.empty();
   }
 
-  private Optional<Told> first(Deque<Told> queue) {
-    Told told = queue.remove();
-    again = () -> queue.addFirst(told);
-    return Optional.of(told);
+  private Optional<WatchResponse> first(Deque<WatchResponse> queue) {
+    WatchResponse response = queue.remove();
+    undoNext = () -> queue.addFirst(response);
+    return Optional.of(response);
   }
 
-  private Optional<Told> next(RangeWatch watch, int revisionsMax) {
+  private Optional<WatchResponse> next(RangeWatch watch, int revisionsMax) {
     ChangeHistory changes = all.changes();
-    Wish wish = watch.wish();
-    if (watch.isLost(changes)) {
-      endAsCompacted(wish.id());
-      return first(answers);
+    WatchSpec spec = watch.spec();
+    if (watch.isCompacted(changes)) {
+      endAsCompacted(spec.id());
+      return first(responses);
     }
     List<KeyChange> found = watch.read(changes, all.newest(), revisionsMax);
     if (watch.isBehind()) {
@@ -239,16 +239,17 @@ public final class WatchStream {
     }
     long revision = watch.next() - 1;
     long from = found.getFirst().revision();
-    again = () -> goBack(watch, from);
-    if (!wish.fragments()) {
-      return Optional.of(new Told.Changes(wish.id(), revision, found, wish.previous(), false));
+    undoNext = () -> rewind(watch, from);
+    if (!spec.fragments()) {
+      return Optional.of(
+          new WatchResponse.Changes(spec.id(), revision, found, spec.previous(), false));
     }
-    setFragments(new Fragments(wish, revision, found.iterator()));
+    setFragments(new Fragments(spec, revision, found.iterator()));
     return Optional.of(nextFragment());
   }
 
-  private Told nextFragment() {
-    Told fragment = fragmentsOrNull.next();
+  private WatchResponse nextFragment() {
+    WatchResponse fragment = fragmentsOrNull.next();
     fragmentMillis = all.clusterTime();
     if (!fragmentsOrNull.hasNext()) {
       setFragments(null); // it may hold a large revision
@@ -268,33 +269,33 @@ public final class WatchStream {
   void dropStalledFragments() {
     if (fragmentsOrNull.revision < all.changes().firstRetained()
         && all.clusterTime() - fragmentMillis > STALLED_MILLIS) {
-      Wish wish = fragmentsOrNull.wish;
+      WatchSpec spec = fragmentsOrNull.spec;
       setFragments(null);
       unsent.clear();
-      if (watches.containsKey(wish.id())) {
-        endAsCompacted(wish.id());
+      if (watches.containsKey(spec.id())) {
+        endAsCompacted(spec.id());
       }
       wake();
     }
   }
 
-  private void goBack(RangeWatch watch, long revision) {
+  private void rewind(RangeWatch watch, long revision) {
     setFragments(null);
     if (!watch.isBehind()) {
       behind.add(watch);
     }
-    watch.goBackTo(revision);
+    watch.rewindTo(revision);
   }
 
   /** Cuts a response into fragments as the client reads them. */
-  private static final class Fragments implements Iterator<Told> {
-    private final Wish wish;
+  private static final class Fragments implements Iterator<WatchResponse> {
+    private final WatchSpec spec;
     private final long revision;
     private final Iterator<KeyChange> rest;
     private KeyChange nextOrNull;
 
-    private Fragments(Wish wish, long revision, Iterator<KeyChange> changes) {
-      this.wish = wish;
+    private Fragments(WatchSpec spec, long revision, Iterator<KeyChange> changes) {
+      this.spec = spec;
       this.revision = revision;
       this.rest = changes;
       this.nextOrNull = changes.next();
@@ -306,7 +307,7 @@ public final class WatchStream {
     }
 
     @Override
-    public Told next() {
+    public WatchResponse next() {
       List<KeyChange> fragment = new ArrayList<>();
       long bytes = 0;
       do {
@@ -314,7 +315,7 @@ public final class WatchStream {
         bytes += bytesOf(nextOrNull);
         nextOrNull = rest.hasNext() ? rest.next() : null;
       } while (hasNext() && bytes + bytesOf(nextOrNull) <= FRAGMENT_BYTES_MAX);
-      return new Told.Changes(wish.id(), revision, fragment, wish.previous(), hasNext());
+      return new WatchResponse.Changes(spec.id(), revision, fragment, spec.previous(), hasNext());
     }
   }
 
@@ -327,15 +328,15 @@ public final class WatchStream {
 
   /** Removes all watches and pending responses, after the client has disconnected. */
   public void close() {
-    asksForProgress = false;
+    progressRequested = false;
     watches.values().forEach(all::remove);
     all.forget(this);
     watches.clear();
     behind.clear();
-    answers.clear();
+    responses.clear();
     unsent.clear();
     setFragments(null);
-    again = () -> {};
+    undoNext = () -> {};
     bytes = 0;
   }
 }

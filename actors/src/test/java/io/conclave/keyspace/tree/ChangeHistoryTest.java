@@ -102,8 +102,8 @@ final class ChangeHistoryTest {
     assertEquals("2", value("a", second));
     assertEquals(Optional.empty(), tree.at(second - 1));
     assertEquals(second, tree.changes().from(0).orElseThrow().revision());
-    assertEquals(Outcome.Unfit.COMPACTED, apply(new Command.Compact(second)));
-    assertEquals(Outcome.Unfit.FUTURE_REVISION, apply(new Command.Compact(tree.index() + 1)));
+    assertEquals(Outcome.Rejected.COMPACTED, apply(new Command.Compact(second)));
+    assertEquals(Outcome.Rejected.FUTURE_REVISION, apply(new Command.Compact(tree.index() + 1)));
   }
 
   @Test
@@ -131,7 +131,7 @@ final class ChangeHistoryTest {
     assertEquals(written.revision(), tree.revision());
     assertEquals(written.revision(), restored().revision());
     assertEquals(new Outcome.Done(written.revision()), apply(new Command.Grant(8, 60)));
-    assertEquals(Outcome.Unfit.FUTURE_REVISION, apply(new Command.Compact(tree.index())));
+    assertEquals(Outcome.Rejected.FUTURE_REVISION, apply(new Command.Compact(tree.index())));
 
     Outcome revoked = apply(new Command.Revoke(7));
     long ofEvents = tree.changes().from(written.revision() + 1).orElseThrow().revision();

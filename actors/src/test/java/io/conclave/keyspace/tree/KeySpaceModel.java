@@ -39,7 +39,7 @@ final class KeySpaceModel {
       case Command.Publish c -> throw new AssertionError(c);
       case Command.SetClusterVersion c -> throw new AssertionError(c);
       case Command.ChangeAuth c -> throw new AssertionError(c);
-      case Command.Asked c -> throw new AssertionError(c);
+      case Command.WithCaller c -> throw new AssertionError(c);
       case Command.Operate c -> throw new AssertionError(c);
       case Command.Grant c -> throw new AssertionError(c);
       case Command.Revoke c -> throw new AssertionError(c);

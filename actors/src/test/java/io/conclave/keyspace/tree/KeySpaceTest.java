@@ -54,7 +54,7 @@ final class KeySpaceTest {
   @Test
   void aWriteIsJudgedByTheRightsOfItsMoment() {
     KeySpaceBatch batch = fresh().batch();
-    int version = KeySpaceBatch.ASKED_VERSION;
+    int version = KeySpaceBatch.WITH_CALLER_VERSION;
     batch.apply(new Command.Publish(ONE, "one", List.of("http://c:1"), version), Stamp.ZERO);
     Bytes hash = Bytes.utf8("$2a$10$0123456789");
     List<Bytes> none = List.of();
@@ -98,7 +98,7 @@ final class KeySpaceTest {
   }
 
   private static Command asked(Caller caller, Command command) {
-    return new Command.Asked(caller, false, false, command);
+    return new Command.WithCaller(caller, false, false, command);
   }
 
   @Test

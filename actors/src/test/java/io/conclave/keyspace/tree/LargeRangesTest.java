@@ -120,7 +120,7 @@ final class LargeRangesTest {
         Outcome.Operated.class,
         operate(new Txn(Collections.nCopies(4, compare), write, List.of())).outcome());
     assertEquals(
-        Outcome.Unfit.TOO_LARGE,
+        Outcome.Rejected.TOO_LARGE,
         operate(new Txn(Collections.nCopies(128, compare), write, List.of())).outcome());
   }
 

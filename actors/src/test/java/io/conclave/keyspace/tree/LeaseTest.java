@@ -107,8 +107,8 @@ final class LeaseTest {
     assertEquals(2, told.size());
     assertTrue(told.stream().allMatch(one -> one.event().action() == KeyEvent.Action.DELETE));
     assertFalse(exists("/a") || exists("/b"));
-    assertEquals(Outcome.Unfit.LEASE_NOT_FOUND, apply(new Command.Revoke(LEASE)));
-    assertEquals(Outcome.Unfit.LEASE_NOT_FOUND, put("/a", LEASE));
+    assertEquals(Outcome.Rejected.LEASE_NOT_FOUND, apply(new Command.Revoke(LEASE)));
+    assertEquals(Outcome.Rejected.LEASE_NOT_FOUND, put("/a", LEASE));
   }
 
   @Test
@@ -166,7 +166,7 @@ final class LeaseTest {
 
   @Test
   void isGrantedOnce() {
-    assertEquals(Outcome.Unfit.LEASE_EXISTS, apply(new Command.Grant(LEASE, 1)));
+    assertEquals(Outcome.Rejected.LEASE_EXISTS, apply(new Command.Grant(LEASE, 1)));
   }
 
   /** Members of the previous release refuse them, and all members must apply an entry alike. */
@@ -175,7 +175,7 @@ final class LeaseTest {
     for (int i = 0; !tree.lease(LEASE).orElseThrow().isLarge(); i++) {
       put("/many/" + i, LEASE);
     }
-    assertEquals(Outcome.Unfit.LEASE_FULL, put("/one/more", LEASE));
+    assertEquals(Outcome.Rejected.LEASE_FULL, put("/one/more", LEASE));
     apply(new Command.Revoke(LEASE));
     assertEquals(FlatKeyProperties.withRevisions().treeBytes(), tree.treeBytes());
   }

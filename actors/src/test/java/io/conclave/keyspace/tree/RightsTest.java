@@ -145,7 +145,7 @@ final class RightsTest {
   @Test
   void commandsAreJudgedWhereTheyAreApplied() {
     Command put = new Command.Operate(put("/one", 0, false));
-    Command asked = new Command.Asked(ANN, false, false, put);
+    Command asked = new Command.WithCaller(ANN, false, false, put);
     assertEquals(new Outcome.Forbidden(), tree.apply(asked, Stamp.ZERO).outcome());
   }
 
@@ -160,7 +160,7 @@ final class RightsTest {
 
   @Test
   void aCompactionThatAUserLoggedUnderTheOldRuleKeepsItsOutcome() {
-    Command logged = new Command.Asked(ANN, false, false, new Command.Compact(1));
+    Command logged = new Command.WithCaller(ANN, false, false, new Command.Compact(1));
     assertEquals(new Outcome.Done(tree.index()), tree.apply(logged, Stamp.ZERO).outcome());
   }
 }

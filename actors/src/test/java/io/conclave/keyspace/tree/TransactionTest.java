@@ -161,7 +161,7 @@ final class TransactionTest {
   void whatIsRefusedChangesNothing() {
     var keep = new Put(Bytes.utf8("/none"), Bytes.EMPTY, true, false, false);
     var txn = new Txn(List.of(), List.of(put("/a", "1"), keep), List.of());
-    assertEquals(Outcome.Unfit.KEY_NOT_FOUND, operate(txn));
+    assertEquals(Outcome.Rejected.KEY_NOT_FOUND, operate(txn));
     assertEquals(BEGIN, tree.index());
     assertEquals("", shown("/a"));
   }
@@ -178,12 +178,12 @@ final class TransactionTest {
     long before = tree.index();
     KeyRange many = new KeyRange(Bytes.utf8("/many/"), Bytes.utf8("/many0"));
     var all = new Compare(many, Target.VERSION, Relation.EQUAL, 1, Bytes.EMPTY);
-    assertEquals(Outcome.Unfit.TOO_LARGE, operate(new DeleteRange(many, false)));
+    assertEquals(Outcome.Rejected.TOO_LARGE, operate(new DeleteRange(many, false)));
     assertEquals(
-        Outcome.Unfit.TOO_LARGE,
+        Outcome.Rejected.TOO_LARGE,
         operate(new Txn(List.of(all), List.of(put("/a", "1")), List.of(put("/a", "2")))));
     assertEquals(
-        Outcome.Unfit.TOO_LARGE,
+        Outcome.Rejected.TOO_LARGE,
         operate(new Txn(List.of(), List.of(put("/a", "1"), Range.of(many)), List.of())));
     assertEquals(before, tree.index());
     KeyRange some = new KeyRange(Bytes.utf8("/many/1"), Bytes.utf8("/many/2"));
@@ -205,11 +205,12 @@ final class TransactionTest {
     apply(new Command.ChangeAuth(new AuthChange.Switch(true)));
     assertInstanceOf(Outcome.Operated.class, operate(put("/a", "1")), "guests may do everything");
     Command noGuests = new Command.ChangeAuth(new AuthChange.DeleteRole(Role.GUEST));
-    apply(new Command.Asked(new Caller.Owner(), false, false, noGuests));
+    apply(new Command.WithCaller(new Caller.Owner(), false, false, noGuests));
     assertInstanceOf(Outcome.Forbidden.class, operate(put("/a", "2")));
     Command byOwner = new Command.Operate(put("/a", "3"));
     assertInstanceOf(
-        Outcome.Operated.class, apply(new Command.Asked(new Caller.Owner(), false, true, byOwner)));
+        Outcome.Operated.class,
+        apply(new Command.WithCaller(new Caller.Owner(), false, true, byOwner)));
     assertEquals("3", shown("/a").split(" ")[0]);
   }
 

@@ -183,8 +183,8 @@ final class JournalFoldTest {
 
   @Test
   void segmentsGoOnlyWhenWhollyInFrontOfTheOlderCut() {
-    assertFalse(JournalFold.isNeedless(20, 19, 35));
-    assertTrue(JournalFold.isNeedless(20, 20, 35));
-    assertFalse(JournalFold.isNeedless(30, 40, 30), "the newest event is in it");
+    assertFalse(JournalFold.isObsolete(20, 19, 35));
+    assertTrue(JournalFold.isObsolete(20, 20, 35));
+    assertFalse(JournalFold.isObsolete(30, 40, 30), "the newest event is in it");
   }
 }

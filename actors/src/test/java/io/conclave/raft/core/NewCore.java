@@ -14,7 +14,7 @@ final class NewCore {
     for (MemberId id : voters) {
       members.add(new Membership.Member(id, "", List.of("http://" + id + ":1"), false));
     }
-    JournalEvent.Appended first = FirstEntry.event(members);
+    JournalEvent.Appended first = BootstrapEntry.event(members);
     return new RaftCore(
         self,
         options,

@@ -49,16 +49,16 @@ final class ProgressTest {
     replicate(4);
     send(1);
     progress.endHeartbeatInterval();
-    assertFalse(progress.isInDoubt());
+    assertFalse(progress.needsProbe());
     progress.endHeartbeatInterval();
-    assertTrue(progress.isInDoubt());
+    assertTrue(progress.needsProbe());
     assertEquals(6, progress.next());
     long question = send();
-    assertFalse(progress.isInDoubt(), "asked once an interval");
+    assertFalse(progress.needsProbe(), "asked once an interval");
     progress.acknowledged(question, 5);
     progress.endHeartbeatInterval();
     progress.endHeartbeatInterval();
-    assertFalse(progress.isInDoubt());
+    assertFalse(progress.needsProbe());
   }
 
   @Test
@@ -127,19 +127,19 @@ final class ProgressTest {
     assertFalse(progress.mayAppend());
     progress.endHeartbeatInterval();
     progress.endHeartbeatInterval();
-    assertTrue(progress.isInDoubt());
+    assertTrue(progress.needsProbe());
     progress.rejected(send(), 20);
     assertEquals(21, progress.next());
   }
 
   @Test
   void removedPeerIsKeptUntilItKnowsOrTimeIsOver() {
-    assertFalse(progress.isOver(100, 2));
+    assertFalse(progress.tickRemoval(100, 2));
     progress.removedBy(6);
-    assertFalse(progress.isOver(5, 2));
-    assertFalse(progress.isOver(6, 2));
-    assertFalse(progress.isOver(6, 2));
-    assertTrue(progress.isOver(6, 2));
+    assertFalse(progress.tickRemoval(5, 2));
+    assertFalse(progress.tickRemoval(6, 2));
+    assertFalse(progress.tickRemoval(6, 2));
+    assertTrue(progress.tickRemoval(6, 2));
   }
 
   @Test
@@ -147,6 +147,6 @@ final class ProgressTest {
     progress.removedBy(6);
     replicate(6);
     progress.sent(from(7, 1), 7);
-    assertTrue(progress.isOver(7, 100));
+    assertTrue(progress.tickRemoval(7, 100));
   }
 }

@@ -21,7 +21,7 @@ final class ReadBarrierTest {
     for (String reader : readers) {
       reads.register(reader, 1000);
     }
-    return ((Input.ReadIndex) reads.question().orElseThrow()).question();
+    return ((Input.ReadIndex) reads.nextRequest().orElseThrow()).question();
   }
 
   @Test
@@ -42,7 +42,7 @@ final class ReadBarrierTest {
     long last = 0;
     for (int i = 0; i < 25; i++) {
       earlier.register("a", 1000);
-      last = ((Input.ReadIndex) earlier.question().orElseThrow()).question();
+      last = ((Input.ReadIndex) earlier.nextRequest().orElseThrow()).question();
     }
     ask("b");
     reads.confirmed(new Effect.ReadConfirmed(last, 5));
@@ -52,12 +52,12 @@ final class ReadBarrierTest {
   @Test
   void asksAgainOnlyForWhatIsNotAnswered() {
     long first = ask("a");
-    assertEquals(Optional.empty(), reads.question());
+    assertEquals(Optional.empty(), reads.nextRequest());
     reads.retry();
-    assertEquals(Optional.of(new Input.ReadIndex(first + 1)), reads.question());
+    assertEquals(Optional.of(new Input.ReadIndex(first + 1)), reads.nextRequest());
     reads.confirmed(new Effect.ReadConfirmed(first, 5));
     reads.retry();
-    assertEquals(Optional.empty(), reads.question());
+    assertEquals(Optional.empty(), reads.nextRequest());
   }
 
   @Test
@@ -65,9 +65,9 @@ final class ReadBarrierTest {
     ask("a");
     reads.roleChanged(new Effect.RoleChanged(Role.CANDIDATE, 2, MemberId.NONE));
     reads.register("b", 1000);
-    assertEquals(Optional.empty(), reads.question());
+    assertEquals(Optional.empty(), reads.nextRequest());
     reads.roleChanged(new Effect.RoleChanged(Role.FOLLOWER, 2, LEADER));
-    long question = ((Input.ReadIndex) reads.question().orElseThrow()).question();
+    long question = ((Input.ReadIndex) reads.nextRequest().orElseThrow()).question();
     reads.confirmed(new Effect.ReadConfirmed(question, 5));
     assertEquals(List.of("a", "b"), reads.ready());
   }
@@ -78,7 +78,7 @@ final class ReadBarrierTest {
     reads.confirmed(new Effect.ReadConfirmed(ask("on its way"), 7));
     reads.confirmed(new Effect.ReadConfirmed(ask("missing"), 8));
     ask("not answered");
-    assertEquals(List.of("missing"), reads.giveUpBehind(7));
+    assertEquals(List.of("missing"), reads.abandonAfter(7));
     assertEquals(List.of("applied"), reads.ready());
     reads.applied(7);
     assertEquals(List.of("on its way"), reads.ready());

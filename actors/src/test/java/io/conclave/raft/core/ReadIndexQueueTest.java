@@ -31,7 +31,7 @@ final class ReadIndexQueueTest {
     queue.add(ONE, 1);
     queue.begin(true, 10);
     queue.add(ONE, 2);
-    assertEquals(Map.of(ONE, 1L), queue.confirm(1).orElseThrow().questions());
+    assertEquals(Map.of(ONE, 1L), queue.confirm(1).orElseThrow().requestNumbers());
     assertTrue(queue.hasWaiting());
     queue.begin(true, 12);
     assertTrue(queue.confirm(1).isEmpty());
@@ -44,7 +44,7 @@ final class ReadIndexQueueTest {
     queue.add(ONE, 2);
     queue.add(ONE, 1);
     queue.begin(true, 10);
-    assertEquals(Map.of(ONE, 2L), queue.confirm(1).orElseThrow().questions());
+    assertEquals(Map.of(ONE, 2L), queue.confirm(1).orElseThrow().requestNumbers());
   }
 
   @Test
@@ -57,7 +57,7 @@ final class ReadIndexQueueTest {
   void aRoundWithoutReadsLeavesThemWaiting() {
     queue.add(ONE, 1);
     queue.begin(false, 10);
-    assertEquals(Map.of(), queue.confirm(1).orElseThrow().questions());
+    assertEquals(Map.of(), queue.confirm(1).orElseThrow().requestNumbers());
     assertTrue(queue.hasWaiting());
   }
 }

@@ -25,7 +25,7 @@ final class SnapshotsTest {
   private final List<JournalEvent> written = new ArrayList<>();
 
   private static RecoveredState recovered() {
-    JournalEvent.Appended first = FirstEntry.event(MEMBERS.members().values());
+    JournalEvent.Appended first = BootstrapEntry.event(MEMBERS.members().values());
     return new RecoveredState(first.hardState(), Optional.empty(), first.before(), first.entries());
   }
 

@@ -12,8 +12,8 @@ import io.conclave.keyspace.tree.KeyPath;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.keyspace.tree.Ttl;
+import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.Bytes;
-import io.conclave.raft.core.FirstEntry;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -22,13 +22,13 @@ import io.conclave.raft.core.ProposalTracker.Attached;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RecoveredState;
-import io.conclave.raft.peer.Acquaintances;
 import io.conclave.raft.peer.Boot;
 import io.conclave.raft.peer.IdentityRefusal;
 import io.conclave.raft.peer.Incarnation;
 import io.conclave.raft.peer.Origin;
 import io.conclave.raft.peer.PeerDirectory;
 import io.conclave.raft.peer.PeerEnvelope;
+import io.conclave.raft.peer.PeerHandshakes;
 import io.conclave.raft.peer.PeerLane;
 import io.conclave.raft.peer.PeerMessage;
 import io.conclave.raft.peer.Pins;
@@ -102,7 +102,7 @@ final class MemberLoopTest {
   private MemberLoop start() {
     Membership founders =
         Membership.of(List.of(new Membership.Member(SELF, "one", List.of("http://a:2380"), false)));
-    JournalEvent.Appended first = FirstEntry.event(founders.members().values());
+    JournalEvent.Appended first = BootstrapEntry.event(founders.members().values());
     KeySpace empty = KeySpace.initial(100);
     port.applied = new AppliedTree(empty, LogPosition.ORIGIN);
     return new MemberLoop(
@@ -111,7 +111,7 @@ final class MemberLoopTest {
             RaftOptions.DEFAULT,
             1 << 30,
             HistoryLimits.ofEvents(100),
-            new MemberLoop.Pace(TICK, 100 * TICK, 100 * TICK, 500 * TICK)),
+            new MemberLoop.Intervals(TICK, 100 * TICK, 100 * TICK, 500 * TICK)),
         new PeerDirectory(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1)),
         new MemberLoop.Start(
             new RecoveredState(
@@ -164,7 +164,7 @@ final class MemberLoopTest {
     }
   }
 
-  private static final class Alone implements Acquaintances.Effects {
+  private static final class Alone implements PeerHandshakes.Effects {
     @Override
     public void send(String address, Boot receiver, PeerMessage message) {}
 

@@ -81,7 +81,7 @@ final class MemberSnapshotsTest {
     private int finds;
 
     @Override
-    public void find(SnapshotMeta saved, MemberId to) {
+    public void findSnapshot(SnapshotMeta saved, MemberId to) {
       finds++;
     }
   }

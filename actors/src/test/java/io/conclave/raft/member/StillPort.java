@@ -22,7 +22,7 @@ class StillPort implements MemberPort {
   public void save(Snapshot snapshot) {}
 
   @Override
-  public KeySpace arrived(SnapshotMeta meta) {
+  public KeySpace receivedTree(SnapshotMeta meta) {
     throw new AssertionError("nothing arrives here");
   }
 
@@ -30,10 +30,10 @@ class StillPort implements MemberPort {
   public void discard(SnapshotMeta arrived) {}
 
   @Override
-  public void find(SnapshotMeta saved, MemberId to) {}
+  public void findSnapshot(SnapshotMeta saved, MemberId to) {}
 
   @Override
-  public void note(long commit) {}
+  public void noteCommit(long commit) {}
 
   @Override
   public boolean diskHasSpace() {

@@ -38,8 +38,8 @@ public final class LocalPeer {
 
   /** Both believe each other from now on; the way from here to there. */
   public PeerLink meet(LocalPeer other) {
-    other.directory.met(directory.origin(), this::take);
-    directory.met(other.directory.origin(), other::take);
+    other.directory.trust(directory.origin(), this::take);
+    directory.trust(other.directory.origin(), other::take);
     return directory.peer(other.id).orElseThrow();
   }
 

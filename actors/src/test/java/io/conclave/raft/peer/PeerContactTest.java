@@ -31,7 +31,7 @@ class PeerContactTest {
       heard += speaks.test(second) ? 1 : 0;
       heardLarge += large.test(second) ? 1 : 0;
       boolean silent = contact.isSilent(heard);
-      losses += contact.lacksLarge(silent, heardLarge) ? 1 : 0;
+      losses += contact.isLargeConnectionLost(silent, heardLarge) ? 1 : 0;
       contact.isCutOff(silent);
     }
     return losses;

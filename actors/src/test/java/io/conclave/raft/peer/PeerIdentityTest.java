@@ -167,7 +167,7 @@ final class PeerIdentityTest {
 
   @Test
   void hearsayPinsAMemberNeverMet() {
-    assertTrue(identity.heard(told(boot(4), 500, 600)));
+    assertTrue(identity.merge(told(boot(4), 500, 600)));
     assertInstanceOf(Verdict.Refused.class, greet(boot(3), 900, 900));
     assertInstanceOf(Verdict.Refused.class, greet(boot(5), 499, 900));
     assertEquals(new Verdict.Accepted(true), greet(boot(5), 500, 600));
@@ -177,9 +177,9 @@ final class PeerIdentityTest {
   void hearsayOfARunningBootDoesNotRefuseThatBoot() {
     greet(boot(1), 10, 20);
     identity.durable(PEER, boot(1), 500);
-    assertTrue(identity.heard(told(boot(2), 900, 950)));
+    assertTrue(identity.merge(told(boot(2), 900, 950)));
     assertEquals(new Verdict.Accepted(false), greet(boot(2), 500, 600));
-    assertFalse(identity.heard(told(boot(2), 1000, 1000)));
+    assertFalse(identity.merge(told(boot(2), 1000, 1000)));
     assertInstanceOf(Verdict.Refused.class, greet(boot(3), 999, 1000));
   }
 
@@ -187,8 +187,8 @@ final class PeerIdentityTest {
   void hearsayDoesNotReplaceWhatWasSeen() {
     greet(boot(3), 10, 20);
     KnownPeer other = new KnownPeer(PEER, new Incarnation(9, 9), boot(9), new Pins.Known(1, 1));
-    assertFalse(identity.heard(other));
-    assertFalse(identity.heard(told(boot(2), 1, 1)));
+    assertFalse(identity.merge(other));
+    assertFalse(identity.merge(told(boot(2), 1, 1)));
     assertEquals(boot(3), identity.pins().of(PEER).orElseThrow().boot());
   }
 
@@ -237,7 +237,7 @@ final class PeerIdentityTest {
     Verdict.Refused refused = assertInstanceOf(Verdict.Refused.class, greet(boot(1), 1, 1));
     assertEquals(IdentityRefusal.TOO_MANY_MEMBERS, refused.why());
     assertFalse(refused.why().endsProcess());
-    assertFalse(identity.heard(told(boot(1), 1, 1)));
+    assertFalse(identity.merge(told(boot(1), 1, 1)));
   }
 
   private Verdict greet(Boot boot, long durableSeq, long lastIndex) {

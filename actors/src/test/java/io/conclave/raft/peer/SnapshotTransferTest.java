@@ -177,7 +177,7 @@ final class SnapshotTransferTest {
     }
 
     @Override
-    public KeySpace arrived(SnapshotMeta meta) {
+    public KeySpace receivedTree(SnapshotMeta meta) {
       throw new AssertionError("nobody installs it");
     }
 

@@ -65,14 +65,14 @@ final class WatchStreamTest {
     }
   }
 
-  private static Wish wish(long id, KeyRange keys) {
-    return new Wish(id, keys, true, true, false, false, false);
+  private static WatchSpec wish(long id, KeyRange keys) {
+    return new WatchSpec(id, keys, true, true, false, false, false);
   }
 
-  private void watch(Wish wish, long from) {
+  private void watch(WatchSpec wish, long from) {
     watches.advance(tree);
     stream.create(wish, from);
-    assertInstanceOf(Told.Created.class, stream.next().orElseThrow());
+    assertInstanceOf(WatchResponse.Created.class, stream.next().orElseThrow());
   }
 
   private static List<String> keys(List<KeyChange> changes) {
@@ -83,7 +83,7 @@ final class WatchStreamTest {
 
   /** The changes of the next answer. */
   private List<String> told() {
-    return keys(((Told.Changes) stream.next().orElseThrow()).changes());
+    return keys(((WatchResponse.Changes) stream.next().orElseThrow()).changes());
   }
 
   @Test
@@ -110,8 +110,8 @@ final class WatchStreamTest {
 
   @Test
   void filtersHideWhatIsNotWanted() {
-    watch(new Wish(0, DIRECTORY, false, true, false, false, false), 0);
-    watch(new Wish(0, DIRECTORY, true, false, false, false, false), 0);
+    watch(new WatchSpec(0, DIRECTORY, false, true, false, false, false), 0);
+    watch(new WatchSpec(0, DIRECTORY, true, false, false, false, false), 0);
     puts("/d/1");
     apply(new Command.Operate(new DeleteRange(DIRECTORY, false)));
     assertEquals(List.of("-/d/1"), told());
@@ -143,7 +143,8 @@ final class WatchStreamTest {
     apply(new Command.Compact(border));
     tree = tree.apply(new Command.Sync(), new Stamp(60_000, 0)).after();
     watches.advance(tree);
-    assertEquals(Optional.of(new Told.Canceled(7, tree.index(), border, "")), stream.next());
+    assertEquals(
+        Optional.of(new WatchResponse.Canceled(7, tree.index(), border, "")), stream.next());
     puts("e");
     assertEquals(Optional.empty(), stream.next());
     watch(wish(7, KeyRange.ALL), border);
@@ -154,27 +155,28 @@ final class WatchStreamTest {
   void progressIsToldBehindAllEvents() {
     watch(wish(0, KeyRange.ALL), 0);
     puts("a");
-    stream.askForProgress();
+    stream.requestProgress();
     assertEquals(List.of("a"), told());
-    assertEquals(Optional.of(new Told.Progress(Told.ALL, tree.index())), stream.next());
+    assertEquals(
+        Optional.of(new WatchResponse.Progress(WatchResponse.ALL, tree.index())), stream.next());
     assertEquals(Optional.empty(), stream.next());
   }
 
   @Test
   void onlyQuietWatchesAreNotifiedOfProgress() {
-    watch(new Wish(1, KeyRange.of(Bytes.utf8("a")), true, true, false, false, true), 0);
-    watch(new Wish(2, KeyRange.of(Bytes.utf8("b")), true, true, false, false, true), 0);
+    watch(new WatchSpec(1, KeyRange.of(Bytes.utf8("a")), true, true, false, false, true), 0);
+    watch(new WatchSpec(2, KeyRange.of(Bytes.utf8("b")), true, true, false, false, true), 0);
     watch(wish(3, KeyRange.of(Bytes.utf8("c"))), 0);
     puts("a");
     told();
     stream.notifyOfProgress();
-    assertEquals(Optional.of(new Told.Progress(2, tree.index())), stream.next());
+    assertEquals(Optional.of(new WatchResponse.Progress(2, tree.index())), stream.next());
     assertEquals(Optional.empty(), stream.next());
   }
 
   @Test
   void aLongAnswerComesInPartsIfTheClientWantsThat() {
-    watch(new Wish(0, KeyRange.ALL, true, true, false, true, false), 0);
+    watch(new WatchSpec(0, KeyRange.ALL, true, true, false, true, false), 0);
     Bytes large = Bytes.adopt(new byte[600 << 10]);
     List<KeyOperation> puts = new ArrayList<>();
     for (String key : List.of("a", "b", "c")) {
@@ -184,7 +186,7 @@ final class WatchStreamTest {
     for (String key : List.of("a", "b", "c")) {
       stream.next().orElseThrow();
       stream.takeBack();
-      var part = (Told.Changes) stream.next().orElseThrow();
+      var part = (WatchResponse.Changes) stream.next().orElseThrow();
       assertEquals(List.of(key), keys(part.changes()));
       assertEquals(!key.equals("c"), part.more());
     }
@@ -223,7 +225,7 @@ final class WatchStreamTest {
         }
       }
       for (int reads = random.nextInt(20) == 0 ? 50 : 0; reads > 0; reads--) {
-        Optional<Told> next = stream.next();
+        Optional<WatchResponse> next = stream.next();
         if (next.isPresent() && random.nextInt(4) == 0) {
           stream.takeBack();
         } else {
@@ -231,14 +233,14 @@ final class WatchStreamTest {
         }
       }
     }
-    for (Optional<Told> next = stream.next(); next.isPresent(); next = stream.next()) {
+    for (Optional<WatchResponse> next = stream.next(); next.isPresent(); next = stream.next()) {
       hear(next.get(), heard);
     }
     assertEquals(wanted, heard);
   }
 
-  private static void hear(Told told, List<List<String>> heard) {
-    if (told instanceof Told.Changes changes) {
+  private static void hear(WatchResponse told, List<List<String>> heard) {
+    if (told instanceof WatchResponse.Changes changes) {
       for (KeyChange change : changes.changes()) {
         heard.get((int) changes.id() - 1).add(change.key().utf8() + "@" + change.revision());
         assertTrue(change.revision() <= changes.revision());
@@ -293,7 +295,8 @@ final class WatchStreamTest {
     assertEquals(List.of("/d/4"), told());
     watch(wish(2, DIRECTORY), lastEvent);
     assertEquals(
-        new Told.Canceled(2, tree.revision(), tree.revision(), ""), stream.next().orElseThrow());
+        new WatchResponse.Canceled(2, tree.revision(), tree.revision(), ""),
+        stream.next().orElseThrow());
   }
 
   @Test
@@ -302,7 +305,7 @@ final class WatchStreamTest {
     watch(wish(0, DIRECTORY), 0);
     applyUnseen(putAll("/d/before"), putAll(many), putAll("/d/after"));
     assertEquals(List.of("/d/before"), told());
-    List<KeyChange> large = ((Told.Changes) stream.next().orElseThrow()).changes();
+    List<KeyChange> large = ((WatchResponse.Changes) stream.next().orElseThrow()).changes();
     assertInstanceOf(LazyList.class, large);
     assertEquals(List.of(many), keys(large));
     assertEquals(List.of("/d/after"), told());
@@ -315,7 +318,7 @@ final class WatchStreamTest {
     IntStream.range(0, 100).forEach(number -> puts(directory + "/" + number));
     watch(wish(0, KeyRange.ALL), 0);
     apply(new Command.Delete(KeyPath.of(directory), true, true));
-    List<KeyChange> changes = ((Told.Changes) stream.next().orElseThrow()).changes();
+    List<KeyChange> changes = ((WatchResponse.Changes) stream.next().orElseThrow()).changes();
     assertTrue(changes instanceof LazyList);
     assertEquals(100, keys(changes).size());
     assertEquals(Optional.empty(), stream.next());
@@ -329,7 +332,7 @@ final class WatchStreamTest {
     for (int number = 0; number < 8; number++) {
       apply(new Command.Operate(new Put(Bytes.utf8("/d/" + number), large, false, false, false)));
     }
-    watch(new Wish(0, DIRECTORY, true, true, true, true, false), 0);
+    watch(new WatchSpec(0, DIRECTORY, true, true, true, true, false), 0);
     apply(new Command.Operate(new DeleteRange(DIRECTORY, false)));
     long deletion = tree.revision();
     assertEquals(List.of("-/d/0"), told());
@@ -343,6 +346,6 @@ final class WatchStreamTest {
       }
     }
     assertTrue(tree.changes().firstRetained() > deletion);
-    assertEquals(reads, stream.next().orElseThrow() instanceof Told.Changes);
+    assertEquals(reads, stream.next().orElseThrow() instanceof WatchResponse.Changes);
   }
 }

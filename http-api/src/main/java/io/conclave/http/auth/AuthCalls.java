@@ -64,7 +64,7 @@ public final class AuthCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     return gateways
         .member()
         .read(gateways.deadlineNanos())
@@ -74,7 +74,9 @@ public final class AuthCalls implements Calls {
                   case MemberReply.Done(KeySpace tree, LogPosition applied) ->
                       call.name().equals("Authenticate")
                           ? authenticate(tree, request, from)
-                          : answer(new Asked(call, request, from, tree, access.caller(from, tree)));
+                          : answer(
+                              new CallContext(
+                                  call, request, from, tree, access.caller(from, tree)));
                   case MemberReply.Failed(Failure why) -> failed(Code.UNAVAILABLE, why.cause());
                 });
   }
@@ -112,7 +114,7 @@ public final class AuthCalls implements Calls {
    *
    * @param tree a tree at least as new as the arrival of the call
    */
-  private record Asked(
+  private record CallContext(
       EtcdApi.Call call, Message request, Credentials from, KeySpace tree, Caller caller) {
     private Bytes get(String field) {
       return request.bytes(field);
@@ -135,81 +137,88 @@ public final class AuthCalls implements Calls {
     }
   }
 
-  private CompletionStage<Reply> answer(Asked asked) {
+  private CompletionStage<Reply> answer(CallContext context) {
     Optional<Status> refusal =
-        asked.isAboutCaller() ? Optional.empty() : access.rootRefusal(asked.caller, asked.tree);
+        context.isAboutCaller()
+            ? Optional.empty()
+            : access.rootRefusal(context.caller, context.tree);
     if (refusal.isPresent()) {
       return Reply.now(new Reply.Failed(refusal.get()));
     }
-    AuthState auth = asked.tree.auth();
-    return switch (asked.call.name()) {
+    AuthState auth = context.tree.auth();
+    return switch (context.call.name()) {
       case "AuthEnable" ->
-          auth.isEnabled() ? Reply.now(done(asked)) : change(asked, new AuthChange.Enable());
+          auth.isEnabled() ? Reply.now(done(context)) : change(context, new AuthChange.Enable());
       case "AuthDisable" ->
-          auth.isEnabled() ? change(asked, new AuthChange.Switch(false)) : Reply.now(done(asked));
-      case "AuthStatus" -> Reply.now(Reply.of(status(asked)));
-      case "UserList" -> names(asked, "users", auth.users().stream().map(User::name));
+          auth.isEnabled()
+              ? change(context, new AuthChange.Switch(false))
+              : Reply.now(done(context));
+      case "AuthStatus" -> Reply.now(Reply.of(status(context)));
+      case "UserList" -> names(context, "users", auth.users().stream().map(User::name));
       case "RoleList" ->
           names(
-              asked,
+              context,
               "roles",
               Stream.concat(Stream.of(Role.ROOT), auth.roles().stream().map(Role::name)).sorted());
       case "UserGet" ->
-          auth.user(asked.get("name"))
-              .map(user -> names(asked, "roles", user.roles().list().stream().sorted()))
+          auth.user(context.get("name"))
+              .map(user -> names(context, "roles", user.roles().list().stream().sorted()))
               .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_USER));
       case "RoleGet" ->
-          auth.role(asked.get("role"))
-              .map(role -> Reply.now(Reply.of(response(asked).setAll("perm", permissions(role)))))
+          auth.role(context.get("role"))
+              .map(role -> Reply.now(Reply.of(response(context).setAll("perm", permissions(role)))))
               .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_ROLE));
       case "UserAdd" ->
-          asked.get("name").isEmpty()
+          context.get("name").isEmpty()
               ? failed(Code.INVALID_ARGUMENT, "etcdserver: user name is empty")
-              : setPassword(asked, true);
-      case "UserChangePassword" -> setPassword(asked, false);
-      case "UserDelete" -> change(asked, new AuthChange.DeleteUser(asked.get("name")));
+              : setPassword(context, true);
+      case "UserChangePassword" -> setPassword(context, false);
+      case "UserDelete" -> change(context, new AuthChange.DeleteUser(context.get("name")));
       case "UserGrantRole" ->
-          auth.user(asked.get("user")).isPresent() && auth.role(asked.get("role")).isEmpty()
+          auth.user(context.get("user")).isPresent() && auth.role(context.get("role")).isEmpty()
               ? failed(Code.FAILED_PRECONDITION, NO_ROLE)
-              : change(asked, roles(asked.get("user"), List.of(asked.get("role")), List.of()));
+              : change(
+                  context, roles(context.get("user"), List.of(context.get("role")), List.of()));
       case "UserRevokeRole" ->
-          asked.get("name").equals(User.ROOT) && asked.get("role").equals(Role.ROOT)
+          context.get("name").equals(User.ROOT) && context.get("role").equals(Role.ROOT)
               ? failed(Code.INVALID_ARGUMENT, NOT_FOR_ROOT)
-              : change(asked, roles(asked.get("name"), List.of(), List.of(asked.get("role"))));
+              : change(
+                  context, roles(context.get("name"), List.of(), List.of(context.get("role"))));
       case "RoleAdd" ->
-          asked.get("name").isEmpty()
+          context.get("name").isEmpty()
               ? failed(Code.INVALID_ARGUMENT, "etcdserver: role name is empty")
-              : change(asked, newRole(asked.get("name")));
-      case "RoleDelete" -> change(asked, new AuthChange.DropRole(asked.get("role")));
-      case "RoleGrantPermission" -> permit(asked);
+              : change(context, newRole(context.get("name")));
+      case "RoleDelete" -> change(context, new AuthChange.DropRole(context.get("role")));
+      case "RoleGrantPermission" -> permit(context);
       default -> {
-        Scope keys = new Scope(asked.get("key"), asked.get("range_end"));
-        yield change(asked, new AuthChange.Permit(asked.get("role"), keys.pattern(), false, false));
+        Scope keys = new Scope(context.get("key"), context.get("range_end"));
+        yield change(
+            context, new AuthChange.Permit(context.get("role"), keys.pattern(), false, false));
       }
     };
   }
 
-  private Message response(Asked asked) {
+  private Message response(CallContext context) {
     long revision = gateways.published().tree().get().revision();
-    return Message.of(asked.call.response().name()).set("header", header.at(revision));
+    return Message.of(context.call.response().name()).set("header", header.at(revision));
   }
 
   /**
    * Users and roles have no revision of their own. Every change of them advances the store index,
    * so a client that compares two values of {@code authRevision} misses no change.
    */
-  private Message status(Asked asked) {
-    return response(asked)
-        .set("enabled", asked.tree.auth().isEnabled())
-        .set("authRevision", asked.tree.revision());
+  private Message status(CallContext context) {
+    return response(context)
+        .set("enabled", context.tree.auth().isEnabled())
+        .set("authRevision", context.tree.revision());
   }
 
-  private Reply done(Asked asked) {
-    return Reply.of(response(asked));
+  private Reply done(CallContext context) {
+    return Reply.of(response(context));
   }
 
-  private CompletionStage<Reply> names(Asked asked, String field, Stream<Bytes> names) {
-    return Reply.now(Reply.of(response(asked).setAllBytes(field, names.toList())));
+  private CompletionStage<Reply> names(CallContext context, String field, Stream<Bytes> names) {
+    return Reply.now(Reply.of(response(context).setAllBytes(field, names.toList())));
   }
 
   private static List<Message> permissions(Role role) {
@@ -232,32 +241,40 @@ public final class AuthCalls implements Calls {
         .toList();
   }
 
-  private CompletionStage<Reply> setPassword(Asked asked, boolean isNew) {
+  private CompletionStage<Reply> setPassword(CallContext context, boolean isNew) {
     boolean noPassword =
         isNew
-            && asked.request.message("options").filter(set -> set.flag("no_password")).isPresent();
-    if (!noPassword && asked.get("password").isEmpty() && !asked.get("hashedPassword").isEmpty()) {
-      if (asked.tree.commandVersion() < HASHED_PASSWORD_VERSION) {
-        return failed(Code.UNAVAILABLE, asked.tree.whyNotYet(HASHED_PASSWORD_VERSION));
+            && context
+                .request
+                .message("options")
+                .filter(set -> set.flag("no_password"))
+                .isPresent();
+    if (!noPassword
+        && context.get("password").isEmpty()
+        && !context.get("hashedPassword").isEmpty()) {
+      if (context.tree.commandVersion() < HASHED_PASSWORD_VERSION) {
+        return failed(
+            Code.UNAVAILABLE, context.tree.unsupportedVersionMessage(HASHED_PASSWORD_VERSION));
       }
-      return Passwords.adopt(asked.get("hashedPassword"))
-          .map(hash -> change(asked, new AuthChange.SetPassword(asked.get("name"), hash, isNew)))
+      return Passwords.adopt(context.get("hashedPassword"))
+          .map(
+              hash -> change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew)))
           .orElseGet(() -> failed(Code.INVALID_ARGUMENT, Passwords.UNUSABLE_HASH));
     }
     // A user without a password gets a random one, and logs in to v2 with a certificate.
     Bytes password =
-        noPassword || asked.get("password").isEmpty()
+        noPassword || context.get("password").isEmpty()
             ? Bytes.utf8(UUID.randomUUID().toString())
-            : asked.get("password");
+            : context.get("password");
     return access
         .passwords()
-        .hash(password, asked.from.client().address())
+        .hash(password, context.from.client().address())
         .handle(
             (hash, failure) ->
                 failure == null
-                    ? change(asked, new AuthChange.SetPassword(asked.get("name"), hash, isNew))
+                    ? change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew))
                     : failed(Code.UNAVAILABLE, AccessControl.cause(failure)))
-        .thenCompose(answer -> answer);
+        .thenCompose(reply -> reply);
   }
 
   private static AuthChange roles(Bytes user, List<Bytes> grant, List<Bytes> revoke) {
@@ -270,36 +287,36 @@ public final class AuthCalls implements Calls {
         name, new Permissions(true, none, none), Permissions.ABSENT, Permissions.ABSENT);
   }
 
-  private CompletionStage<Reply> permit(Asked asked) {
-    Message wanted = asked.request.message("perm").orElseGet(() -> Message.of("Permission"));
+  private CompletionStage<Reply> permit(CallContext context) {
+    Message wanted = context.request.message("perm").orElseGet(() -> Message.of("Permission"));
     long type = wanted.number("permType");
     if (wanted.bytes("key").isEmpty() || type < READ || type > BOTH) {
       return failed(Code.INVALID_ARGUMENT, "etcdserver: permission not given");
     }
     Bytes pattern = new Scope(wanted.bytes("key"), wanted.bytes("range_end")).pattern();
     return change(
-        asked, new AuthChange.Permit(asked.get("name"), pattern, type != WRITE, type != READ));
+        context, new AuthChange.Permit(context.get("name"), pattern, type != WRITE, type != READ));
   }
 
-  private CompletionStage<Reply> change(Asked asked, AuthChange change) {
-    Optional<Result.Refused> refusal = AuthLimits.refusal(asked.tree.auth(), change);
+  private CompletionStage<Reply> change(CallContext context, AuthChange change) {
+    Optional<Result.Refused> refusal = AuthLimits.refusal(context.tree.auth(), change);
     if (refusal.isPresent()) {
       return failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + refusal.get().message());
     }
-    Command command = access.asked(asked.caller, new Command.ChangeAuth(change));
+    Command command = access.withCaller(context.caller, new Command.ChangeAuth(change));
     return gateways
         .member()
         .propose(CommandCodec.encode(command), gateways.deadlineNanos())
-        .thenApply(reply -> changed(asked, reply));
+        .thenApply(reply -> changed(context, reply));
   }
 
-  private Reply changed(Asked asked, MemberReply<Outcome> reply) {
+  private Reply changed(CallContext context, MemberReply<Outcome> reply) {
     return switch (reply) {
       case MemberReply.Done(Outcome.AuthChanged(Result.Refused(int status, String why)), var at) ->
-          refused(asked, status, why);
+          refused(context, status, why);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition at) ->
-          new Reply.Failed(AccessControl.refusal(asked.caller));
-      case MemberReply.Done<Outcome> done -> done(asked);
+          new Reply.Failed(AccessControl.refusal(context.caller));
+      case MemberReply.Done<Outcome> done -> done(context);
       case MemberReply.Failed(Failure why) -> Reply.failed(Code.UNAVAILABLE, why.cause());
     };
   }
@@ -307,13 +324,13 @@ public final class AuthCalls implements Calls {
   /**
    * @param status the HTTP status that v2 returns for this refusal
    */
-  private Reply refused(Asked asked, int status, String why) {
-    String call = asked.call.name();
+  private Reply refused(CallContext context, int status, String why) {
+    String call = context.call.name();
     return switch (status) {
       case 403 ->
           switch (call) {
             // root already has all permissions
-            case "RoleAdd", "RoleGrantPermission" -> done(asked);
+            case "RoleAdd", "RoleGrantPermission" -> done(context);
             default -> Reply.failed(Code.INVALID_ARGUMENT, NOT_FOR_ROOT);
           };
       case 404 ->
@@ -325,7 +342,7 @@ public final class AuthCalls implements Calls {
             case "UserRevokeRole" -> conflict("role is not granted to the user");
             case "RoleAdd" -> conflict("role name already exists");
             case "RoleRevokePermission" -> conflict("permission is not granted to the role");
-            default -> done(asked); // the user has this role already
+            default -> done(context); // the user has this role already
           };
       default -> Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: " + why);
     };

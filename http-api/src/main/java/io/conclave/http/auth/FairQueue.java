@@ -37,19 +37,19 @@ final class FairQueue {
   static final int WAITING_MAX = 128;
 
   /** Length of the pause after a wasted task, as a multiple of the task's duration. */
-  private static final int REST = 7;
+  private static final int PAUSE_FACTOR = 7;
 
   /**
    * Maximum length of a pause. On an overloaded machine a task takes seconds, of which little is
    * its own processor time.
    */
-  private static final long REST_NANOS_MAX = 1_000_000_000;
+  private static final long PAUSE_NANOS_MAX = 1_000_000_000;
 
   private static final int IPV6_NETWORK_BYTES = 7;
   private static final long IDLE_MILLIS = 10_000;
 
   /** The queue of each sender, in round-robin order. */
-  private final Map<Sender, Line> lines = new LinkedHashMap<>();
+  private final Map<Sender, SenderQueue> queues = new LinkedHashMap<>();
 
   private int waiting;
   private long refused;
@@ -96,19 +96,19 @@ final class FairQueue {
   }
 
   /** The queued tasks of one sender, and the end of its pause. */
-  private static final class Line {
+  private static final class SenderQueue {
     final Deque<Work<?>> works = new ArrayDeque<>();
-    long restsUntilNanos = System.nanoTime();
+    long pausedUntilNanos = System.nanoTime();
   }
 
   private record Work<T>(
-      Sender from, Supplier<T> task, Predicate<T> inVain, CompletableFuture<T> result) {
+      Sender from, Supplier<T> task, Predicate<T> isWasted, CompletableFuture<T> result) {
     /** Runs the task, and returns whether it was wasted. */
     boolean run() {
       try {
         T done = task.get();
         result.complete(done);
-        return inVain.test(done);
+        return isWasted.test(done);
       } catch (RuntimeException failure) {
         result.completeExceptionally(failure);
         return true;
@@ -119,11 +119,11 @@ final class FairQueue {
   /**
    * Queues a task that may be wasted.
    *
-   * @param inVain whether a result means that the task was wasted
+   * @param isWasted whether a result means that the task was wasted
    * @return the result of {@code task}, completed on the queue's thread; fails with {@link Full}
    */
-  <T> CompletionStage<T> add(InetAddress from, Supplier<T> task, Predicate<T> inVain) {
-    return add(new Work<>(Sender.of(from, true), task, inVain, new CompletableFuture<>()));
+  <T> CompletionStage<T> add(InetAddress from, Supplier<T> task, Predicate<T> isWasted) {
+    return add(new Work<>(Sender.of(from, true), task, isWasted, new CompletableFuture<>()));
   }
 
   /** Queues a task that is never wasted. Wrong passwords from the same address don't delay it. */
@@ -142,8 +142,8 @@ final class FairQueue {
 
   /** Queues a task. Returns the task that is refused as a result, possibly the new one, or null. */
   private synchronized Work<?> put(Work<?> work) {
-    Line own = lines.computeIfAbsent(work.from(), sender -> new Line());
-    if (own.works.size() >= WAITING_EACH_MAX || !run()) {
+    SenderQueue own = queues.computeIfAbsent(work.from(), sender -> new SenderQueue());
+    if (own.works.size() >= WAITING_EACH_MAX || !ensureWorker()) {
       refused++;
       return work;
     }
@@ -155,15 +155,15 @@ final class FairQueue {
     }
     refused++;
     waiting--;
-    return lines.values().stream()
-        .map(line -> line.works)
+    return queues.values().stream()
+        .map(queue -> queue.works)
         .max(Comparator.comparingInt(Deque::size))
         .orElseThrow()
         .removeLast();
   }
 
   /** Starts the worker thread unless it runs. Returns false if no thread can be created. */
-  private boolean run() {
+  private boolean ensureWorker() {
     try {
       if (!running) {
         Thread.ofPlatform().daemon().name("passwords").start(this::work);
@@ -180,17 +180,18 @@ final class FairQueue {
       for (Work<?> next = next(); next != null; next = next()) {
         long begun = System.nanoTime();
         if (next.run()) {
-          rest(next.from(), System.nanoTime() - begun);
+          pause(next.from(), System.nanoTime() - begun);
         }
       }
-    } catch (InterruptedException nobodyDoesThat) {
+    } catch (InterruptedException unexpected) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private synchronized void rest(Sender sender, long workedNanos) {
-    Line line = lines.computeIfAbsent(sender, none -> new Line());
-    line.restsUntilNanos = System.nanoTime() + Math.min(REST * workedNanos, REST_NANOS_MAX);
+  private synchronized void pause(Sender sender, long workedNanos) {
+    SenderQueue queue = queues.computeIfAbsent(sender, none -> new SenderQueue());
+    queue.pausedUntilNanos =
+        System.nanoTime() + Math.min(PAUSE_FACTOR * workedNanos, PAUSE_NANOS_MAX);
   }
 
   /**
@@ -202,25 +203,26 @@ final class FairQueue {
     while (true) {
       long now = System.nanoTime();
       long pauseNanos = IDLE_MILLIS * 1_000_000;
-      for (Iterator<Map.Entry<Sender, Line>> all = lines.entrySet().iterator(); all.hasNext(); ) {
-        Map.Entry<Sender, Line> each = all.next();
-        Line line = each.getValue();
-        long restNanos = line.restsUntilNanos - now;
+      for (Iterator<Map.Entry<Sender, SenderQueue>> all = queues.entrySet().iterator();
+          all.hasNext(); ) {
+        Map.Entry<Sender, SenderQueue> each = all.next();
+        SenderQueue queue = each.getValue();
+        long restNanos = queue.pausedUntilNanos - now;
         if (restNanos > 0) {
           pauseNanos = Math.min(pauseNanos, restNanos);
         } else {
           all.remove();
-          if (!line.works.isEmpty()) {
-            Work<?> next = line.works.remove();
+          if (!queue.works.isEmpty()) {
+            Work<?> next = queue.works.remove();
             waiting--;
-            if (!line.works.isEmpty()) {
-              lines.put(each.getKey(), line);
+            if (!queue.works.isEmpty()) {
+              queues.put(each.getKey(), queue);
             }
             return next;
           }
         }
       }
-      if (lines.isEmpty() && now - idleSince >= IDLE_MILLIS * 1_000_000) {
+      if (queues.isEmpty() && now - idleSince >= IDLE_MILLIS * 1_000_000) {
         running = false;
         return null;
       }

@@ -59,7 +59,7 @@ final class Passwords {
   private static final int GENERATION_MAX = 10_000;
 
   private static final String SCHEME = "basic ";
-  private static final Caller STRANGER = new Caller.Stranger();
+  private static final Caller STRANGER = new Caller.InvalidCredentials();
 
   /**
    * Number of significant bytes of a password, including its terminating zero. The rest is ignored,
@@ -84,7 +84,7 @@ final class Passwords {
   private static final BCrypt.Verifyer VERIFIER = BCrypt.verifyer(VERSION);
 
   /** The hash checked for unknown users, so that they take as long as existing ones. */
-  private static final Bytes NOBODYS_HASH =
+  private static final Bytes UNKNOWN_USER_HASH =
       Bytes.utf8("$2a$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy");
 
   private final FairQueue queue;
@@ -105,17 +105,17 @@ final class Passwords {
    * The checks in progress, shared because hundreds of machines may start with the same
    * credentials.
    */
-  private final Map<Asked, CompletableFuture<Caller>> underWay = new ConcurrentHashMap<>();
+  private final Map<CheckKey, CompletableFuture<Caller>> underWay = new ConcurrentHashMap<>();
 
   Passwords(FairQueue queue) {
     this.queue = queue;
     new SecureRandom().nextBytes(salt);
   }
 
-  private record Asked(Bytes header, AuthState auth) {
+  private record CheckKey(Bytes header, AuthState auth) {
     @Override
     public boolean equals(Object other) {
-      return other instanceof Asked that && auth == that.auth && header.equals(that.header);
+      return other instanceof CheckKey that && auth == that.auth && header.equals(that.header);
     }
 
     @Override
@@ -131,7 +131,7 @@ final class Passwords {
    * @param switches the state's count of authentication switches at that time
    */
   private record Remembered(User user, long switches) {
-    boolean isTrue(AuthState auth) {
+    boolean isValid(AuthState auth) {
       return switches == auth.switches() && auth.user(user.name()).filter(user::equals).isPresent();
     }
   }
@@ -198,9 +198,9 @@ final class Passwords {
     if (known.isPresent()) {
       return CompletableFuture.completedFuture(caller(known.get().user()));
     }
-    Asked asked = new Asked(hash, auth);
+    CheckKey key = new CheckKey(hash, auth);
     CompletableFuture<Caller> mine = new CompletableFuture<>();
-    CompletableFuture<Caller> others = underWay.putIfAbsent(asked, mine);
+    CompletableFuture<Caller> others = underWay.putIfAbsent(key, mine);
     if (others != null) {
       return others;
     }
@@ -208,7 +208,7 @@ final class Passwords {
         .add(from, () -> verify(given, auth, List.of(hash, same)), STRANGER::equals)
         .whenComplete(
             (caller, refused) -> {
-              underWay.remove(asked);
+              underWay.remove(key);
               if (refused == null) {
                 mine.complete(caller);
               } else {
@@ -228,8 +228,8 @@ final class Passwords {
 
   /** Computes the bcrypt hash that is stored for a new password. */
   CompletionStage<Bytes> hash(Bytes password, InetAddress from) {
-    Bytes counting = counting(password);
-    return queue.add(from, () -> Bytes.adopt(HASHER.hash(COST, counting.toArray())));
+    Bytes significant = significantBytes(password);
+    return queue.add(from, () -> Bytes.adopt(HASHER.hash(COST, significant.toArray())));
   }
 
   /**
@@ -257,9 +257,9 @@ final class Passwords {
       return caller(meanwhile.get().user());
     }
     Optional<User> user = auth.user(given.name());
-    Bytes expected = user.map(User::bcryptHash).orElse(NOBODYS_HASH);
+    Bytes expected = user.map(User::bcryptHash).orElse(UNKNOWN_USER_HASH);
     boolean right =
-        VERIFIER.verify(counting(given.password()).toArray(), expected.toArray()).verified;
+        VERIFIER.verify(significantBytes(given.password()).toArray(), expected.toArray()).verified;
     if (!right || user.isEmpty()) {
       return STRANGER;
     }
@@ -273,7 +273,7 @@ final class Passwords {
 
   private Optional<Remembered> remembered(Bytes hash, AuthState auth) {
     if (auth != seen) {
-      young.values().removeIf(known -> !known.isTrue(auth));
+      young.values().removeIf(known -> !known.isValid(auth));
       seen = auth;
     }
     Remembered known = young.get(hash);
@@ -283,7 +283,7 @@ final class Passwords {
         remember(hash, known);
       }
     }
-    return Optional.ofNullable(known).filter(entry -> entry.isTrue(auth));
+    return Optional.ofNullable(known).filter(entry -> entry.isValid(auth));
   }
 
   private void remember(Bytes hash, Remembered user) {
@@ -306,10 +306,10 @@ final class Passwords {
    * slow check for each of its variants.
    */
   private Bytes fastHash(Credentials given) {
-    byte[] counting = counting(given.password()).toArray();
+    byte[] significant = significantBytes(given.password()).toArray();
     byte[] repeated = new byte[PASSWORD_BYTES_MAX];
     for (int i = 0; i < repeated.length; i++) {
-      repeated[i] = counting[i % counting.length];
+      repeated[i] = significant[i % significant.length];
     }
     MessageDigest digest = digests.get();
     digest.update(salt);
@@ -317,7 +317,7 @@ final class Passwords {
     return Bytes.adopt(digest.digest(given.name().toArray()));
   }
 
-  private static Bytes counting(Bytes password) {
+  private static Bytes significantBytes(Bytes password) {
     Bytes ended = password.concat(Bytes.adopt(new byte[1]));
     return ended.slice(0, Math.min(ended.length(), PASSWORD_BYTES_MAX));
   }

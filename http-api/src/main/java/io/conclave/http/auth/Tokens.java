@@ -28,7 +28,7 @@ final class Tokens {
 
   private static final String ALGORITHM = "HmacSHA256";
   private static final int SIGNATURE_BYTES = 32;
-  private static final Caller STRANGER = new Caller.Stranger();
+  private static final Caller STRANGER = new Caller.InvalidCredentials();
 
   /** Lifetime of a token in cluster time, which is the same on all members. */
   private final long ttlMillis;

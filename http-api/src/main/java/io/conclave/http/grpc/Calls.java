@@ -9,7 +9,7 @@ public interface Calls {
    * Handles a unary call. The stage always completes normally, with a reply. May be called on a
    * connection's event loop.
    */
-  CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from);
+  CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from);
 
   /**
    * Opens a {@linkplain EtcdApi.Call#streams streaming} call. Called on the event loop of its

@@ -1,9 +1,9 @@
 package io.conclave.http.grpc;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.ClientAddress;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.grpc.Status.Code;
-import io.conclave.http.wire.TransferRoom;
+import io.conclave.http.wire.TransferBudget;
 import io.conclave.raft.core.Bytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The server side of one gRPC call, which is one HTTP/2 stream. It assembles the request messages,
- * passes them to {@link Calls}, and responds through a {@link GrpcAnswer}. A unary call has one
- * request, one response and a status; a {@link StreamedCall} has any number of requests and
+ * passes them to {@link Calls}, and responds through a {@link GrpcResponseWriter}. A unary call has
+ * one request, one response and a status; a {@link StreamedCall} has any number of requests and
  * responses. gRPC puts five bytes before each message: a compression flag and the length.
  */
 final class GrpcCall {
@@ -51,18 +51,18 @@ final class GrpcCall {
    * Initial delay before retrying a message for which no memory could be reserved. It doubles with
    * each retry.
    */
-  private static final int ROOM_MILLIS_MIN = 50;
+  private static final int RETRY_MILLIS_MIN = 50;
 
-  private static final int ROOM_MILLIS_MAX = 3_200;
+  private static final int RETRY_MILLIS_MAX = 3_200;
 
   private final GrpcServer server;
   private final GrpcConnection connection;
   private final ChannelHandlerContext context;
-  private final GrpcAnswer answer;
-  private final Runnable sending = this::takeTurn;
+  private final GrpcResponseWriter response;
+  private final Runnable sending = this::runSendTask;
 
   /** The method being called, or null if the path names none. */
-  private EtcdApi.Call called;
+  private EtcdApi.Call method;
 
   private Credentials from;
 
@@ -75,10 +75,10 @@ final class GrpcCall {
    */
   private Future<?> awaited = CompletableFuture.completedFuture(null);
 
-  private boolean waitsForRoom;
-  private int roomMillis = ROOM_MILLIS_MIN;
+  private boolean waitsForBudget;
+  private int retryMillis = RETRY_MILLIS_MIN;
 
-  private final byte[] prefix = new byte[GrpcAnswer.PREFIX_BYTES];
+  private final byte[] prefix = new byte[GrpcResponseWriter.PREFIX_BYTES];
   private int prefixBytes;
 
   /**
@@ -88,10 +88,10 @@ final class GrpcCall {
 
   private int messageBytes;
   private int wantedBytes;
-  private final TransferRoom.Guest room;
+  private final TransferBudget.Reservation requestReservation;
 
   /** Whether further input is ignored, because the request is complete or the call has ended. */
-  private boolean taken;
+  private boolean inputDone;
 
   /** True while the request is being passed to its handler, which may respond synchronously. */
   private boolean calling;
@@ -117,26 +117,26 @@ final class GrpcCall {
     this.server = server;
     this.connection = connection;
     this.context = context;
-    this.answer = new GrpcAnswer(server, connection, context, stream, this::wakeUp);
-    this.room = server.requests().guest(() -> message = new byte[0]);
+    this.response = new GrpcResponseWriter(server, connection, context, stream, this::wakeUp);
+    this.requestReservation = server.requestBudget().newReservation(() -> message = new byte[0]);
   }
 
   /**
    * Starts the call from its request headers.
    *
-   * @param hasPlace false if the server has too many calls in progress; the call is then refused
+   * @param admitted false if the server has too many calls in progress; the call is then refused
    */
-  void begin(Http2Headers headers, boolean hasPlace) {
-    if (!hasPlace) {
+  void begin(Http2Headers headers, boolean admitted) {
+    if (!admitted) {
       end(Status.TOO_MANY_REQUESTS);
       return;
     }
-    CharSequence type = headers.get(GrpcAnswer.CONTENT_TYPE);
+    CharSequence type = headers.get(GrpcResponseWriter.CONTENT_TYPE);
     if (!POST.contentEquals(headers.method())
         || type == null
-        || !AsciiString.of(type).startsWith(GrpcAnswer.GRPC)) {
-      taken = true;
-      answer.refuse();
+        || !AsciiString.of(type).startsWith(GrpcResponseWriter.GRPC)) {
+      inputDone = true;
+      response.refuse();
       return;
     }
     if (!readDeadline(headers.get(TIMEOUT))) {
@@ -152,13 +152,13 @@ final class GrpcCall {
       end(NO_LEADER);
       return;
     }
-    String asked = headers.path() == null ? "" : headers.path().toString();
-    String path = asked.startsWith("/") ? asked.substring(1) : asked;
+    String rawPath = headers.path() == null ? "" : headers.path().toString();
+    String path = rawPath.startsWith("/") ? rawPath.substring(1) : rawPath;
     Optional<EtcdApi.Call> known = EtcdApi.ofGrpc(path);
     if (known.isPresent()) {
-      called = known.get();
+      method = known.get();
       from = credentials(headers);
-      streamed = called.streams() ? server.calls().open(called, from, this::wakeUp) : null;
+      streamed = method.streams() ? server.calls().open(method, from, this::wakeUp) : null;
       if (needsLeader && streamed != null) {
         server.needsLeader(this);
       }
@@ -190,7 +190,7 @@ final class GrpcCall {
    * none.
    */
   private void startDeadlineTimer() {
-    if (deadlineNanos.isPresent() && !answer.hasEnded()) {
+    if (deadlineNanos.isPresent() && !response.hasEnded()) {
       long nanos = deadlineNanos.getAsLong() - System.nanoTime();
       deadlineNanos = OptionalLong.empty();
       deadlineTimer =
@@ -210,21 +210,21 @@ final class GrpcCall {
 
   void receive(ByteBuf data, boolean end) {
     clientHasEnded |= end;
-    while (data.isReadable() && !taken) {
+    while (data.isReadable() && !inputDone) {
       if (prefixBytes < prefix.length) {
         prefix[prefixBytes++] = data.readByte();
         if (prefixBytes == prefix.length) {
           beginMessage();
         }
       } else {
-        keep(data);
+        append(data);
       }
-      if (!taken && prefixBytes == prefix.length && messageBytes == wantedBytes) {
+      if (!inputDone && prefixBytes == prefix.length && messageBytes == wantedBytes) {
         call();
       }
     }
     startDeadlineTimer();
-    if (!end || taken) {
+    if (!end || inputDone) {
       return;
     }
     if (streamed != null && prefixBytes == 0) {
@@ -247,15 +247,15 @@ final class GrpcCall {
     }
   }
 
-  private void keep(ByteBuf data) {
+  private void append(ByteBuf data) {
     int more = Math.min(data.readableBytes(), wantedBytes - messageBytes);
     byte[] into = message;
-    room.moved(more);
+    requestReservation.recordProgress(more);
     if (into.length < messageBytes + more) {
       int larger = Math.min(wantedBytes, Math.max(messageBytes + more, 2 * into.length));
       boolean isWhole = messageBytes + more == wantedBytes;
       // One connection may have thousands of incomplete messages, so these count in full.
-      if (!room.hold(isWhole ? larger : TransferRoom.OWN_BYTES + larger, true)) {
+      if (!requestReservation.hold(isWhole ? larger : TransferBudget.OWN_BYTES + larger, true)) {
         end(Status.TOO_MANY_REQUESTS);
         return;
       }
@@ -264,31 +264,33 @@ final class GrpcCall {
     }
     data.readBytes(into, messageBytes, more);
     messageBytes += more;
-    if (room.isOut()) {
+    if (requestReservation.isEvicted()) {
       end(Status.TOO_MANY_REQUESTS);
     }
   }
 
   private void call() {
-    taken = streamed == null;
+    inputDone = streamed == null;
     byte[] whole = message;
-    boolean hasNoRoomToRespond =
+    boolean isOverBudget =
         streamed == null
-            && connection.unsent(0) > AnswerRoom.SMALL_BYTES
-            && server.answers().isOverdrawn();
-    if (hasNoRoomToRespond || !room.hold(wantedBytes, false) || whole.length < wantedBytes) {
+            && connection.addUnsent(0) > ResponseBudget.SMALL_BYTES
+            && server.responseBudget().isOverdrawn();
+    if (isOverBudget
+        || !requestReservation.hold(wantedBytes, false)
+        || whole.length < wantedBytes) {
       end(Status.TOO_MANY_REQUESTS);
       return;
     }
     calling = true;
     try {
-      Message request = Protobuf.decode(called.request(), Bytes.adopt(whole));
+      Message request = Protobuf.decode(method.request(), Bytes.adopt(whole));
       if (streamed == null) {
-        CompletionStage<Reply> reply = server.calls().answer(called, request, from);
-        if (reply instanceof LongReply waits) {
-          awaited = waits;
+        CompletionStage<Reply> reply = server.calls().handle(method, request, from);
+        if (reply instanceof LongReply longReply) {
+          awaited = longReply;
         }
-        reply.whenComplete(this::answerSoon);
+        reply.whenComplete(this::respondOnEventLoop);
       } else {
         streamed.receive(request);
         wakeUp();
@@ -302,31 +304,31 @@ final class GrpcCall {
       message = new byte[0];
       prefixBytes = 0;
       messageBytes = 0;
-      room.leave();
+      requestReservation.release();
     }
   }
 
-  private void answerSoon(Reply reply, Throwable bug) {
+  private void respondOnEventLoop(Reply reply, Throwable bug) {
     Reply given = bug == null ? reply : Reply.failed(Code.INTERNAL, "etcdserver: " + bug);
     if (context.executor().inEventLoop()) {
-      answer(given);
+      response(given);
     } else {
-      context.executor().execute(() -> answer(given));
+      context.executor().execute(() -> response(given));
     }
   }
 
-  private void answer(Reply reply) {
+  private void response(Reply reply) {
     switch (reply) {
       case Reply.Failed(Status status) -> fail(status.code(), status.message());
-      case Reply.Done done when answer.hasEnded() -> done.leave(); // the client has gone
-      case Reply.Done(Message made, Optional<AnswerRoom.Place> place) -> {
-        if (answer.send(made, place, true)) {
+      case Reply.Done done when response.hasEnded() -> done.release(); // the client has gone
+      case Reply.Done(Message result, Optional<ResponseBudget.Reservation> reservation) -> {
+        if (response.send(result, reservation, true)) {
           break;
         }
-        if (called.isRead()) {
+        if (method.isRead()) {
           fail(Code.UNAVAILABLE, "etcdserver: too many answers wait for their readers");
         } else {
-          answer.sendAnyway(made);
+          response.sendAnyway(result);
         }
       }
     }
@@ -339,12 +341,12 @@ final class GrpcCall {
   private void wakeUp() {
     if (!context.executor().inEventLoop()) {
       context.executor().execute(this::wakeUp);
-    } else if (!answer.hasEnded()) {
-      connection.turns().add(sending);
+    } else if (!response.hasEnded()) {
+      connection.tasks().add(sending);
     }
   }
 
-  private void takeTurn() {
+  private void runSendTask() {
     try {
       sendMore();
     } catch (RuntimeException bug) {
@@ -356,38 +358,40 @@ final class GrpcCall {
    * Sends messages of the streaming call for as long as it has any and the client can take them.
    */
   private void sendMore() {
-    while (!answer.hasEnded() && answer.hasRoom() && !waitsForRoom) {
+    while (!response.hasEnded() && response.isWritable() && !waitsForBudget) {
       Optional<Message> next = streamed.next();
       if (next.isEmpty()) {
         streamed.end().ifPresent(this::end);
         break;
       }
-      if (!answer.send(next.get(), Optional.empty(), false)) {
+      if (!response.send(next.get(), Optional.empty(), false)) {
         long bytes =
             next.get().isLazy()
                 ? LongResponses.SEND_BYTES_MIN
-                : next.get().encodedBytes() + GrpcAnswer.HOLDER_BYTES;
-        if (server.answers().isEverRoomFor(bytes)) {
+                : next.get().encodedBytes() + GrpcResponseWriter.OVERHEAD_BYTES;
+        if (server.responseBudget().canEverFit(bytes)) {
           streamed.takeBack();
-          waitForRoom();
+          waitForBudget();
         } else {
-          fail(Code.RESOURCE_EXHAUSTED, "etcdserver: " + server.answers().cause(bytes));
+          fail(
+              Code.RESOURCE_EXHAUSTED,
+              "etcdserver: " + server.responseBudget().refusalMessage(bytes));
         }
         break;
       }
-      roomMillis = ROOM_MILLIS_MIN;
+      retryMillis = RETRY_MILLIS_MIN;
     }
   }
 
-  private void waitForRoom() {
-    waitsForRoom = true;
+  private void waitForBudget() {
+    waitsForBudget = true;
     Runnable again =
         () -> {
-          waitsForRoom = false;
+          waitsForBudget = false;
           wakeUp();
         };
-    context.executor().schedule(again, roomMillis, TimeUnit.MILLISECONDS);
-    roomMillis = Math.min(2 * roomMillis, ROOM_MILLIS_MAX);
+    context.executor().schedule(again, retryMillis, TimeUnit.MILLISECONDS);
+    retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
   }
 
   private void fail(Code code, String text) {
@@ -395,14 +399,14 @@ final class GrpcCall {
   }
 
   private void end(Status status) {
-    answer.end(status, clientHasEnded);
+    response.end(status, clientHasEnded);
     ended();
   }
 
   /**
    * Ends the call because the member has had no leader for too long. May be called from any thread.
    */
-  void losesLeader() {
+  void failWithoutLeader() {
     context.executor().execute(() -> endNow(NO_LEADER));
   }
 
@@ -413,7 +417,7 @@ final class GrpcCall {
 
   /** Whether a message, or the status, has been sent. */
   boolean hasResponded() {
-    return answer.hasResponded();
+    return response.hasResponded();
   }
 
   /** Ends a streaming call when the server stops, since it would otherwise delay the shutdown. */
@@ -427,13 +431,13 @@ final class GrpcCall {
   void ended() {
     over = true;
     deadlineTimer.cancel(false);
-    answer.close();
+    response.close();
     awaited.cancel(false);
-    taken = true;
+    inputDone = true;
     message = new byte[0];
-    room.leave();
+    requestReservation.release();
     if (streamed != null) {
-      connection.turns().remove(sending);
+      connection.tasks().remove(sending);
       streamed.close();
       streamed = null;
     }

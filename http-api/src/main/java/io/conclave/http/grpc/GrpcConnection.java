@@ -1,9 +1,9 @@
 package io.conclave.http.grpc;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.transport.EventLoops;
-import io.conclave.http.transport.Turns;
-import io.conclave.http.wire.TransferRoom;
+import io.conclave.http.transport.SharedTaskQueue;
+import io.conclave.http.wire.TransferBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -65,10 +65,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
    * The queue of send tasks of the streaming calls, which limits their share of the event loop. In
    * each call, a request of a few bytes can ask for the whole history.
    */
-  private Turns turns;
+  private SharedTaskQueue tasks;
 
   /** Whether a keepalive PING was sent and nothing has been received since. */
-  private boolean asked;
+  private boolean pingOutstanding;
 
   /** Bytes of responses that are encoded but not yet written to the socket. */
   private long unsentBytes;
@@ -76,7 +76,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
   private final OpenHeaderBlock headerBlock = new OpenHeaderBlock();
 
   /** The reservation for the incomplete header block, or null while there is none. */
-  private TransferRoom.Guest headerRoomOrNull;
+  private TransferBudget.Reservation headerReservationOrNull;
 
   private long resetsSinceNanos = System.nanoTime();
   private int earlyResets;
@@ -203,7 +203,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) throws Exception {
-    turns = new Turns(context.executor(), () -> flush(context));
+    tasks = new SharedTaskQueue(context.executor(), () -> flush(context));
     super.handlerAdded(context);
     Http2LocalFlowController windows = connection().local().flowController();
     Http2Stream all = connection().connectionStream();
@@ -220,14 +220,14 @@ final class GrpcConnection extends Http2ConnectionHandler {
   /** Returns false if there is no memory for an incomplete header block of this size. */
   private boolean holdHeaders(ChannelHandlerContext context, long bytes) {
     if (bytes > 0) {
-      if (headerRoomOrNull == null) {
-        headerRoomOrNull = server.requests().guest(context::close);
+      if (headerReservationOrNull == null) {
+        headerReservationOrNull = server.requestBudget().newReservation(context::close);
       }
-      return headerRoomOrNull.hold(bytes, true);
+      return headerReservationOrNull.hold(bytes, true);
     }
-    if (headerRoomOrNull != null) {
-      headerRoomOrNull.leave();
-      headerRoomOrNull = null;
+    if (headerReservationOrNull != null) {
+      headerReservationOrNull.release();
+      headerReservationOrNull = null;
     }
     return true;
   }
@@ -238,7 +238,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
    */
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
-    asked = false;
+    pingOutstanding = false;
     if (message instanceof ByteBuf data && !holdHeaders(context, headerBlock.bytesAfter(data))) {
       data.release();
       context.close();
@@ -249,7 +249,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     if (System.nanoTime() - begunNanos > EventLoops.TASKS_NANOS_MAX
         && context.channel().config().isAutoRead()) {
       context.channel().config().setAutoRead(false);
-      turns.add(() -> context.channel().config().setAutoRead(true));
+      tasks.add(() -> context.channel().config().setAutoRead(true));
     }
   }
 
@@ -270,10 +270,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
   public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
     if (!(event instanceof IdleStateEvent)) {
       super.userEventTriggered(context, event);
-    } else if (asked) {
+    } else if (pingOutstanding) {
       context.close(); // without waiting for its calls
     } else {
-      asked = true;
+      pingOutstanding = true;
       encoder().writePing(context, false, PING, context.newPromise());
       flush(context);
     }
@@ -306,8 +306,8 @@ final class GrpcConnection extends Http2ConnectionHandler {
   /**
    * Returns the connection's task queue. Everything written in one run of it is flushed together.
    */
-  Turns turns() {
-    return turns;
+  SharedTaskQueue tasks() {
+    return tasks;
   }
 
   /**
@@ -315,10 +315,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
    * defers only while they are too small to need a reservation.
    */
   void flushSoon(ChannelHandlerContext context) {
-    if (connection().numActiveStreams() <= 1 || unsentBytes > AnswerRoom.SMALL_BYTES / 2) {
+    if (connection().numActiveStreams() <= 1 || unsentBytes > ResponseBudget.SMALL_BYTES / 2) {
       flush(context);
     } else {
-      turns.add(NOTHING);
+      tasks.add(NOTHING);
     }
   }
 
@@ -342,7 +342,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
    * @param bytes positive for newly encoded bytes, negative for bytes that have been sent
    * @return the new total for this connection
    */
-  long unsent(long bytes) {
+  long addUnsent(long bytes) {
     unsentBytes += bytes;
     return unsentBytes;
   }

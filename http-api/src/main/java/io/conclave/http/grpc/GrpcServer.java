@@ -1,8 +1,8 @@
 package io.conclave.http.grpc;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.OtherProtocol;
-import io.conclave.http.wire.TransferRoom;
+import io.conclave.http.ResponseBudget;
+import io.conclave.http.wire.TransferBudget;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.group.ChannelGroup;
@@ -38,8 +38,8 @@ public final class GrpcServer implements OtherProtocol {
   private int secondsWithoutLeader;
   private final Calls calls;
   private final Limits limits;
-  private final TransferRoom requests;
-  private final AnswerRoom answers;
+  private final TransferBudget requestBudget;
+  private final ResponseBudget responseBudget;
   private final LongResponses longResponses;
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
@@ -54,21 +54,21 @@ public final class GrpcServer implements OtherProtocol {
   public record Limits(int requestBytesMax, Duration idleTimeout, Duration stopGrace) {}
 
   /**
-   * @param requests the budget for request messages while they are received
-   * @param answers the budget for responses until they are sent
+   * @param requestBudget the budget for request messages while they are received
+   * @param responseBudget the budget for responses until they are sent
    * @param hasLeader whether this member knows a leader
    */
   public GrpcServer(
       Calls calls,
       Limits limits,
-      TransferRoom requests,
-      AnswerRoom answers,
+      TransferBudget requestBudget,
+      ResponseBudget responseBudget,
       LongResponses longResponses,
       BooleanSupplier hasLeader) {
     this.calls = calls;
     this.limits = limits;
-    this.requests = requests;
-    this.answers = answers;
+    this.requestBudget = requestBudget;
+    this.responseBudget = responseBudget;
     this.longResponses = longResponses;
     this.hasLeader = hasLeader;
   }
@@ -131,7 +131,7 @@ public final class GrpcServer implements OtherProtocol {
   public void sweep() {
     secondsWithoutLeader = hasLeader() ? 0 : secondsWithoutLeader + 1;
     if (secondsWithoutLeader >= SECONDS_WITHOUT_LEADER) {
-      needLeader.forEach(GrpcCall::losesLeader);
+      needLeader.forEach(GrpcCall::failWithoutLeader);
     }
   }
 
@@ -143,12 +143,12 @@ public final class GrpcServer implements OtherProtocol {
     return limits;
   }
 
-  TransferRoom requests() {
-    return requests;
+  TransferBudget requestBudget() {
+    return requestBudget;
   }
 
-  AnswerRoom answers() {
-    return answers;
+  ResponseBudget responseBudget() {
+    return responseBudget;
   }
 
   LongResponses longResponses() {

@@ -1,6 +1,6 @@
 package io.conclave.http.grpc;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.keyspace.tree.KeySpace;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +26,7 @@ public final class LongResponses {
 
   private static final int SEND_BYTES = PiecewiseBody.PIECES_IN_MEMORY * PIECE_BYTES;
 
-  private final AnswerRoom room;
+  private final ResponseBudget budget;
   private final Supplier<KeySpace> newest;
   private final long keptBytesMax;
   private final Map<PiecewiseBody, Source> open = new ConcurrentHashMap<>();
@@ -52,8 +52,8 @@ public final class LongResponses {
   /**
    * @param treeBytesMax the budget for keys
    */
-  public LongResponses(AnswerRoom room, Supplier<KeySpace> newest, long treeBytesMax) {
-    this.room = room;
+  public LongResponses(ResponseBudget budget, Supplier<KeySpace> newest, long treeBytesMax) {
+    this.budget = budget;
     this.newest = newest;
     this.keptBytesMax = treeBytesMax + Math.min(treeBytesMax / 2, Long.MAX_VALUE - treeBytesMax);
   }
@@ -64,7 +64,7 @@ public final class LongResponses {
    *
    * @param reserved the reservation of the message, if it has one: at least {@link #SEND_BYTES_MIN}
    */
-  public boolean needsPieces(Message message, Optional<AnswerRoom.Place> reserved) {
+  public boolean needsPieces(Message message, Optional<ResponseBudget.Reservation> reserved) {
     if (message.isLazy() || reserved.isEmpty()) {
       return message.isLazy();
     }
@@ -77,14 +77,19 @@ public final class LongResponses {
    * if the message has no reservation and there is no memory for one.
    */
   public Optional<PiecewiseBody> open(
-      Message message, Optional<AnswerRoom.Place> reserved, PiecewiseBody.Encoding encoding) {
+      Message message,
+      Optional<ResponseBudget.Reservation> reserved,
+      PiecewiseBody.Encoding encoding) {
     return reserved
-        .or(() -> room.take(SEND_BYTES_MIN))
+        .or(() -> budget.reserve(SEND_BYTES_MIN))
         .map(
-            place -> {
+            reservation -> {
               int pieceBytes =
-                  place.tryGrow(SEND_BYTES - SEND_BYTES_MIN) ? PIECE_BYTES : SMALL_PIECE_BYTES;
-              var body = new PiecewiseBody(message, encoding, pieceBytes, place, open::remove);
+                  reservation.tryGrow(SEND_BYTES - SEND_BYTES_MIN)
+                      ? PIECE_BYTES
+                      : SMALL_PIECE_BYTES;
+              var body =
+                  new PiecewiseBody(message, encoding, pieceBytes, reservation, open::remove);
               open.put(body, Source.of(newest.get()));
               return body;
             });

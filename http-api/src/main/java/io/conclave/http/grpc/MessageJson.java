@@ -97,7 +97,7 @@ public final class MessageJson {
     }
     JsonToken token = parser.currentToken();
     if (field.kind() == Kind.BOOL ? !token.isBoolean() : !token.isScalarValue()) {
-      throw unfit(field, token);
+      throw wrongType(field, token);
     }
     String text = parser.getText();
     return switch (field.kind()) {
@@ -105,7 +105,7 @@ public final class MessageJson {
       case BYTES -> bytes(field, token, text);
       case STRING -> {
         if (token != JsonToken.VALUE_STRING) {
-          throw unfit(field, token);
+          throw wrongType(field, token);
         }
         yield Bytes.utf8(text);
       }
@@ -122,13 +122,13 @@ public final class MessageJson {
     };
   }
 
-  private static MalformedMessage unfit(Field field, JsonToken token) {
+  private static MalformedMessage wrongType(Field field, JsonToken token) {
     return new MalformedMessage("json: %s can't be a %s".formatted(field.name(), token));
   }
 
   private static Bytes bytes(Field field, JsonToken token, String text) throws MalformedMessage {
     if (token != JsonToken.VALUE_STRING) {
-      throw unfit(field, token);
+      throw wrongType(field, token);
     }
     try {
       // Go skips the line ends that MIME encoders write. Java's MIME decoder would skip any junk.

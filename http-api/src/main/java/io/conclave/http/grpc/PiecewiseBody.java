@@ -1,6 +1,6 @@
 package io.conclave.http.grpc;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.wire.StreamedBody;
 import io.conclave.raft.core.Bytes;
@@ -24,7 +24,7 @@ public final class PiecewiseBody implements StreamedBody {
   private static final int FIRST_PROGRESS_BYTES = 1 << 20;
 
   private final BlockingQueue<Bytes> queue = new ArrayBlockingQueue<>(1);
-  private final AnswerRoom.Place place;
+  private final ResponseBudget.Reservation reservation;
   private final Consumer<PiecewiseBody> closed;
   private final Thread encoder;
   private volatile Runnable wakeUp = () -> {};
@@ -46,9 +46,9 @@ public final class PiecewiseBody implements StreamedBody {
       Message message,
       Encoding encoding,
       int pieceBytes,
-      AnswerRoom.Place place,
+      ResponseBudget.Reservation reservation,
       Consumer<PiecewiseBody> closed) {
-    this.place = place;
+    this.reservation = reservation;
     this.closed = closed;
     this.encoder = Thread.ofVirtual().unstarted(() -> encode(message, encoding, pieceBytes));
   }
@@ -121,9 +121,9 @@ public final class PiecewiseBody implements StreamedBody {
     }
     if (!begun) {
       begun = true;
-      place.awaitReader(FIRST_PROGRESS_BYTES, this::evict);
+      reservation.awaitReader(FIRST_PROGRESS_BYTES, this::evict);
     }
-    place.moved(piece.length());
+    reservation.recordProgress(piece.length());
     return Optional.of(ByteBuffer.wrap(piece.unsafeArray()));
   }
 
@@ -141,7 +141,7 @@ public final class PiecewiseBody implements StreamedBody {
   @Override
   public void close() {
     encoder.interrupt();
-    place.leave();
+    reservation.release();
     closed.accept(this);
   }
 }

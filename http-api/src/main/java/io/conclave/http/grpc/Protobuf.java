@@ -98,7 +98,7 @@ public final class Protobuf {
       this.later = size - to.length;
     }
 
-    private void makeRoom() {
+    private void flushIfFull() {
       if (at == to.length) {
         fullPieces.accept(Bytes.adopt(to));
         to = new byte[(int) Math.min(later, to.length)];
@@ -136,7 +136,7 @@ public final class Protobuf {
 
     private void copy(Bytes bytes) {
       for (int copied = 0; copied < bytes.length(); ) {
-        makeRoom();
+        flushIfFull();
         int count = Math.min(bytes.length() - copied, to.length - at);
         System.arraycopy(bytes.unsafeArray(), copied, to, at, count);
         at += count;
@@ -147,11 +147,11 @@ public final class Protobuf {
     private void varint(long number) {
       long rest = number;
       while ((rest & ~0x7FL) != 0) {
-        makeRoom();
+        flushIfFull();
         to[at++] = (byte) (rest | 0x80);
         rest >>>= 7;
       }
-      makeRoom();
+      flushIfFull();
       to[at++] = (byte) rest;
     }
   }

@@ -1,6 +1,6 @@
 package io.conclave.http.grpc;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -10,12 +10,12 @@ public sealed interface Reply {
   /**
    * A successful reply.
    *
-   * @param place the reservation for the message plus {@link LongResponses#SEND_BYTES_MIN}, if it
-   *     needs one; released when the message is sent
+   * @param reservation the reservation for the message plus {@link LongResponses#SEND_BYTES_MIN},
+   *     if it needs one; released when the message is sent
    */
-  record Done(Message message, Optional<AnswerRoom.Place> place) implements Reply {
-    void leave() {
-      place.ifPresent(AnswerRoom.Place::leave);
+  record Done(Message message, Optional<ResponseBudget.Reservation> reservation) implements Reply {
+    void release() {
+      reservation.ifPresent(ResponseBudget.Reservation::release);
     }
   }
 

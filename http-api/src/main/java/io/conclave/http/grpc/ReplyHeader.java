@@ -16,7 +16,7 @@ public final class ReplyHeader {
   }
 
   /** Returns a header without a revision, for a response that does not depend on the keys. */
-  public Message now() {
+  public Message withoutRevision() {
     MemberView view = gateways.published().view().get();
     return Message.of("ResponseHeader")
         .set("cluster_id", view.clusterId())
@@ -33,6 +33,6 @@ public final class ReplyHeader {
    * @param revision the revision at which the keys were read or changed
    */
   public Message at(long revision) {
-    return now().set("revision", revision);
+    return withoutRevision().set("revision", revision);
   }
 }

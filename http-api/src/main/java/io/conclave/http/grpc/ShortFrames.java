@@ -1,6 +1,6 @@
 package io.conclave.http.grpc;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.transport.LoopBuffer;
 import io.conclave.raft.core.Bytes;
 import io.netty.buffer.ByteBuf;
@@ -26,7 +26,7 @@ final class ShortFrames {
   private static final int AROUND_BYTES = 96;
 
   /** The reusable buffer for a message that is the only unsent one on its connection. */
-  private static final LoopBuffer ALONE = new LoopBuffer(AnswerRoom.SMALL_BYTES + AROUND_BYTES);
+  private static final LoopBuffer ALONE = new LoopBuffer(ResponseBudget.SMALL_BYTES + AROUND_BYTES);
 
   private final GrpcConnection connection;
   private final Http2RemoteFlowController windows;
@@ -44,8 +44,8 @@ final class ShortFrames {
    * windows.
    */
   boolean fits(Http2Stream stream, Bytes message) {
-    int bytes = GrpcAnswer.PREFIX_BYTES + message.length();
-    return bytes <= AnswerRoom.SMALL_BYTES
+    int bytes = GrpcResponseWriter.PREFIX_BYTES + message.length();
+    return bytes <= ResponseBudget.SMALL_BYTES
         && windows.channelHandlerContext().channel().isWritable()
         && !windows.hasFlowControlled(stream)
         && bytes <= windows.windowSize(stream)
@@ -63,9 +63,9 @@ final class ShortFrames {
       Optional<Http2Headers> head,
       Bytes message,
       Optional<Http2Headers> trailers) {
-    int bytes = GrpcAnswer.PREFIX_BYTES + message.length();
+    int bytes = GrpcResponseWriter.PREFIX_BYTES + message.length();
     ByteBuf frames =
-        connection.unsent(0) == message.length()
+        connection.addUnsent(0) == message.length()
             ? ALONE.take()
             : context.alloc().directBuffer(bytes + AROUND_BYTES);
     try {

@@ -8,7 +8,7 @@ public record Status(Code code, String message) {
       new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
 
   /** Formats the status as Go clients print it, and as etcd does in fields that hold only text. */
-  public String inWords() {
+  public String toGoString() {
     StringBuilder name = new StringBuilder();
     for (String word : code.name().split("_")) {
       name.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));

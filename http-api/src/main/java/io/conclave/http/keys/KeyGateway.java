@@ -1,8 +1,8 @@
 package io.conclave.http.keys;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.MemberGateways;
 import io.conclave.http.ReadCounters;
+import io.conclave.http.ResponseBudget;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.HistoryLimits;
@@ -56,24 +56,24 @@ public final class KeyGateway {
 
   private final MemberGateways gateways;
   private final Metrics metrics;
-  private final AnswerRoom room;
+  private final ResponseBudget budget;
   private final ReadCounters counters;
   private final Executor largeReads;
 
   /**
-   * @param room the budget in which a listing reserves memory while it is built
+   * @param budget the budget in which a listing reserves memory while it is built
    * @param counters the counters of successful and failed reads
    * @param largeReads runs the reads that may take long
    */
   public KeyGateway(
       MemberGateways gateways,
       Metrics metrics,
-      AnswerRoom room,
+      ResponseBudget budget,
       ReadCounters counters,
       Executor largeReads) {
     this.gateways = gateways;
     this.metrics = metrics;
-    this.room = room;
+    this.budget = budget;
     this.counters = counters;
     this.largeReads = largeReads;
   }
@@ -93,18 +93,18 @@ public final class KeyGateway {
    * much to read.
    */
   public <A> CompletionStage<A> read(
-      KeySpace tree, KeyRequest.Get get, Function<Lookup, A> answer) {
+      KeySpace tree, KeyRequest.Get get, Function<Lookup, A> toResponse) {
     long quick = get.quorum() ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
     long bytes = tree.treeBytes(get.key());
-    if (bytes <= AnswerRoom.SMALL_BYTES) {
-      return CompletableFuture.completedFuture(answer.apply(lookup(tree, get)));
+    if (bytes <= ResponseBudget.SMALL_BYTES) {
+      return CompletableFuture.completedFuture(toResponse.apply(lookup(tree, get)));
     }
     if (bytes <= quick) {
-      return CompletableFuture.completedFuture(answer.apply(read(tree, get)));
+      return CompletableFuture.completedFuture(toResponse.apply(read(tree, get)));
     }
     long deadlineNanos = gateways.deadlineNanos();
     return CompletableFuture.supplyAsync(
-        () -> answer.apply(System.nanoTime() - deadlineNanos < 0 ? read(tree, get) : tooLate()),
+        () -> toResponse.apply(System.nanoTime() - deadlineNanos < 0 ? read(tree, get) : tooLate()),
         largeReads);
   }
 
@@ -149,18 +149,19 @@ public final class KeyGateway {
    */
   private Lookup read(KeySpace tree, KeyRequest.Get get) {
     long copied = tree.listedBytes(get.key(), get.recursive(), get.hidden());
-    if (copied <= AnswerRoom.SMALL_BYTES) {
+    if (copied <= ResponseBudget.SMALL_BYTES) {
       return lookup(tree, get);
     }
-    Optional<AnswerRoom.Place> place = room.take(copied);
-    if (place.isEmpty()) {
+    Optional<ResponseBudget.Reservation> reservation = budget.reserve(copied);
+    if (reservation.isEmpty()) {
       counters.fail();
-      return new Lookup.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, room.cause(copied), 0));
+      return new Lookup.Refused(
+          V2Error.of(V2Error.Code.RAFT_INTERNAL, budget.refusalMessage(copied), 0));
     }
     try {
       return lookup(tree, get);
     } finally {
-      place.get().leave();
+      reservation.get().release();
     }
   }
 
@@ -210,7 +211,7 @@ public final class KeyGateway {
           new MemberReply.Failed<>(new Failure.NoRoom(refusal.get())));
     }
     Bytes encoded = CommandCodec.encode(command);
-    if (encoded.length() > SHORT_COMMAND_BYTES && room.isOverdrawn()) {
+    if (encoded.length() > SHORT_COMMAND_BYTES && budget.isOverdrawn()) {
       return CompletableFuture.completedFuture(
           new MemberReply.Failed<>(new Failure.Refused(Refusal.OVERLOADED)));
     }
@@ -243,7 +244,7 @@ public final class KeyGateway {
   }
 
   /** Whether there is enough memory and disk space to accept {@code command}. */
-  public boolean hasRoomFor(Command command) {
+  public boolean hasSpaceFor(Command command) {
     return gateways.hasDiskSpace().getAsBoolean() && refusal(command).isEmpty();
   }
 

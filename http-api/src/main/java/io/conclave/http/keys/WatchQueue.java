@@ -29,7 +29,7 @@ public final class WatchQueue implements WatchSink {
   /** A queue that grew beyond this length is reallocated when it has shrunk to a quarter. */
   private static final int USUAL_EVENTS = 100;
 
-  private static final Runnable NOBODY = () -> {};
+  private static final Runnable NO_READER = () -> {};
 
   private final int eventsMax;
   private final boolean stream;
@@ -47,19 +47,19 @@ public final class WatchQueue implements WatchSink {
   private long bytes;
 
   /** The event being sent: the reader has polled it and has not polled again. */
-  private Optional<KeyEvent> inHand = Optional.empty();
+  private Optional<KeyEvent> sending = Optional.empty();
 
   /** Whether the text of the event being sent is held too, and must be released. */
-  private boolean written;
+  private boolean holdsText;
 
   private boolean complete;
-  private boolean givenUp;
-  private boolean taken;
+  private boolean evicted;
+  private boolean attached;
 
   /** Whether the reader found the queue empty, and will not poll again until it is woken. */
   private boolean readerWaits;
 
-  private Runnable reader = NOBODY;
+  private Runnable reader = NO_READER;
 
   /**
    * @param stream false for a long poll, which ends with its first event
@@ -83,7 +83,7 @@ public final class WatchQueue implements WatchSink {
   @Override
   public void past(List<KeyEvent> past) {
     enqueue(past);
-    all.relieve();
+    all.evictSlowest();
   }
 
   @Override
@@ -93,7 +93,7 @@ public final class WatchQueue implements WatchSink {
       return false;
     }
     boolean accepted = enqueue(event);
-    all.relieve();
+    all.evictSlowest();
     return accepted;
   }
 
@@ -101,7 +101,7 @@ public final class WatchQueue implements WatchSink {
     if (complete) {
       return;
     }
-    past.forEach(all::hold);
+    past.forEach(all::retain);
     all.queued(past.size());
     events.addAll(past);
     pastLeft = past.size();
@@ -117,7 +117,7 @@ public final class WatchQueue implements WatchSink {
     boolean accepted =
         events.size() - pastLeft < eventsMax && (bytes == 0 || bytes + added <= BYTES_MAX);
     if (accepted) {
-      all.hold(event);
+      all.retain(event);
       all.queued(1);
       events.add(event);
       bytes += added;
@@ -157,13 +157,13 @@ public final class WatchQueue implements WatchSink {
    */
   public synchronized void attach(Runnable wakeUp) {
     reader = wakeUp;
-    taken = true;
+    attached = true;
   }
 
   /** Ends the watch and discards the queued events. The event being sent is kept. */
   synchronized void dropWaiting() {
     complete = true;
-    events.forEach(all::letGo);
+    events.forEach(all::release);
     all.queued(-events.size());
     pastLeft = 0;
     events = new ArrayDeque<>(0);
@@ -174,8 +174,8 @@ public final class WatchQueue implements WatchSink {
   /** Detaches the reader and releases all events, including the one being sent. */
   synchronized void detach() {
     dropWaiting();
-    letGoOfInHand();
-    reader = NOBODY;
+    releaseSending();
+    reader = NO_READER;
   }
 
   /**
@@ -190,67 +190,67 @@ public final class WatchQueue implements WatchSink {
     // Serialize outside the lock, so that the hub does not wait for a long text.
     Optional<ByteString> text = all.text(next.get(), writer);
     if (text.isEmpty()) {
-      all.giveUp(this);
+      all.evict(this);
     } else {
       keepText(next.get());
-      all.relieve();
+      all.evictSlowest();
     }
-    return isGivenUp() ? Optional.empty() : text;
+    return isEvicted() ? Optional.empty() : text;
   }
 
   private synchronized Optional<KeyEvent> take() {
-    letGoOfInHand();
+    releaseSending();
     longest = Math.max(longest, events.size());
-    inHand = Optional.ofNullable(events.poll());
-    readerWaits = inHand.isEmpty();
-    if (inHand.isPresent()) {
+    sending = Optional.ofNullable(events.poll());
+    readerWaits = sending.isEmpty();
+    if (sending.isPresent()) {
       all.queued(-1);
       if (pastLeft > 0) {
         pastLeft--;
       } else {
-        bytes -= HistoryLimits.bytesOf(inHand.get());
+        bytes -= HistoryLimits.bytesOf(sending.get());
       }
     }
     if (longest > USUAL_EVENTS && events.size() <= longest / 4) {
       events = new ArrayDeque<>(events);
       longest = events.size();
     }
-    return inHand;
+    return sending;
   }
 
   private synchronized void keepText(KeyEvent event) {
-    written = inHand.isPresent();
-    if (!written) {
-      all.sent(event, writer);
+    holdsText = sending.isPresent();
+    if (!holdsText) {
+      all.releaseText(event, writer);
     }
   }
 
-  private void letGoOfInHand() {
-    inHand.ifPresent(
+  private void releaseSending() {
+    sending.ifPresent(
         event -> {
-          if (written) {
-            all.sent(event, writer);
+          if (holdsText) {
+            all.releaseText(event, writer);
           }
-          all.letGo(event);
+          all.release(event);
         });
-    inHand = Optional.empty();
-    written = false;
+    sending = Optional.empty();
+    holdsText = false;
   }
 
   /** Index of the oldest event that is held here; empty if none is. */
   synchronized OptionalLong oldest() {
-    Optional<KeyEvent> oldest = inHand.or(() -> Optional.ofNullable(events.peek()));
+    Optional<KeyEvent> oldest = sending.or(() -> Optional.ofNullable(events.peek()));
     return oldest.isEmpty() ? OptionalLong.empty() : OptionalLong.of(oldest.get().index());
   }
 
   /** Evicts the watch to free memory: it ends at once, and its queued events are discarded. */
-  synchronized void giveUp() {
-    givenUp = true;
+  synchronized void evict() {
+    evicted = true;
     detach();
   }
 
-  public synchronized boolean isGivenUp() {
-    return givenUp;
+  public synchronized boolean isEvicted() {
+    return evicted;
   }
 
   /** Whether the queue is empty and no more events will follow. */
@@ -265,6 +265,6 @@ public final class WatchQueue implements WatchSink {
 
   /** Whether the queue was created before {@code nanoTime} and still has no connection attached. */
   synchronized boolean isOrphanedSince(long nanoTime) {
-    return !taken && createdNanos - nanoTime < 0;
+    return !attached && createdNanos - nanoTime < 0;
   }
 }

@@ -43,7 +43,7 @@ public final class ClusterCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     return switch (call.name()) {
       case "MemberList" ->
           request.flag("linearizable")
@@ -65,7 +65,7 @@ public final class ClusterCalls implements Calls {
   private Message members(EtcdApi.Call call) {
     KeySpace tree = gateways.published().tree().get();
     return Message.of(call.response().name())
-        .set("header", header.now())
+        .set("header", header.withoutRevision())
         .setAll(
             "members",
             tree.members().stream().map(member -> message(member, tree.membership())).toList());
@@ -81,7 +81,7 @@ public final class ClusterCalls implements Calls {
   }
 
   private interface WithUrls {
-    CompletionStage<Reply> answer(List<String> urls);
+    CompletionStage<Reply> apply(List<String> urls);
   }
 
   private static CompletionStage<Reply> withUrls(Message request, WithUrls use) {
@@ -89,7 +89,7 @@ public final class ClusterCalls implements Calls {
     return given.isEmpty() || MemberUrl.problemOf(given).isPresent()
         ? Reply.now(
             Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid"))
-        : use.answer(MemberUrl.parse(given).stream().map(MemberUrl::toString).toList());
+        : use.apply(MemberUrl.parse(given).stream().map(MemberUrl::toString).toList());
   }
 
   private CompletionStage<Reply> change(EtcdApi.Call call, Change change, Credentials from) {

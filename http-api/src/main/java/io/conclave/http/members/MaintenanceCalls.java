@@ -59,7 +59,7 @@ public final class MaintenanceCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     if (call.name().equals("Status")) {
       return Reply.now(Reply.of(status()));
     }
@@ -70,15 +70,15 @@ public final class MaintenanceCalls implements Calls {
     return access
         .rootRefusal(from, tree)
         .map(refusal -> Reply.now(new Reply.Failed(refusal)))
-        .orElseGet(() -> answerRoot(call, request, tree));
+        .orElseGet(() -> handleAsRoot(call, request, tree));
   }
 
   /** Whether the alarm NOSPACE is raised: writes are refused for lack of memory or disk. */
   public boolean hasSpaceAlarm() {
-    return !keys.hasRoomFor(SMALL_WRITE);
+    return !keys.hasSpaceFor(SMALL_WRITE);
   }
 
-  private CompletionStage<Reply> answerRoot(EtcdApi.Call call, Message request, KeySpace tree) {
+  private CompletionStage<Reply> handleAsRoot(EtcdApi.Call call, Message request, KeySpace tree) {
     return switch (call.name()) {
       case "Alarm" -> Reply.now(changeAlarm(request));
       case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
@@ -183,14 +183,14 @@ public final class MaintenanceCalls implements Calls {
   private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {
     long revision = call.name().equals("HashKV") ? request.number("revision") : 0;
     if (revision > tree.revision()) {
-      return Reply.now(KeyCalls.refused(Outcome.Unfit.FUTURE_REVISION));
+      return Reply.now(KeyCalls.refused(Outcome.Rejected.FUTURE_REVISION));
     }
     // Hashing all keys is slow, so it runs on its own thread.
     return CompletableFuture.supplyAsync(
         () ->
             (revision > 0 ? tree.at(revision) : Optional.of(tree))
                 .map(keysThen -> hashed(call, keysThen.keysHash(), tree))
-                .orElseGet(() -> KeyCalls.refused(Outcome.Unfit.COMPACTED)),
+                .orElseGet(() -> KeyCalls.refused(Outcome.Rejected.COMPACTED)),
         Thread::startVirtualThread);
   }
 

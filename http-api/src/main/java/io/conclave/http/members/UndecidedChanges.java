@@ -29,17 +29,18 @@ final class UndecidedChanges {
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
 
   /** The pending changes, each with the function that retries it. */
-  private final Map<Asked, Supplier<CompletionStage<Attempt>>> waiting = new ConcurrentHashMap<>();
+  private final Map<RequestedChange, Supplier<CompletionStage<Attempt>>> waiting =
+      new ConcurrentHashMap<>();
 
   /** The result of one attempt at a membership change. */
   sealed interface Attempt {
-    record Answered(HttpResponse answer) implements Attempt {}
+    record Decided(HttpResponse response) implements Attempt {}
 
     record Undecided(String cause) implements Attempt {}
   }
 
   /** A change together with its caller, because another caller may have different permissions. */
-  record Asked(MemberRequest change, Caller by) {}
+  record RequestedChange(MemberRequest change, Caller by) {}
 
   /**
    * Drops pending updates of the same member's URLs, so that the latest request wins, as in a log.
@@ -49,30 +50,30 @@ final class UndecidedChanges {
       waiting
           .keySet()
           .removeIf(
-              asked ->
-                  asked.change() instanceof MemberRequest.Update(MemberId other, List<String> _)
+              requested ->
+                  requested.change() instanceof MemberRequest.Update(MemberId other, List<String> _)
                       && other.equals(id)
-                      && !asked.change().equals(change));
+                      && !requested.change().equals(change));
     }
   }
 
   /** Starts retrying a change, unless it is already pending or too many others are. */
-  void add(Asked asked, String cause, Supplier<CompletionStage<Attempt>> again) {
-    if (waiting.size() >= CHANGES_MAX || waiting.putIfAbsent(asked, again) != null) {
+  void add(RequestedChange requested, String cause, Supplier<CompletionStage<Attempt>> again) {
+    if (waiting.size() >= CHANGES_MAX || waiting.putIfAbsent(requested, again) != null) {
       return;
     }
     LOG.atWarn()
-        .addKeyValue("change", asked.change())
+        .addKeyValue("change", requested.change())
         .addKeyValue("reason", cause)
         .log("no quorum for a change of the members: it is made once there is one");
-    repeat(asked, again);
+    repeat(requested, again);
   }
 
-  private void repeat(Asked asked, Supplier<CompletionStage<Attempt>> again) {
+  private void repeat(RequestedChange requested, Supplier<CompletionStage<Attempt>> again) {
     AFTER_A_PAUSE.execute(
         () -> {
-          if (waiting.get(asked) == again) {
-            again.get().whenComplete((attempt, failure) -> tried(asked, again, attempt));
+          if (waiting.get(requested) == again) {
+            again.get().whenComplete((attempt, failure) -> tried(requested, again, attempt));
           }
         });
   }
@@ -80,16 +81,17 @@ final class UndecidedChanges {
   /**
    * @param attempt the result, or null if the attempt threw an exception
    */
-  private void tried(Asked asked, Supplier<CompletionStage<Attempt>> again, Attempt attempt) {
+  private void tried(
+      RequestedChange requested, Supplier<CompletionStage<Attempt>> again, Attempt attempt) {
     if (attempt instanceof Attempt.Undecided(String cause) && !cause.equals(MemberAccess.STOPPED)) {
-      repeat(asked, again);
+      repeat(requested, again);
       return;
     }
-    waiting.remove(asked, again);
-    if (attempt instanceof Attempt.Answered(HttpResponse answer)) {
+    waiting.remove(requested, again);
+    if (attempt instanceof Attempt.Decided(HttpResponse response)) {
       LOG.atInfo()
-          .addKeyValue("change", asked.change())
-          .addKeyValue("status", answer.status().intValue())
+          .addKeyValue("change", requested.change())
+          .addKeyValue("status", response.status().intValue())
           .log("a change of the members that waited for a quorum is decided");
     }
   }

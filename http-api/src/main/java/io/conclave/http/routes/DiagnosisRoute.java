@@ -1,7 +1,7 @@
 package io.conclave.http.routes;
 
 import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Answer;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
 import io.conclave.http.JsonBytes;
@@ -35,7 +35,7 @@ import org.apache.pekko.util.ByteString;
  */
 public final class DiagnosisRoute {
   private static final long VALID_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final Executor ASKING = task -> Thread.ofVirtual().start(task);
+  private static final Executor FETCH_EXECUTOR = task -> Thread.ofVirtual().start(task);
 
   private final MemberGateways gateways;
   private final Peers peers;
@@ -61,14 +61,14 @@ public final class DiagnosisRoute {
     if (now - validUntil >= 0) {
       validUntil = now + VALID_NANOS;
       NavigableSet<MemberId> reachable = gateways.published().reachable().get();
-      List<CompletableFuture<MemberReport>> asked = new ArrayList<>();
+      List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
       for (ClusterMember member : gateways.published().tree().get().members()) {
-        asked.add(report(member, reachable));
+        reports.add(report(member, reachable));
       }
       newest =
-          CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+          CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
               .thenApply(
-                  _ -> json(asked.stream().map(CompletableFuture::join).toList(), reachable));
+                  _ -> json(reports.stream().map(CompletableFuture::join).toList(), reachable));
     }
     return newest;
   }
@@ -78,32 +78,32 @@ public final class DiagnosisRoute {
     String id = member.id().toString();
     if (member.id().equals(gateways.published().view().get().self())) {
       return metrics
-          .reading()
+          .scrape()
           .thenApply(text -> MemberReport.of(id, gateways.name(), text.utf8String()))
           .toCompletableFuture();
     }
     return reachable.contains(member.id())
-        ? CompletableFuture.supplyAsync(() -> ask(member), ASKING)
-        : CompletableFuture.completedFuture(MemberReport.silent(id, member.name(), List.of()));
+        ? CompletableFuture.supplyAsync(() -> fetchReport(member), FETCH_EXECUTOR)
+        : CompletableFuture.completedFuture(MemberReport.unreachable(id, member.name(), List.of()));
   }
 
   /**
    * Fetches a member's metrics from its peer URLs. The report is empty if the member runs an older
    * version, or is too slow this time.
    */
-  private MemberReport ask(ClusterMember member) {
+  private MemberReport fetchReport(ClusterMember member) {
     String id = member.id().toString();
     for (MemberUrl url : MemberUrl.parse(member.peerUrls())) {
       try {
-        Answer answer = peers.at(url).ask(ClusterClient.Request.get("/metrics"));
-        if (answer.status() == 200) {
-          return MemberReport.of(id, member.name(), List.of(), url.toString(), answer);
+        Response response = peers.at(url).send(ClusterClient.Request.get("/metrics"));
+        if (response.status() == 200) {
+          return MemberReport.of(id, member.name(), List.of(), url.toString(), response);
         }
       } catch (IOException silent) {
         // Try the next URL.
       }
     }
-    return MemberReport.silent(id, member.name(), List.of());
+    return MemberReport.unreachable(id, member.name(), List.of());
   }
 
   private ByteString json(List<MemberReport> members, Set<MemberId> reachable) {
@@ -148,8 +148,8 @@ public final class DiagnosisRoute {
     if (member.applied().isPresent()) {
       json.raw(",\"behind\":").number((long) Diagnosis.lag(member, members));
     }
-    number("diskFree", member.figure("etcd_disk_free_bytes"), json);
-    number("memory", member.figure("process_resident_memory_bytes"), json);
+    number("diskFree", member.metric("etcd_disk_free_bytes"), json);
+    number("memory", member.metric("process_resident_memory_bytes"), json);
     json.raw(",\"clientURLs\":[");
     gateways.published().tree().get().members().stream()
         .filter(one -> one.id().toString().equals(member.id()))

@@ -51,19 +51,19 @@ record EtcdCalls(
    * start must not be served.
    */
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     if (!gateways.published().caughtUp().isDone()) {
       return Reply.now(Reply.failed(Code.UNAVAILABLE, MemberAccess.STARTING));
     }
     return switch (call.service()) {
-      case "KV" -> keys.answer(call, request, from);
-      case "Lease" -> leases.answer(call, request, from);
-      case "Lock" -> locks.answer(call, request, from);
-      case "Election" -> elections.answer(call, request, from);
-      case "Cluster" -> cluster.answer(call, request, from);
-      case "Maintenance" -> maintenance.answer(call, request, from);
+      case "KV" -> keys.handle(call, request, from);
+      case "Lease" -> leases.handle(call, request, from);
+      case "Lock" -> locks.handle(call, request, from);
+      case "Election" -> elections.handle(call, request, from);
+      case "Cluster" -> cluster.handle(call, request, from);
+      case "Maintenance" -> maintenance.handle(call, request, from);
       case "Health" -> Reply.now(HealthCalls.check(request));
-      default -> auth.answer(call, request, from);
+      default -> auth.handle(call, request, from);
     };
   }
 }

@@ -1,6 +1,5 @@
 package io.conclave.http.routes;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.ClientAddress;
 import io.conclave.http.ClientGone;
 import io.conclave.http.JsonBytes;
@@ -8,6 +7,7 @@ import io.conclave.http.RequestBodies;
 import io.conclave.http.RequestBody;
 import io.conclave.http.RequestHandler;
 import io.conclave.http.RequestTarget;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.Responses;
 import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
@@ -44,7 +44,7 @@ final class GatewayRoute implements RequestHandler {
 
   private final Calls calls;
   private final RequestBodies bodies;
-  private final AnswerRoom room;
+  private final ResponseBudget budget;
   private final LongResponses longResponses;
 
   /**
@@ -60,13 +60,13 @@ final class GatewayRoute implements RequestHandler {
   GatewayRoute(
       Calls calls,
       RequestBodies bodies,
-      AnswerRoom room,
+      ResponseBudget budget,
       LongResponses longResponses,
       int requestBytesMax) {
     this.longResponses = longResponses;
     this.calls = calls;
     this.bodies = bodies;
-    this.room = room;
+    this.budget = budget;
     this.requestBytesMax = requestBytesMax;
   }
 
@@ -86,13 +86,13 @@ final class GatewayRoute implements RequestHandler {
     int bytesMax = JSON_GROWTH * requestBytesMax;
     if (GatewaySocket.isHandshake(request)) {
       GatewaySocket.Gateway gateway =
-          (body, sent, opened) -> room.counted(answer(call, Optional.of(body), sent, opened));
-      return Responses.now(GatewaySocket.open(call, request, gateway, bodies.room(), bytesMax));
+          (body, sent, opened) -> budget.counted(respond(call, Optional.of(body), sent, opened));
+      return Responses.now(GatewaySocket.open(call, request, gateway, bodies.budget(), bytesMax));
     }
     // HTTP/1.1 has no response before the end of the request, so the body has all requests.
     return request.method().value().equals("POST")
         ? bodies.read(
-            request, bytesMax, body -> answer(call, body, request, StreamedCall::clientEnds))
+            request, bytesMax, body -> respond(call, body, request, StreamedCall::clientEnds))
         : Responses.now(Responses.methodNotAllowed("POST"));
   }
 
@@ -101,7 +101,7 @@ final class GatewayRoute implements RequestHandler {
     return new Credentials(token, ClientAddress.from(request), ClientGone.of(request));
   }
 
-  private CompletionStage<HttpResponse> answer(
+  private CompletionStage<HttpResponse> respond(
       EtcdApi.Call call,
       Optional<RequestBody> body,
       HttpRequest request,
@@ -118,15 +118,15 @@ final class GatewayRoute implements RequestHandler {
         return Responses.now(
             stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from, opened));
       }
-      Message asked = MessageJson.read(call.request(), body.get().bytes());
-      if (asked.encodedBytes() > requestBytesMax) {
+      Message parsed = MessageJson.read(call.request(), body.get().bytes());
+      if (parsed.encodedBytes() > requestBytesMax) {
         return tooLarge();
       }
-      CompletionStage<Reply> reply = calls.answer(call, asked, from);
-      if (reply instanceof LongReply waits) {
+      CompletionStage<Reply> reply = calls.handle(call, parsed, from);
+      if (reply instanceof LongReply longReply) {
         request
             .getAttribute(ClientGone.KEY)
-            .ifPresent(client -> client.then(() -> waits.cancel(false)));
+            .ifPresent(client -> client.onDisconnect(() -> longReply.cancel(false)));
       }
       return reply.thenApply(given -> response(call, given));
     } catch (MalformedMessage malformed) {
@@ -144,11 +144,11 @@ final class GatewayRoute implements RequestHandler {
 
   private HttpResponse stream(
       EtcdApi.Call call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
-    GatewayStream stream = new GatewayStream(room, longResponses, open::remove);
+    GatewayStream stream = new GatewayStream(budget, longResponses, open::remove);
     StreamedCall streamed = calls.open(call, from, stream::wakeUp);
     requests.forEach(streamed::receive);
     opened.accept(streamed);
-    Optional<Status> failure = stream.follow(streamed);
+    Optional<Status> failure = stream.attach(streamed);
     if (failure.isPresent()) {
       streamed.close();
       return error(failure.get());
@@ -168,12 +168,12 @@ final class GatewayRoute implements RequestHandler {
 
   private HttpResponse response(EtcdApi.Call call, Reply reply) {
     return switch (reply) {
-      case Reply.Done(Message message, Optional<AnswerRoom.Place> place) ->
-          (longResponses.needsPieces(message, place)
+      case Reply.Done(Message message, Optional<ResponseBudget.Reservation> reservation) ->
+          (longResponses.needsPieces(message, reservation)
                   ? longResponses
-                      .open(message, place, MessageJsonWriter.between("", ""))
+                      .open(message, reservation, MessageJsonWriter.between("", ""))
                       .map(body -> Responses.streamed(HttpResponse.create(), Responses.JSON, body))
-                  : whole(call, message, place))
+                  : whole(call, message, reservation))
               .orElseGet(() -> error(Status.TOO_MANY_REQUESTS));
       case Reply.Failed(Status status) -> error(status);
     };
@@ -184,16 +184,16 @@ final class GatewayRoute implements RequestHandler {
    * reserved for the response.
    */
   private Optional<HttpResponse> whole(
-      EtcdApi.Call call, Message message, Optional<AnswerRoom.Place> reserved) {
+      EtcdApi.Call call, Message message, Optional<ResponseBudget.Reservation> reserved) {
     JsonBytes json = new JsonBytes(256);
     MessageJsonWriter.write(json, message);
     HttpResponse response = Responses.of(200, Responses.JSON, json.toByteString());
-    if (reserved.isEmpty() && (json.length() <= AnswerRoom.SMALL_BYTES || !call.isRead())) {
-      return Optional.of(room.countedAnyway(response));
+    if (reserved.isEmpty() && (json.length() <= ResponseBudget.SMALL_BYTES || !call.isRead())) {
+      return Optional.of(budget.countedAnyway(response));
     }
     return reserved
-        .or(() -> room.take(json.length()))
-        .map(place -> AnswerRoom.holding(response, place));
+        .or(() -> budget.reserve(json.length()))
+        .map(reservation -> ResponseBudget.withReservation(response, reservation));
   }
 
   private static HttpResponse error(Status status) {

@@ -1,16 +1,16 @@
 package io.conclave.http.routes;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.RequestBody;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.Responses;
 import io.conclave.http.grpc.EtcdApi;
 import io.conclave.http.grpc.MalformedMessage;
 import io.conclave.http.grpc.MessageJson;
 import io.conclave.http.grpc.StreamedCall;
-import io.conclave.http.wire.Answer;
 import io.conclave.http.wire.Header;
+import io.conclave.http.wire.Response;
 import io.conclave.http.wire.StreamedBody;
-import io.conclave.http.wire.TransferRoom;
+import io.conclave.http.wire.TransferBudget;
 import io.conclave.http.wire.WebSocket;
 import io.conclave.raft.core.Bytes;
 import java.nio.ByteBuffer;
@@ -51,7 +51,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
     /**
      * @param opened receives a streaming call once it has the requests of {@code body}
      */
-    CompletionStage<HttpResponse> answer(
+    CompletionStage<HttpResponse> respond(
         RequestBody body, HttpRequest request, Consumer<StreamedCall> opened);
   }
 
@@ -60,7 +60,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
   private final Gateway gateway;
 
   /** The gateway's response. It may be completed by any thread. */
-  private final CompletableFuture<Answer> response = new CompletableFuture<>();
+  private final CompletableFuture<Response> response = new CompletableFuture<>();
 
   private Optional<StreamedCall> streamed = Optional.empty();
   private Runnable wakeUp = () -> {};
@@ -82,13 +82,13 @@ final class GatewaySocket implements WebSocket.Endpoint {
   /**
    * Returns the response to a handshake. {@link io.conclave.http.Cors} has checked its origin.
    *
-   * @param room the budget for messages of the client
+   * @param budget the budget for messages of the client
    */
   static HttpResponse open(
       EtcdApi.Call call,
       HttpRequest handshake,
       Gateway gateway,
-      TransferRoom room,
+      TransferBudget budget,
       int messageBytesMax) {
     if (!header(handshake, Header.WEBSOCKET_VERSION).equals(VERSION)) {
       return Responses.plainError(426, "only version 13 of WebSocket is served\n")
@@ -110,7 +110,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
       request = request.removeHeader(name).addHeader(RawHeader.create(name, bearer.group(1)));
       head = head.addHeader(RawHeader.create(Header.WEBSOCKET_PROTOCOL.title(), "Bearer"));
     }
-    var socket = new WebSocket(new GatewaySocket(call, request, gateway), room, messageBytesMax);
+    var socket = new WebSocket(new GatewaySocket(call, request, gateway), budget, messageBytesMax);
     return Responses.streamed(head, ContentTypes.NO_CONTENT_TYPE, socket);
   }
 
@@ -136,9 +136,9 @@ final class GatewaySocket implements WebSocket.Endpoint {
     if (!called) {
       called = true;
       gateway
-          .answer(RequestBody.of(message), request, opened -> streamed = Optional.of(opened))
+          .respond(RequestBody.of(message), request, opened -> streamed = Optional.of(opened))
           .exceptionally(bug -> Responses.plainError(500, "Internal Server Error\n"))
-          .thenAccept(made -> response.complete(Responses.asAnswer(made)))
+          .thenAccept(result -> response.complete(Responses.toWire(result)))
           .thenRun(wakeUp);
     } else if (streamed.isPresent() && stream().isPresent()) {
       try {
@@ -180,7 +180,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
   /** With a line end, a short response fits into one frame. A long one is not copied for that. */
   private static ByteBuffer asLine(ByteBuffer body) {
     int length = body.remaining();
-    return length > AnswerRoom.SMALL_BYTES || length > 0 && body.get(body.limit() - 1) == '\n'
+    return length > ResponseBudget.SMALL_BYTES || length > 0 && body.get(body.limit() - 1) == '\n'
         ? body
         : ByteBuffer.allocate(length + 1).put(body).put((byte) '\n').flip();
   }
@@ -194,9 +194,9 @@ final class GatewaySocket implements WebSocket.Endpoint {
   }
 
   @Override
-  public void waits(int bytes, Runnable cut) {
+  public void onBlocked(int bytes, Runnable cut) {
     if (responding) {
-      response.join().waits(bytes, cut);
+      response.join().onBlocked(bytes, cut);
     }
   }
 
@@ -212,9 +212,9 @@ final class GatewaySocket implements WebSocket.Endpoint {
     if (!closed) {
       closed = true;
       response.thenAccept(
-          made -> {
-            made.stream().ifPresent(StreamedBody::close);
-            made.over();
+          result -> {
+            result.stream().ifPresent(StreamedBody::close);
+            result.onFinished();
           });
     }
   }

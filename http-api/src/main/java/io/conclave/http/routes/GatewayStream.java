@@ -1,7 +1,7 @@
 package io.conclave.http.routes;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.JsonBytes;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.grpc.LongResponses;
 import io.conclave.http.grpc.Message;
 import io.conclave.http.grpc.MessageJsonWriter;
@@ -22,25 +22,25 @@ final class GatewayStream implements StreamedBody {
    * Initial delay before retrying a line for which no memory could be reserved. It doubles with
    * each retry.
    */
-  private static final int ROOM_MILLIS_MIN = 50;
+  private static final int RETRY_MILLIS_MIN = 50;
 
-  private static final int ROOM_MILLIS_MAX = 3_200;
+  private static final int RETRY_MILLIS_MAX = 3_200;
 
   private static final String BEFORE = "{\"result\":";
   private static final String AFTER = "}\n";
 
-  private final AnswerRoom room;
+  private final ResponseBudget budget;
   private final LongResponses longResponses;
   private final Consumer<GatewayStream> closed;
   private StreamedCall call;
 
   /** The reservation for the line that is being sent. */
-  private Optional<AnswerRoom.Place> place = Optional.empty();
+  private Optional<ResponseBudget.Reservation> reservation = Optional.empty();
 
   /** The line that is being sent in pieces. */
   private Optional<PiecewiseBody> longLine = Optional.empty();
 
-  private int roomMillis = ROOM_MILLIS_MIN;
+  private int retryMillis = RETRY_MILLIS_MIN;
 
   private Optional<Status> end = Optional.empty();
 
@@ -52,9 +52,10 @@ final class GatewayStream implements StreamedBody {
   /**
    * @param closed called when the stream is closed
    */
-  GatewayStream(AnswerRoom room, LongResponses longResponses, Consumer<GatewayStream> closed) {
+  GatewayStream(
+      ResponseBudget budget, LongResponses longResponses, Consumer<GatewayStream> closed) {
     this.longResponses = longResponses;
-    this.room = room;
+    this.budget = budget;
     this.closed = closed;
   }
 
@@ -64,7 +65,7 @@ final class GatewayStream implements StreamedBody {
    * @param begun a call that has already received the client's requests
    * @return the call's status, if it failed before its first response
    */
-  Optional<Status> follow(StreamedCall begun) {
+  Optional<Status> attach(StreamedCall begun) {
     call = begun;
     if (call.next().isPresent()) {
       call.takeBack();
@@ -105,7 +106,7 @@ final class GatewayStream implements StreamedBody {
     if (longLine.isPresent() && longLine.get().state() != State.WHOLE) {
       return stopped ? Optional.empty() : longLine.get().next();
     }
-    leavePlace();
+    releaseLine();
     if (stopped || end.isPresent()) {
       return Optional.empty();
     }
@@ -117,31 +118,33 @@ final class GatewayStream implements StreamedBody {
     if (message.get().isLazy()) {
       var encoding = MessageJsonWriter.between(BEFORE, AFTER);
       longLine = longResponses.open(message.get(), Optional.empty(), encoding);
-      longLine.ifPresentOrElse(line -> line.begin(this::wakeUp), this::waitForRoom);
+      longLine.ifPresentOrElse(line -> line.begin(this::wakeUp), this::waitForBudget);
       return Optional.empty();
     }
     JsonBytes json = new JsonBytes(256).raw(BEFORE);
     MessageJsonWriter.write(json, message.get());
     ByteString line = json.raw(AFTER).toByteString();
-    if (line.length() > AnswerRoom.SMALL_BYTES) {
-      place = room.take(line.length());
-      if (place.isEmpty() && !room.isEverRoomFor(line.length())) {
-        end = Optional.of(new Status(Status.Code.RESOURCE_EXHAUSTED, room.cause(line.length())));
+    if (line.length() > ResponseBudget.SMALL_BYTES) {
+      reservation = budget.reserve(line.length());
+      if (reservation.isEmpty() && !budget.canEverFit(line.length())) {
+        end =
+            Optional.of(
+                new Status(Status.Code.RESOURCE_EXHAUSTED, budget.refusalMessage(line.length())));
         return end.map(GatewayStream::error);
       }
-      if (place.isEmpty()) {
-        waitForRoom();
+      if (reservation.isEmpty()) {
+        waitForBudget();
         return Optional.empty();
       }
     }
-    roomMillis = ROOM_MILLIS_MIN;
+    retryMillis = RETRY_MILLIS_MIN;
     return Optional.of(line.asByteBuffer());
   }
 
-  private void waitForRoom() {
+  private void waitForBudget() {
     call.takeBack();
-    CompletableFuture.delayedExecutor(roomMillis, TimeUnit.MILLISECONDS).execute(wakeUp);
-    roomMillis = Math.min(2 * roomMillis, ROOM_MILLIS_MAX);
+    CompletableFuture.delayedExecutor(retryMillis, TimeUnit.MILLISECONDS).execute(wakeUp);
+    retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
   }
 
   private static ByteBuffer error(Status status) {
@@ -166,8 +169,8 @@ final class GatewayStream implements StreamedBody {
   }
 
   @Override
-  public void waits(int bytes, Runnable cut) {
-    place.ifPresent(held -> held.awaitReader(bytes, cut));
+  public void onBlocked(int bytes, Runnable cut) {
+    reservation.ifPresent(held -> held.awaitReader(bytes, cut));
   }
 
   @Override
@@ -177,14 +180,14 @@ final class GatewayStream implements StreamedBody {
 
   @Override
   public void close() {
-    leavePlace();
+    releaseLine();
     call.close();
     closed.accept(this);
   }
 
-  private void leavePlace() {
-    place.ifPresent(AnswerRoom.Place::leave);
-    place = Optional.empty();
+  private void releaseLine() {
+    reservation.ifPresent(ResponseBudget.Reservation::release);
+    reservation = Optional.empty();
     longLine.ifPresent(PiecewiseBody::close);
     longLine = Optional.empty();
   }

@@ -1,9 +1,9 @@
 package io.conclave.http.routes;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.Probes;
 import io.conclave.http.RequestHandler;
 import io.conclave.http.RequestTarget;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.Responses;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -19,7 +19,7 @@ final class MonitoringRoutes implements RequestHandler {
   private static final int RESPONSES_BYTES_MAX = 8 << 20;
   private static final Duration IDLE_MAX = Duration.ofMinutes(5);
 
-  private final AnswerRoom room = new AnswerRoom(RESPONSES_BYTES_MAX, IDLE_MAX);
+  private final ResponseBudget budget = new ResponseBudget(RESPONSES_BYTES_MAX, IDLE_MAX);
   private final MetricsRoutes metrics;
   private final Probes probes;
 
@@ -32,7 +32,7 @@ final class MonitoringRoutes implements RequestHandler {
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
     String path = target.pathText();
     if (path.equals("/metrics")) {
-      return room.counted(metrics.metrics());
+      return budget.counted(metrics.metrics());
     }
     return Probes.serves(path)
         ? probes.handle(request, target)

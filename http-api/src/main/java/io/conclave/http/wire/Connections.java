@@ -15,24 +15,24 @@ public final class Connections {
   private final Set<HttpConnection> open = ConcurrentHashMap.newKeySet();
   private final AtomicInteger count = new AtomicInteger();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
-  private final TransferRoom heads;
+  private final TransferBudget heads;
   private final int headerBytesMax;
-  private final boolean passesOn;
+  private final boolean keepsAllHeaders;
   private volatile boolean draining;
 
   /**
    * @param heads the memory budget for large request heads
    * @param headerBytesMax the maximum length of the value of a {@link Header} that is kept
-   * @param passesOn whether to keep all header lines, for a server that forwards requests
+   * @param keepsAllHeaders whether to keep all header lines, for a server that forwards requests
    */
-  public Connections(TransferRoom heads, int headerBytesMax, boolean passesOn) {
+  public Connections(TransferBudget heads, int headerBytesMax, boolean keepsAllHeaders) {
     this.heads = heads;
     this.headerBytesMax = headerBytesMax;
-    this.passesOn = passesOn;
+    this.keepsAllHeaders = keepsAllHeaders;
   }
 
   HeadReader reader() {
-    return new HeadReader(headerBytesMax, passesOn);
+    return new HeadReader(headerBytesMax, keepsAllHeaders);
   }
 
   /** The clock that measures how long a connection is idle. */
@@ -40,13 +40,13 @@ public final class Connections {
     return heads.nanoTime();
   }
 
-  TransferRoom heads() {
+  TransferBudget heads() {
     return heads;
   }
 
   /** Returns the bytes that large request heads have currently reserved. */
   public long headBytes() {
-    return heads.taken();
+    return heads.reserved();
   }
 
   public int count() {

@@ -37,23 +37,23 @@ public final class FirstBytes extends ChannelInboundHandlerAdapter {
     more.release();
     int count = Math.min(seen.readableBytes(), HTTP_2.readableBytes());
     if (!seen.slice(0, count).equals(HTTP_2.slice(0, count))) {
-      passOn(context);
+      forwardAndRemove(context);
     } else if (count == HTTP_2.readableBytes()) {
       context.pipeline().get(HttpConnection.class).leave();
       http2.accept(context.channel());
-      passOn(context);
+      forwardAndRemove(context);
     }
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof ChannelInputShutdownEvent && seen.isReadable()) {
-      passOn(context);
+      forwardAndRemove(context);
     }
     context.fireUserEventTriggered(event);
   }
 
-  private void passOn(ChannelHandlerContext context) {
+  private void forwardAndRemove(ChannelHandlerContext context) {
     context.fireChannelRead(seen);
     context.pipeline().remove(this);
   }

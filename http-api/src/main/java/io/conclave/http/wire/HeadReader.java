@@ -41,7 +41,7 @@ final class HeadReader {
   private int at;
 
   /** Buffer for a line whose terminator has not arrived yet. */
-  private byte[] begun = NOTHING;
+  private byte[] partialLine = NOTHING;
 
   private int length;
 
@@ -57,9 +57,9 @@ final class HeadReader {
   private long keptBytes;
 
   /** Whether the request uses HTTP/1.0, which has neither chunked encoding nor Expect. */
-  private boolean isOld;
+  private boolean isHttp10;
 
-  private boolean namesHost;
+  private boolean hasHost;
 
   /** The value of the Host header; empty if it is longer than an address with a port. */
   private String host = "";
@@ -77,15 +77,15 @@ final class HeadReader {
   private Map<Header, String> headers = Map.of();
 
   /** Whether the latest line is the request line or a known header, which must not be folded. */
-  private boolean counted;
+  private boolean inKnownLine;
 
   /**
    * @param headerBytesMax the maximum length of the value of a {@link Header} that is kept
-   * @param passesOn whether to keep all header lines too, for forwarding
+   * @param keepsAllHeaders whether to keep all header lines too, for forwarding
    */
-  HeadReader(int headerBytesMax, boolean passesOn) {
+  HeadReader(int headerBytesMax, boolean keepsAllHeaders) {
     this.headerBytesMax = headerBytesMax;
-    this.lines = passesOn ? Optional.of(new StringBuilder()) : Optional.empty();
+    this.lines = keepsAllHeaders ? Optional.of(new StringBuilder()) : Optional.empty();
   }
 
   /** Parses until a head is complete, the request is rejected, or the input ends. */
@@ -113,12 +113,13 @@ final class HeadReader {
       } else if (!isWhole || length > 0) {
         keep(input, start, end);
       }
-      if (isWhole && (length > 0 ? isLast(begun, 0, length) : isLast(input, start, end))) {
-        return whole();
+      if (isWhole
+          && (length > 0 ? readLine(partialLine, 0, length) : readLine(input, start, end))) {
+        return completeHead();
       }
       if (isWhole) {
         length = 0;
-        begun = NOTHING;
+        partialLine = NOTHING;
       }
     }
     return Optional.empty();
@@ -139,7 +140,7 @@ final class HeadReader {
 
   /** Returns the estimated bytes held, including the last head while its request is in progress. */
   long held() {
-    return begun.length + COPIES * keptBytes;
+    return partialLine.length + COPIES * keptBytes;
   }
 
   /** Stops counting the last head, because its response has been sent. */
@@ -150,15 +151,17 @@ final class HeadReader {
 
   private void keep(byte[] input, int from, int to) {
     int count = to - from;
-    if (length + count > begun.length) {
-      begun = Arrays.copyOf(begun, Math.max(length + count, Math.min(2 * length, Sizes.HEAD_MAX)));
+    if (length + count > partialLine.length) {
+      partialLine =
+          Arrays.copyOf(
+              partialLine, Math.max(length + count, Math.min(2 * length, Sizes.HEAD_MAX)));
     }
-    System.arraycopy(input, from, begun, length, count);
+    System.arraycopy(input, from, partialLine, length, count);
     length += count;
   }
 
   /** Parses one line. Returns true if it is the empty line that ends the head. */
-  private boolean isLast(byte[] line, int from, int to) {
+  private boolean readLine(byte[] line, int from, int to) {
     int end = to > from && line[to - 1] == '\r' ? to - 1 : to;
     if (method.isEmpty()) {
       readRequestLine(line, from, end);
@@ -187,8 +190,8 @@ final class HeadReader {
     method = method(line, from, targetStart - 1);
     target = text(line, targetStart, targetEnd);
     keptBytes = target.length();
-    isOld = line[version] == '0'; // a later HTTP/1.x is treated as HTTP/1.1
-    counted = true;
+    isHttp10 = line[version] == '0'; // a later HTTP/1.x is treated as HTTP/1.1
+    inKnownLine = true;
   }
 
   private String method(byte[] line, int from, int end) {
@@ -226,7 +229,7 @@ final class HeadReader {
   private void readHeader(byte[] line, int from, int end) {
     int valueStart = from;
     if (line[from] == ' ' || line[from] == '\t') {
-      if (counted) {
+      if (inKnownLine) {
         refuse(HeadRefusal.MALFORMED);
       }
     } else {
@@ -240,9 +243,9 @@ final class HeadReader {
       }
       valueStart = colon + 1;
       Optional<Header> known = Header.named(line, from, colon);
-      counted = known.isPresent();
-      if (counted) {
-        judge(known.get(), line, valueStart, end);
+      inKnownLine = known.isPresent();
+      if (inKnownLine) {
+        readKnownHeader(known.get(), line, valueStart, end);
       }
     }
     if (!isText(line, valueStart, end)) {
@@ -263,20 +266,20 @@ final class HeadReader {
   private boolean isText(byte[] line, int start, int end) {
     for (int i = start; i < end; i++) {
       byte b = line[i];
-      if (b < 0 ? counted : b < ' ' && b != '\t' || b == DELETE) {
+      if (b < 0 ? inKnownLine : b < ' ' && b != '\t' || b == DELETE) {
         return false;
       }
     }
     return true;
   }
 
-  private void judge(Header header, byte[] line, int from, int end) {
+  private void readKnownHeader(Header header, byte[] line, int from, int end) {
     switch (header) {
       case HOST -> {
-        if (namesHost) {
+        if (hasHost) {
           refuse(HeadRefusal.MALFORMED);
         }
-        namesHost = true;
+        hasHost = true;
         host = end - from <= HOST_BYTES_MAX ? value(line, from, end) : "";
       }
       case CONNECTION -> {
@@ -288,20 +291,20 @@ final class HeadReader {
       case UPGRADE -> namesWebSocket |= value(line, from, end).equalsIgnoreCase("websocket");
       case WEBSOCKET_KEY, WEBSOCKET_VERSION, WEBSOCKET_PROTOCOL -> keep(header, line, from, end);
       case CONTENT_LENGTH -> {
-        long told = number(value(line, from, end));
-        if (told < 0 || contentLength >= 0 && told != contentLength) {
+        long declared = number(value(line, from, end));
+        if (declared < 0 || contentLength >= 0 && declared != contentLength) {
           refuse(HeadRefusal.MALFORMED);
         }
-        contentLength = told;
+        contentLength = declared;
       }
       case TRANSFER_ENCODING -> {
-        if (isOld || chunked || !value(line, from, end).equalsIgnoreCase("chunked")) {
+        if (isHttp10 || chunked || !value(line, from, end).equalsIgnoreCase("chunked")) {
           refuse(HeadRefusal.MALFORMED);
         }
         chunked = true;
       }
       case EXPECT -> {
-        String expected = isOld ? "" : value(line, from, end).toLowerCase(Locale.ROOT);
+        String expected = isHttp10 ? "" : value(line, from, end).toLowerCase(Locale.ROOT);
         expects = expected.contains("100-continue");
         if (!expects && !expected.isEmpty()) {
           refuse(HeadRefusal.EXPECTATION);
@@ -352,26 +355,27 @@ final class HeadReader {
   }
 
   /** Builds the head and resets the parser. Returns empty if the request is rejected. */
-  private Optional<Head> whole() {
-    if (!namesHost && !isOld || chunked && contentLength >= 0) {
+  private Optional<Head> completeHead() {
+    if (!hasHost && !isHttp10 || chunked && contentLength >= 0) {
       refuse(HeadRefusal.MALFORMED);
     }
     if (refusal.isPresent()) {
       return Optional.empty();
     }
     long bodyBytes = chunked ? Head.IN_CHUNKS : Math.max(contentLength, 0);
-    boolean isLast = closes || isOld && !keepsAlive;
-    if (upgrades && namesWebSocket && method.equals("GET") && !isOld) {
+    boolean isLast = closes || isHttp10 && !keepsAlive;
+    if (upgrades && namesWebSocket && method.equals("GET") && !isHttp10) {
       headers = headers.isEmpty() ? new EnumMap<>(Header.class) : headers;
       headers.put(Header.UPGRADE, "websocket");
       headers.put(Header.HOST, host);
     }
-    Head head = new Head(method, target, isOld, isLast, expects, bodyBytes, headers, takeLines());
-    begun = NOTHING;
+    Head head =
+        new Head(method, target, isHttp10, isLast, expects, bodyBytes, headers, takeLines());
+    partialLine = NOTHING;
     length = 0;
     headBytes = 0;
     method = "";
-    namesHost = false;
+    hasHost = false;
     upgrades = false;
     namesWebSocket = false;
     closes = false;

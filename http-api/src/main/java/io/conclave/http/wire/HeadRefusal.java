@@ -27,12 +27,12 @@ enum HeadRefusal {
     }
   };
 
-  private final byte[] answer;
+  private final byte[] response;
 
   HeadRefusal(String status, String reason) {
     String text = text(status, reason);
     String type = text.isEmpty() ? "" : "Content-Type: text/plain; charset=utf-8\r\n";
-    this.answer =
+    this.response =
         "HTTP/1.1 %s\r\n%sConnection: close\r\nContent-Length: %s\r\n\r\n%s"
             .formatted(status, type, text.length(), text)
             .getBytes(StandardCharsets.US_ASCII);
@@ -42,7 +42,7 @@ enum HeadRefusal {
     return status + reason;
   }
 
-  byte[] answer() {
-    return answer;
+  byte[] response() {
+    return response;
   }
 }

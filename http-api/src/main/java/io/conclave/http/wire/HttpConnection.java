@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The state machine of one HTTP/1.1 server connection. It passes requests to an {@link Exchanges}
  * handler one at a time, and tracks whether it is waiting for the client, for the idle timeout.
- * {@link RequestReader} reads the requests and {@link AnswerWriter} sends the responses. Everything
- * runs on the channel's event loop; other threads may call only the methods that say so.
+ * {@link RequestReader} reads the requests and {@link ResponseWriter} sends the responses.
+ * Everything runs on the channel's event loop; other threads may call only the methods that say so.
  *
  * <p>Input is read only on demand. The next request is parsed once the kernel has accepted the
  * previous response, so a connection never holds more than one.
@@ -69,14 +69,14 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   private final Exchanges exchanges;
   private final Connections connections;
   private final RequestReader incoming;
-  private final AnswerWriter outgoing;
-  private final Runnable turn = this::run;
+  private final ResponseWriter outgoing;
+  private final Runnable runTask = this::run;
   private final Runnable sending;
 
   private State state = State.READING;
 
   /** Whether the connection currently needs more input. */
-  private boolean wanted = true;
+  private boolean needsInput = true;
 
   /** Whether the handler has paused reading the body. */
   private boolean paused;
@@ -95,28 +95,28 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   /**
    * Whether the handler is on the call stack. A response that it gives then is sent immediately.
    */
-  private boolean calling;
+  private boolean inHandler;
 
   private Head head = Head.NONE;
 
   /** Whether the current request has been passed to the handler. */
-  private boolean passedOn;
+  private boolean dispatched;
 
   /** A response that is held back until the rest of the request body has been discarded. */
-  private Optional<Answer> answer = Optional.empty();
+  private Optional<Response> answer = Optional.empty();
 
   private long lingeredBytes;
 
   /** The time since which the connection has been waiting for the client; 0 if it is not. */
-  private volatile long clientsTurnNanos;
+  private volatile long idleSinceNanos;
 
   public HttpConnection(Channel channel, Exchanges exchanges, Connections connections) {
     this.channel = channel;
     this.exchanges = exchanges;
     this.connections = connections;
-    this.clientsTurnNanos = connections.nanoTime() | 1;
+    this.idleSinceNanos = connections.nanoTime() | 1;
     this.incoming = new RequestReader(connections, this::finish);
-    this.outgoing = new AnswerWriter(channel, this);
+    this.outgoing = new ResponseWriter(channel, this);
     this.sending = outgoing::sendRest;
   }
 
@@ -131,7 +131,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   /** Leaves the pipeline so that another protocol can take over, before any byte was read here. */
   void leave() {
     state = State.CLOSED;
-    serversTurn();
+    stopIdleTimer();
     channel.pipeline().remove(this);
     connections.ended(this);
   }
@@ -172,7 +172,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   }
 
   private boolean isIdleSince(long nanoTime) {
-    long since = clientsTurnNanos;
+    long since = idleSinceNanos;
     return since != 0 && since - nanoTime < 0;
   }
 
@@ -188,12 +188,12 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
   }
 
-  void clientsTurn() {
-    clientsTurnNanos = connections.nanoTime() | 1;
+  void startIdleTimer() {
+    idleSinceNanos = connections.nanoTime() | 1;
   }
 
-  void serversTurn() {
-    clientsTurnNanos = 0;
+  void stopIdleTimer() {
+    idleSinceNanos = 0;
   }
 
   /** Runs {@code task} on the event loop, or closes the channel if the loop has shut down. */
@@ -213,7 +213,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       lingeredBytes += buffer.readableBytes();
     } else {
       incoming.add(buffer);
-      if (!wanted) {
+      if (!needsInput) {
         channel.config().setAutoRead(false);
       }
     }
@@ -226,9 +226,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       if (lingeredBytes > DISCARDED_BYTES_MAX) {
         close();
       }
-    } else if (wanted && incoming.isPending()) {
-      wanted = false;
-      later(turn);
+    } else if (needsInput && incoming.isPending()) {
+      needsInput = false;
+      later(runTask);
     }
   }
 
@@ -240,8 +240,8 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       outgoing.readerGone();
       if (state == State.LINGERING) {
         close();
-      } else if (incoming.isHeld()) {
-        later(turn);
+      } else if (incoming.reserveBuffered()) {
+        later(runTask);
       } else {
         cut();
       }
@@ -257,8 +257,8 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     cut();
   }
 
-  private void want() {
-    wanted = true;
+  private void requestInput() {
+    needsInput = true;
     if (!channel.config().isAutoRead()) {
       channel.config().setAutoRead(true);
     }
@@ -276,7 +276,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
     running = false;
     if (left == 0) {
-      later(turn);
+      later(runTask);
     }
   }
 
@@ -304,7 +304,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     } else if (peerClosed) {
       endRequests(HeadRefusal.MALFORMED);
     } else {
-      want();
+      requestInput();
     }
     return false;
   }
@@ -321,23 +321,23 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     head = next;
     closing |= next.closes();
     state = State.WAITING;
-    serversTurn();
-    wanted = false;
-    passedOn = false;
-    if (!next.mayMeanItsBody() && incoming.isUnreadBeyond(DISCARDED_BYTES_MAX)) {
+    stopIdleTimer();
+    needsInput = false;
+    dispatched = false;
+    if (!next.methodUsesBody() && incoming.isUnreadBeyond(DISCARDED_BYTES_MAX)) {
       refuse(HeadRefusal.BODY_TOO_LARGE);
-    } else if (incoming.isBodyAhead() && !next.mayMeanItsBody()) {
+    } else if (incoming.isBodyAhead() && !next.methodUsesBody()) {
       takeBody(Optional.empty()); // discard the ignored body, then handle the request
     } else {
-      passOn();
+      dispatch();
     }
   }
 
-  private void passOn() {
-    passedOn = true;
-    calling = true;
+  private void dispatch() {
+    dispatched = true;
+    inHandler = true;
     exchanges.begin(head, incoming.takeSmallBody(), this);
-    calling = false;
+    inHandler = false;
   }
 
   @Override
@@ -359,26 +359,26 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
   @Override
   public void pause() {
     paused = true;
-    wanted = false;
-    serversTurn();
+    needsInput = false;
+    stopIdleTimer();
   }
 
   @Override
   public void resume() {
     if (paused) {
       paused = false;
-      clientsTurn();
+      startIdleTimer();
       run();
     }
   }
 
   private void takeBody(Optional<BodyReader> by) {
-    if (incoming.isBodyAhead() && head.isAnnounced()) {
+    if (incoming.isBodyAhead() && head.expectsContinue()) {
       outgoing.sendNow(CONTINUE);
     }
     incoming.beginBody(by);
     paused = false;
-    clientsTurn();
+    startIdleTimer();
     run();
   }
 
@@ -387,8 +387,8 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       return false;
     }
     RequestReader.Progress progress = incoming.readBody();
-    if (incoming.hasMoved() && !paused) {
-      clientsTurn();
+    if (incoming.hasProgressed() && !paused) {
+      startIdleTimer();
     }
     if (progress == RequestReader.Progress.WHOLE) {
       endBody();
@@ -399,80 +399,80 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     } else if (answer.isPresent() && incoming.isUnreadBeyond(UNREAD_BYTES_MAX)) {
       closing = true;
       send(answer.get());
-    } else if (incoming.isUnreadBeyond(DISCARDED_BYTES_MAX) && !passedOn) {
+    } else if (incoming.isUnreadBeyond(DISCARDED_BYTES_MAX) && !dispatched) {
       refuse(HeadRefusal.BODY_TOO_LARGE);
     } else if (!paused) {
-      want();
+      requestInput();
     }
     return false;
   }
 
   private void endBody() {
-    serversTurn();
-    wanted = false;
+    stopIdleTimer();
+    needsInput = false;
     paused = false;
     if (answer.isPresent()) {
       send(answer.get());
-    } else if (!passedOn) {
-      passOn();
+    } else if (!dispatched) {
+      dispatch();
     } else {
-      calling = true;
+      inHandler = true;
       incoming.takeReader().ifPresent(BodyReader::end);
-      calling = false;
+      inHandler = false;
     }
   }
 
   @Override
-  public void answer(Answer made) {
-    if (channel.eventLoop().inEventLoop() && calling) {
-      onAnswer(made);
+  public void respond(Response response) {
+    if (channel.eventLoop().inEventLoop() && inHandler) {
+      onResponse(response);
       return;
     }
     try {
-      channel.eventLoop().execute(() -> onAnswer(made));
+      channel.eventLoop().execute(() -> onResponse(response));
     } catch (RejectedExecutionException ended) {
-      drop(made);
+      drop(response);
     }
   }
 
-  private void onAnswer(Answer made) {
+  private void onResponse(Response response) {
     if (state != State.WAITING) {
-      drop(made);
+      drop(response);
       return;
     }
     // A client that got no 100 Continue may or may not send its body, so the start of the next
     // request would be ambiguous.
     boolean isLast =
-        made.closes()
-            || incoming.isBodyAhead() && head.isAnnounced()
+        response.closes()
+            || incoming.isBodyAhead() && head.expectsContinue()
             || incoming.isUnreadBeyond(UNREAD_BYTES_MAX);
     closing |= isLast;
     if (incoming.isWhole() || isLast) {
-      send(made);
+      send(response);
     } else {
-      answer = Optional.of(made);
+      answer = Optional.of(response);
       takeBody(Optional.empty());
     }
   }
 
-  private static void drop(Answer made) {
-    made.over();
-    made.stream().ifPresent(StreamedBody::close);
+  private static void drop(Response response) {
+    response.onFinished();
+    response.stream().ifPresent(StreamedBody::close);
   }
 
-  private void send(Answer made) {
+  private void send(Response response) {
     answer = Optional.empty();
     state = State.SENDING;
-    serversTurn();
+    stopIdleTimer();
     // In HTTP/1.0, only closing the connection can end a body of unknown length.
-    closing |= head.isOld() && made.stream().filter(body -> body.length() < 0).isPresent();
+    closing |= head.isHttp10() && response.stream().filter(body -> body.length() < 0).isPresent();
     boolean isEnding = peerClosed;
-    if (made.stream().orElse(null) instanceof WebSocket socket) {
+    if (response.stream().orElse(null) instanceof WebSocket socket) {
       // A client must wait for the end of the handshake before it sends frames (RFC 6455 §4.1).
       isEnding |= closing || incoming.isPending();
       upgrade(socket);
     }
-    outgoing.send(made, head, closing);
+    outgoing.send(response, head, closing);
     if (isEnding) {
       outgoing.readerGone();
     }
@@ -496,7 +496,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     incoming.endRequest();
     if (!closing) {
       state = State.READING;
-      clientsTurn();
+      startIdleTimer();
       run();
     } else if (incoming.isWhole() && !upgraded || peerClosed) {
       close();
@@ -507,7 +507,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
 
   /** Sends the error response for an invalid or incomplete request, and ends the connection. */
   private void refuse(HeadRefusal why) {
-    outgoing.sendNow(why.answer());
+    outgoing.sendNow(why.response());
     if (peerClosed) {
       close();
     } else {
@@ -517,9 +517,9 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
 
   private void linger() {
     state = State.LINGERING;
-    serversTurn();
+    stopIdleTimer();
     incoming.close();
-    want();
+    requestInput();
     closeWhenQuiet();
   }
 
@@ -543,7 +543,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
 
   private void onClosed() {
     state = State.CLOSED;
-    serversTurn();
+    stopIdleTimer();
     incoming.close();
     exchanges.clientGone();
     answer.ifPresent(HttpConnection::drop);

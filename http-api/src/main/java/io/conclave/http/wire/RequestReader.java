@@ -11,7 +11,7 @@ import java.util.Optional;
  */
 final class RequestReader {
   /** A body up to this size that arrives with its head is passed to the handler with the head. */
-  private static final int SMALL_BODY_BYTES = TransferRoom.OWN_BYTES;
+  private static final int SMALL_BODY_BYTES = TransferBudget.OWN_BYTES;
 
   /** A client that sends fewer body bytes than this within the idle timeout counts as stalled. */
   private static final int STEP_BYTES = 64 << 10;
@@ -36,9 +36,9 @@ final class RequestReader {
   }
 
   private final HeadReader heads;
-  private final TransferRoom room;
-  private final Runnable crowdedOut;
-  private Optional<TransferRoom.Guest> guest = Optional.empty();
+  private final TransferBudget budget;
+  private final Runnable onEvicted;
+  private Optional<TransferBudget.Reservation> reservation = Optional.empty();
   private byte[] input = NOTHING;
   private int from;
   private int to;
@@ -53,12 +53,12 @@ final class RequestReader {
 
   /**
    * @param shared the state that all connections of the server share
-   * @param crowdedOut ends the connection when its reservation is evicted; may run on any thread
+   * @param onEvicted ends the connection when its reservation is evicted; may run on any thread
    */
-  RequestReader(Connections shared, Runnable crowdedOut) {
+  RequestReader(Connections shared, Runnable onEvicted) {
     this.heads = shared.reader();
-    this.room = shared.heads();
-    this.crowdedOut = crowdedOut;
+    this.budget = shared.heads();
+    this.onEvicted = onEvicted;
   }
 
   void add(ByteBuf buffer) {
@@ -77,7 +77,7 @@ final class RequestReader {
     }
     buffer.readBytes(input, to, count);
     to += count;
-    guest.ifPresent(present -> present.moved(count));
+    reservation.ifPresent(present -> present.recordProgress(count));
   }
 
   /** Returns whether there is buffered input that has not been parsed. */
@@ -101,7 +101,7 @@ final class RequestReader {
     Optional<Head> next = heads.read(input, from, to);
     from = heads.end();
     next.ifPresent(this::expectBody);
-    if (heads.refusal().isEmpty() && !isHeld(next.isEmpty())) {
+    if (heads.refusal().isEmpty() && !reserveBuffered(next.isEmpty())) {
       heads.refuse(HeadRefusal.NO_ROOM);
       return Optional.empty();
     }
@@ -109,34 +109,34 @@ final class RequestReader {
   }
 
   /** Reserves memory for everything that is buffered. Returns false if the budget is exhausted. */
-  boolean isHeld() {
-    return isHeld(false);
+  boolean reserveBuffered() {
+    return reserveBuffered(false);
   }
 
   /**
    * @param awaits whether the rest of a head is outstanding, so that a stalled client may be
    *     evicted
    */
-  private boolean isHeld(boolean awaits) {
+  private boolean reserveBuffered(boolean awaits) {
     int ahead = to - from;
     if (ahead == 0) {
       input = NOTHING;
       from = 0;
       to = 0;
-    } else if (ahead <= TransferRoom.OWN_BYTES && input.length > 2 * TransferRoom.OWN_BYTES) {
+    } else if (ahead <= TransferBudget.OWN_BYTES && input.length > 2 * TransferBudget.OWN_BYTES) {
       input = Arrays.copyOfRange(input, from, to);
       from = 0;
       to = ahead;
     }
     // A body gets its own reservation when the handler reads it.
     long held = (body == Body.WHOLE ? input.length : 0) + heads.held();
-    if (guest.isEmpty() && held <= TransferRoom.OWN_BYTES) {
+    if (reservation.isEmpty() && held <= TransferBudget.OWN_BYTES) {
       return true;
     }
-    if (guest.isEmpty()) {
-      guest = Optional.of(room.guest(crowdedOut));
+    if (reservation.isEmpty()) {
+      reservation = Optional.of(budget.newReservation(onEvicted));
     }
-    return guest.get().hold(held, awaits);
+    return reservation.get().hold(held, awaits);
   }
 
   private void expectBody(Head head) {
@@ -144,7 +144,9 @@ final class RequestReader {
     body = bodyLeft == 0 ? Body.WHOLE : Body.AHEAD;
     chunks = bodyLeft < 0 ? Optional.of(new ChunkedBody()) : Optional.empty();
     small = NOTHING;
-    if (bodyLeft > 0 && bodyLeft <= Math.min(to - from, SMALL_BODY_BYTES) && !head.isAnnounced()) {
+    if (bodyLeft > 0
+        && bodyLeft <= Math.min(to - from, SMALL_BODY_BYTES)
+        && !head.expectsContinue()) {
       small = Arrays.copyOfRange(input, from, from + (int) bodyLeft);
       from += small.length;
       body = Body.WHOLE;
@@ -221,7 +223,7 @@ final class RequestReader {
   }
 
   /** Returns whether {@link #STEP_BYTES} of the body have arrived since it last returned true. */
-  boolean hasMoved() {
+  boolean hasProgressed() {
     if (sinceStepBytes < STEP_BYTES) {
       return false;
     }
@@ -246,7 +248,7 @@ final class RequestReader {
     input = NOTHING;
     from = 0;
     to = 0;
-    guest.ifPresent(TransferRoom.Guest::leave);
+    reservation.ifPresent(TransferBudget.Reservation::release);
     takeReader().ifPresent(Exchange.BodyReader::broken);
   }
 }

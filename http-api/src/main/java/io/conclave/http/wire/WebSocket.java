@@ -42,7 +42,7 @@ public final class WebSocket implements StreamedBody {
   }
 
   private final Endpoint endpoint;
-  private final TransferRoom room;
+  private final TransferBudget budget;
   private final int messageBytesMax;
   private Optional<WebSocketReader> reader = Optional.empty();
   private Runnable wakeUp = () -> {};
@@ -62,18 +62,18 @@ public final class WebSocket implements StreamedBody {
   private boolean closeSent;
 
   /**
-   * @param room the budget for the client's messages while they arrive
+   * @param budget the budget for the client's messages while they arrive
    * @param messageBytesMax the maximum size of one message from the client
    */
-  public WebSocket(Endpoint endpoint, TransferRoom room, int messageBytesMax) {
+  public WebSocket(Endpoint endpoint, TransferBudget budget, int messageBytesMax) {
     this.endpoint = endpoint;
-    this.room = room;
+    this.budget = budget;
     this.messageBytesMax = messageBytesMax;
   }
 
   /** Returns the handler that reads the client's frames. Called once, before the 101 is sent. */
   ChannelHandler reader(Channel channel) {
-    reader = Optional.of(new WebSocketReader(this, channel, room, messageBytesMax));
+    reader = Optional.of(new WebSocketReader(this, channel, budget, messageBytesMax));
     return reader.get();
   }
 
@@ -208,9 +208,9 @@ public final class WebSocket implements StreamedBody {
   }
 
   @Override
-  public void waits(int bytes, Runnable cut) {
+  public void onBlocked(int bytes, Runnable cut) {
     reader.ifPresent(frames -> frames.pause(true));
-    endpoint.waits(bytes, cut);
+    endpoint.onBlocked(bytes, cut);
   }
 
   /** Called when the client has closed its side, and also when the server stops. */

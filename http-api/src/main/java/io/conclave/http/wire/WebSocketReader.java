@@ -24,13 +24,13 @@ import java.util.List;
  * bytes until this reader is stopped. Runs on the event loop of the connection.
  */
 final class WebSocketReader extends WebSocket13FrameDecoder {
-  private static final WebSocketCloseStatus NO_ROOM =
+  private static final WebSocketCloseStatus OVER_BUDGET =
       new WebSocketCloseStatus(WebSocketCloseStatus.TRY_AGAIN_LATER.code(), "too many requests");
 
   private final WebSocket socket;
   private final Channel channel;
   private final int messageBytesMax;
-  private final TransferRoom.Guest reservation;
+  private final TransferBudget.Reservation reservation;
 
   /** The fragments of the message that is not complete yet. */
   private ByteBuf message = Unpooled.buffer(0);
@@ -38,7 +38,7 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
   private boolean paused;
   private boolean stopped;
 
-  WebSocketReader(WebSocket socket, Channel channel, TransferRoom room, int messageBytesMax) {
+  WebSocketReader(WebSocket socket, Channel channel, TransferBudget budget, int messageBytesMax) {
     super(
         WebSocketDecoderConfig.newBuilder()
             .maxFramePayloadLength(messageBytesMax)
@@ -47,7 +47,7 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
     this.socket = socket;
     this.channel = channel;
     this.messageBytesMax = messageBytesMax;
-    this.reservation = room.guest(channel::close);
+    this.reservation = budget.newReservation(channel::close);
     setCumulator(WebSocketReader::cumulateOnHeap);
   }
 
@@ -64,13 +64,13 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
-    reservation.moved(((ByteBuf) bytes).readableBytes());
+    reservation.recordProgress(((ByteBuf) bytes).readableBytes());
     // One read for each loop iteration, so that a flood of requests delays no other connection.
     channel.config().setAutoRead(false);
     channel.eventLoop().execute(this::readOn);
     super.channelRead(context, bytes);
     if (!stopped && !reservation.hold(internalBuffer().capacity() + message.capacity(), true)) {
-      socket.closeWith(NO_ROOM);
+      socket.closeWith(OVER_BUDGET);
     }
   }
 
@@ -114,7 +114,7 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
     if (length > messageBytesMax) {
       socket.closeWith(tooBig());
     } else if (!reservation.hold(length, !isLast)) {
-      socket.closeWith(NO_ROOM);
+      socket.closeWith(OVER_BUDGET);
     } else {
       message.writeBytes(fragment);
       if (isLast) {
@@ -152,7 +152,7 @@ final class WebSocketReader extends WebSocket13FrameDecoder {
       stopped = true;
       internalBuffer().skipBytes(actualReadableBytes());
       message = Unpooled.EMPTY_BUFFER;
-      reservation.leave();
+      reservation.release();
       if (channel.pipeline().context(this) != null) {
         channel.pipeline().remove(this);
       }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tokens of users, as any member checks them. */
 final class TokensTest {
-  private static final Caller STRANGER = new Caller.Stranger();
+  private static final Caller STRANGER = new Caller.InvalidCredentials();
   private static final long NOW = 1_000_000;
 
   private static final long TTL_MILLIS = 60_000;

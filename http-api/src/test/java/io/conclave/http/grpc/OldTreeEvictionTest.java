@@ -2,7 +2,7 @@ package io.conclave.http.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.wire.StreamedBody.State;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.tree.Command;
@@ -27,7 +27,7 @@ final class OldTreeEvictionTest {
   private KeySpace tree = empty();
   private final LongResponses responses =
       new LongResponses(
-          new AnswerRoom(8 << 20, Duration.ofHours(1)), () -> tree, BUDGET_KEYS * VALUE_BYTES);
+          new ResponseBudget(8 << 20, Duration.ofHours(1)), () -> tree, BUDGET_KEYS * VALUE_BYTES);
 
   private static KeySpace empty() {
     KeySpaceBatch batch = KeySpace.initial(new HistoryLimits(1, 3 * VALUE_BYTES)).batch();

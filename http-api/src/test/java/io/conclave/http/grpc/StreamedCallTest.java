@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.grpc.Status.Code;
 import io.conclave.http.transport.EventLoops;
-import io.conclave.http.wire.TransferRoom;
+import io.conclave.http.wire.TransferBudget;
 import io.conclave.keyspace.tree.KeySpace;
 import io.conclave.raft.core.Bytes;
 import io.netty.channel.Channel;
@@ -52,12 +52,12 @@ final class StreamedCallTest {
   @BeforeEach
   void start() throws Exception {
     Duration minute = Duration.ofMinutes(1);
-    AnswerRoom answers = new AnswerRoom(ALL_ANSWERS, minute);
+    ResponseBudget answers = new ResponseBudget(ALL_ANSWERS, minute);
     server =
         new GrpcServer(
             new Counting(),
             new GrpcServer.Limits(1 << 20, minute, Duration.ofMinutes(10)),
-            new TransferRoom(1 << 20, minute, System::nanoTime),
+            new TransferBudget(1 << 20, minute, System::nanoTime),
             answers,
             new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20),
             hasLeader::get);
@@ -84,7 +84,7 @@ final class StreamedCallTest {
 
   private final class Counting implements Calls {
     @Override
-    public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+    public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
       throw new AssertionError(call);
     }
 

@@ -2,8 +2,8 @@ package io.conclave.http.keys;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.http.AnswerRoom;
 import io.conclave.http.ReadCounters;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.grpc.V3Server;
 import io.conclave.keyspace.tree.Command;
 import io.conclave.keyspace.tree.KeyOperation.Put;
@@ -28,7 +28,7 @@ final class KeyGatewayTest {
         new KeyGateway(
             V3.server().gateways(),
             Metrics.of(V3.server().system()),
-            new AnswerRoom(1 << 20, Duration.ofMinutes(1)),
+            new ResponseBudget(1 << 20, Duration.ofMinutes(1)),
             new ReadCounters(() -> false),
             Runnable::run);
     Bytes value = Bytes.adopt(new byte[5_000]);

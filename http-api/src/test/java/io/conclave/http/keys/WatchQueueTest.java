@@ -223,10 +223,10 @@ final class WatchQueueTest {
     WatchQueue slower = open(watches);
     slower.past(List.of(event(1, "x".repeat(350))));
     assertTrue(slow.offer(event(2, "x".repeat(350))));
-    assertFalse(slower.isGivenUp());
+    assertFalse(slower.isEvicted());
     assertTrue(slow.offer(event(3, "x".repeat(350))));
-    assertTrue(slower.isGivenUp());
-    assertFalse(slow.isGivenUp());
+    assertTrue(slower.isEvicted());
+    assertFalse(slow.isEvicted());
     assertEquals(List.of(new WatchRequest.Cancel(slower)), toHub.getAllReceived());
     assertTrue(slower.isFinished());
     assertEquals(List.of(2L, 3L), drain(slow));
@@ -240,8 +240,8 @@ final class WatchQueueTest {
     slow.forEach(queue -> queue.offer(first));
     WatchQueue quick = open(watches);
     assertTrue(quick.offer(event(2, "x".repeat(900))));
-    assertTrue(slow.stream().allMatch(WatchQueue::isGivenUp));
-    assertFalse(quick.isGivenUp());
+    assertTrue(slow.stream().allMatch(WatchQueue::isEvicted));
+    assertFalse(quick.isEvicted());
   }
 
   @Test
@@ -252,11 +252,11 @@ final class WatchQueueTest {
     assertEquals(List.of(1L), drain(quick));
     WatchQueue slow = open(watches);
     slow.offer(event(2, "x".repeat(900)));
-    assertFalse(quick.isGivenUp());
+    assertFalse(quick.isEvicted());
     assertEquals(List.of(2L), poll(slow, 1));
     open(watches).offer(event(3, "x".repeat(900)));
-    assertTrue(slow.isGivenUp());
-    assertFalse(quick.isGivenUp());
+    assertTrue(slow.isEvicted());
+    assertFalse(quick.isEvicted());
   }
 
   /** Whoever began to watch later does not hold the event that brought it. */
@@ -265,9 +265,9 @@ final class WatchQueueTest {
     OpenWatches watches = watches(1_500);
     WatchQueue slow = open(watches);
     slow.offer(event(2, "", event(1, "x".repeat(900)).node()));
-    assertFalse(slow.isGivenUp());
+    assertFalse(slow.isEvicted());
     open(watches).offer(event(4, "", event(3, "x".repeat(900)).node()));
-    assertTrue(slow.isGivenUp());
+    assertTrue(slow.isEvicted());
   }
 
   /** A write that made directories gave them its index; the event of their end shows them. */
@@ -283,7 +283,7 @@ final class WatchQueueTest {
     }
     WatchQueue slow = open(watches);
     slow.past(List.of(made, deleted));
-    assertFalse(slow.isGivenUp(), "nothing is left of those before");
+    assertFalse(slow.isEvicted(), "nothing is left of those before");
   }
 
   /** It has closed its side, and may still take what it is being sent, or stand still. */
@@ -299,16 +299,16 @@ final class WatchQueueTest {
     assertFalse(reader.offer(event(3)));
     WatchQueue other = open(watches);
     other.offer(event(4, "x".repeat(1_900)));
-    assertFalse(reader.isGivenUp());
+    assertFalse(reader.isEvicted());
     other.offer(event(5, "x".repeat(200)));
-    assertTrue(reader.isGivenUp());
+    assertTrue(reader.isEvicted());
   }
 
   @Test
   void aSingleEventPassesHoweverLargeItIs() {
     WatchQueue reader = open(watches(10));
     assertTrue(reader.offer(event(1, "x".repeat(300))));
-    assertFalse(reader.isGivenUp());
+    assertFalse(reader.isEvicted());
   }
 
   /** Each is done with it before the next one asks. A garbage collection may come in between. */
@@ -334,9 +334,9 @@ final class WatchQueueTest {
     readers.forEach(queue -> assertEquals(List.of(1L), poll(queue, 1)));
     WatchQueue other = open(watches);
     other.offer(event(2, "x".repeat(1_900)));
-    assertTrue(readers.stream().noneMatch(WatchQueue::isGivenUp));
+    assertTrue(readers.stream().noneMatch(WatchQueue::isEvicted));
     other.offer(event(3, "x".repeat(200)));
-    assertTrue(readers.stream().allMatch(WatchQueue::isGivenUp));
+    assertTrue(readers.stream().allMatch(WatchQueue::isEvicted));
     assertEquals(List.of(2L, 3L), drain(other));
   }
 
@@ -345,7 +345,7 @@ final class WatchQueueTest {
     WatchQueue reader = open(watches(3_000));
     assertTrue(reader.offer(event(1, "x".repeat(4_000))));
     assertEquals(List.of(), drain(reader));
-    assertTrue(reader.isGivenUp());
+    assertTrue(reader.isEvicted());
   }
 
   private OpenWatches watches(long bytesMax) {

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.http.Responses;
-import io.conclave.http.members.UndecidedChanges.Asked;
 import io.conclave.http.members.UndecidedChanges.Attempt;
+import io.conclave.http.members.UndecidedChanges.RequestedChange;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Set;
@@ -33,7 +33,8 @@ final class UndecidedChangesTest {
   void theUrlsThatWereAskedForLastCount() throws Exception {
     for (MemberRequest change : List.of(OTHER, WRONG, RIGHT)) {
       undecided.forgetOlderThan(change);
-      undecided.add(new Asked(change, new Caller.Guest()), "no quorum", () -> attempt(change));
+      undecided.add(
+          new RequestedChange(change, new Caller.Guest()), "no quorum", () -> attempt(change));
     }
     attempts.await();
     assertEquals(Set.of(OTHER, RIGHT), tried);
@@ -45,7 +46,7 @@ final class UndecidedChangesTest {
     return CompletableFuture.completedFuture(
         first
             ? new Attempt.Undecided("no quorum")
-            : new Attempt.Answered(Responses.of(204, Responses.TEXT, "")));
+            : new Attempt.Decided(Responses.of(204, Responses.TEXT, "")));
   }
 
   private static MemberRequest update(long id, String url) {

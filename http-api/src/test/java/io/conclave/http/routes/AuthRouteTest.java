@@ -110,12 +110,12 @@ final class AuthRouteTest {
     var off =
         new AccessControl(
             server.gateways(), true, Duration.ofMinutes(1), false, Duration.ofHours(1), () -> 0);
-    assertTrue(isAllowed(on, certified.of(read)));
-    assertFalse(isAllowed(on, certified.of(wrong)), "a password wins");
-    assertFalse(isAllowed(on, unknown.of(read)), "a guest");
+    assertTrue(isAllowed(on, certified.attachTo(read)));
+    assertFalse(isAllowed(on, certified.attachTo(wrong)), "a password wins");
+    assertFalse(isAllowed(on, unknown.attachTo(read)), "a guest");
     HttpRequest forwarded = read.addHeader(RawHeader.create("X-Forwarded-For", "10.0.0.1"));
-    assertFalse(isAllowed(on, certified.of(forwarded)), "the certificate is the proxy's");
-    assertFalse(isAllowed(off, certified.of(read)), "off by default");
+    assertFalse(isAllowed(on, certified.attachTo(forwarded)), "the certificate is the proxy's");
+    assertFalse(isAllowed(off, certified.attachTo(read)), "off by default");
   }
 
   private static boolean isAllowed(AccessControl access, HttpRequest request) {

@@ -123,7 +123,7 @@ final class EventLoopsTest {
   @Test
   void jobsThatShareAPlaceLetOtherTasksHaveTurns() throws Exception {
     EventLoop loop = loopOfNewClient();
-    Turns turns = new Turns(loop, () -> {});
+    SharedTaskQueue turns = new SharedTaskQueue(loop, () -> {});
     Runnable withdrawn = step("withdrawn");
     loop.execute(
         () -> {

@@ -32,8 +32,8 @@ final class HttpConnectionTest {
   private static final int LONG = 1_000_000;
 
   private final AtomicLong nanoTime = new AtomicLong();
-  private final TransferRoom room =
-      new TransferRoom(4 * LONG, Duration.ofSeconds(100), nanoTime::get);
+  private final TransferBudget room =
+      new TransferBudget(4 * LONG, Duration.ofSeconds(100), nanoTime::get);
   private final Connections connections = new Connections(room, 1 << 10, false);
   private final List<String> asked = new ArrayList<>();
   private Optional<Exchange> late = Optional.empty();
@@ -86,7 +86,7 @@ final class HttpConnectionTest {
       assertEquals(5, received(client).split("HTTP/1.1 200 OK", -1).length - 1);
       assertTrue(client.isOpen());
     }
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
   }
 
   /** Thousands of requests would keep a member's heartbeats waiting otherwise. */
@@ -221,7 +221,7 @@ final class HttpConnectionTest {
     }
     send(client, " HTTP/1.1\r\n" + HOST + "\r\n");
     assertEquals(1, asked.size());
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
   }
 
   @Test
@@ -233,7 +233,7 @@ final class HttpConnectionTest {
       send(client, header);
     }
     assertEquals("", received(client));
-    assertEquals(0, room.taken(), "nobody reads these headers");
+    assertEquals(0, room.reserved(), "nobody reads these headers");
     assertTrue(answers(client, header).endsWith("have more than 1048576 bytes"));
     assertTrue(
         answers(client(), "GET / HTTP/1.1\r\nOrigin: " + "a".repeat(2000) + "\r\n")
@@ -244,7 +244,7 @@ final class HttpConnectionTest {
   void whoStopsInALongHeadMakesRoomForOthers() {
     String head = "GET /" + "a".repeat(LONG);
     List<EmbeddedChannel> stalled = new ArrayList<>();
-    while (room.taken() < 3L * LONG) {
+    while (room.reserved() < 3L * LONG) {
       stalled.add(client());
       send(stalled.getLast(), head);
     }
@@ -262,17 +262,17 @@ final class HttpConnectionTest {
     stalled.forEach(EmbeddedChannel::close);
     next.close();
     refused.close();
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
   }
 
   @Test
   void roomIsKeptUntilTheRequestIsAnswered() {
     EmbeddedChannel client = client();
     send(client, "GET /late" + "a".repeat(50_000) + " HTTP/1.1\r\n" + HOST + "\r\n");
-    assertTrue(room.taken() >= 50_000);
-    late.orElseThrow().answer(new Ok());
+    assertTrue(room.reserved() >= 50_000);
+    late.orElseThrow().respond(new Ok());
     assertTrue(received(client).startsWith("HTTP/1.1 200 OK\r\n"));
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
   }
 
   @Test
@@ -281,14 +281,14 @@ final class HttpConnectionTest {
     send(
         client,
         "PUT /late HTTP/1.1\r\n" + HOST + "Content-Length: 50000\r\n\r\n" + "x".repeat(50_000));
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
     client.close();
     EmbeddedChannel hasty = client();
     String get = "GET /late HTTP/1.1\r\n" + HOST + "\r\n";
     send(hasty, get.repeat(1000));
-    assertTrue(room.taken() >= 999L * get.length() - TransferRoom.OWN_BYTES);
+    assertTrue(room.reserved() >= 999L * get.length() - TransferBudget.OWN_BYTES);
     hasty.close();
-    assertEquals(0, room.taken());
+    assertEquals(0, room.reserved());
   }
 
   @Test
@@ -305,7 +305,7 @@ final class HttpConnectionTest {
     EmbeddedChannel client = client();
     client.freezeTime();
     send(client, "PUT /late HTTP/1.1\r\n" + HOST + "Content-Length: 100000000\r\n\r\n");
-    late.orElseThrow().answer(new Ok());
+    late.orElseThrow().respond(new Ok());
     assertTrue(received(client).contains("Connection: close"));
     for (int bytes : new int[] {LONG, LONG, LONG, 1}) {
       assertTrue(client.isOpen());
@@ -385,7 +385,7 @@ final class HttpConnectionTest {
       String request = head.method() + " " + head.target() + " " + head.headers() + " ";
       if (exchange.bodyBytes() == 0) {
         asked.add(request + new String(body, StandardCharsets.ISO_8859_1));
-        exchange.answer(new Ok());
+        exchange.respond(new Ok());
         return;
       }
       StringBuilder text = new StringBuilder();
@@ -400,7 +400,7 @@ final class HttpConnectionTest {
             @Override
             public void end() {
               asked.add(request + text);
-              exchange.answer(new Ok());
+              exchange.respond(new Ok());
             }
 
             @Override
@@ -412,7 +412,7 @@ final class HttpConnectionTest {
     public void clientGone() {}
   }
 
-  private record Ok() implements Answer {
+  private record Ok() implements Response {
     @Override
     public int status() {
       return 200;
@@ -447,6 +447,6 @@ final class HttpConnectionTest {
     }
 
     @Override
-    public void over() {}
+    public void onFinished() {}
   }
 }

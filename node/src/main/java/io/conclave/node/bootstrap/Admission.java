@@ -1,8 +1,8 @@
 package io.conclave.node.bootstrap;
 
 import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.http.MemberUrl;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
@@ -23,10 +23,10 @@ import java.util.Set;
  * added again. The exception is a member that has run and must start afresh: it is removed first.
  */
 final class Admission {
-  private static final Duration ANSWER = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
   /** How long to keep retrying, because the cluster may be starting at the same time. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final int CREATED = 201;
@@ -39,51 +39,56 @@ final class Admission {
   private static final Set<Integer> DONE = Set.of(CREATED, NO_CONTENT, CONFLICT, GONE);
 
   private final NodeSettings settings;
-  private final List<MemberUrl> through;
-  private final boolean anew;
-  private final RemoteCluster.Questions questions;
-  private final RemoteCluster.Questions clients;
+  private final List<MemberUrl> seedUrls;
+  private final boolean replaceExisting;
+  private final RemoteCluster.Client peerClient;
+  private final RemoteCluster.Client apiClient;
 
   /** The reasons why the latest attempt failed. */
   private final List<String> problems = new ArrayList<>();
 
-  private Admission(NodeSettings settings, List<MemberUrl> through, boolean anew) {
+  private Admission(NodeSettings settings, List<MemberUrl> seedUrls, boolean replaceExisting) {
     this.settings = settings;
-    this.through = through;
-    this.anew = anew;
-    this.questions = new RemoteCluster.Questions(ANSWER, settings.peerTls(), problems::add);
+    this.seedUrls = seedUrls;
+    this.replaceExisting = replaceExisting;
+    this.peerClient = new RemoteCluster.Client(RESPONSE_TIMEOUT, settings.peerTls(), problems::add);
     TlsSettings own = settings.clientTls();
-    this.clients =
-        new RemoteCluster.Questions(
-            ANSWER, own.isEmpty() ? settings.peerTls() : own.trustingItself(), problems::add);
+    this.apiClient =
+        new RemoteCluster.Client(
+            RESPONSE_TIMEOUT,
+            own.isEmpty() ? settings.peerTls() : own.trustingItself(),
+            problems::add);
   }
 
   /**
    * Adds this member if necessary, and returns the cluster's member list that includes it.
    *
-   * @param through peer or client URLs of members of the cluster
-   * @param anew whether to replace a member that has already run at the same peer URLs
+   * @param seedUrls peer or client URLs of members of the cluster
+   * @param replaceExisting whether to replace a member that has already run at the same peer URLs
    * @throws StartRefused if the member is not added within 30 seconds, or the cluster refuses it
    */
-  static RemoteCluster ask(NodeSettings settings, List<MemberUrl> through, boolean anew)
+  static RemoteCluster join(
+      NodeSettings settings, List<MemberUrl> seedUrls, boolean replaceExisting)
       throws StartRefused {
-    return new Admission(settings, through, anew).ask();
+    return new Admission(settings, seedUrls, replaceExisting).join();
   }
 
-  private RemoteCluster ask() throws StartRefused {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+  private RemoteCluster join() throws StartRefused {
+    long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
     while (System.nanoTime() < deadline) {
       problems.clear();
       Optional<RemoteCluster> running =
-          questions
-              .members(through)
-              .or(() -> clients.peerUrls(ofClients(through)).flatMap(questions::members));
+          peerClient
+              .members(seedUrls)
+              .or(
+                  () ->
+                      apiClient.peerUrls(withClientScheme(seedUrls)).flatMap(peerClient::members));
       if (running.isPresent()) {
         Optional<RemoteCluster.Member> self = running.get().memberAt(settings.advertisePeerUrls());
         if (self.isEmpty()) {
           add(running.get());
-        } else if (anew && self.get().hasRun()) {
-          forget(running.get(), self.get());
+        } else if (replaceExisting && self.get().hasRun()) {
+          remove(running.get(), self.get());
         } else {
           return running.get();
         }
@@ -92,15 +97,15 @@ final class Admission {
     }
     throw StartRefused.because(
         "cannot join the cluster at %s: %s",
-        MemberUrl.join(through), String.join("; ", new LinkedHashSet<>(problems)));
+        MemberUrl.join(seedUrls), String.join("; ", new LinkedHashSet<>(problems)));
   }
 
   /**
    * Removes the old member at this member's peer URLs, unless it still runs. This process does not
    * listen yet, so any response from those URLs comes from another process.
    */
-  private void forget(RemoteCluster running, RemoteCluster.Member old) throws StartRefused {
-    if (questions.members(settings.advertisePeerUrls()).isPresent()) {
+  private void remove(RemoteCluster running, RemoteCluster.Member old) throws StartRefused {
+    if (peerClient.members(settings.advertisePeerUrls()).isPresent()) {
       throw StartRefused.because(
           "member %s runs at %s: -i begins anew only in place of one that is gone",
           old.id(), MemberUrl.join(settings.advertisePeerUrls()));
@@ -113,21 +118,21 @@ final class Admission {
     List<MemberUrl> peerUrls =
         MemberUrl.parse(
             running.members().stream().flatMap(member -> member.peerUrls().stream()).toList());
-    if (!through.stream().allMatch(Admission::isHere)
-        && peerUrls.stream().allMatch(Admission::isHere)) {
+    if (!seedUrls.stream().allMatch(Admission::isLoopback)
+        && peerUrls.stream().allMatch(Admission::isLoopback)) {
       RemoteCluster.Member first = running.members().getFirst();
       MemberUrl known = peerUrls.getFirst();
       throw StartRefused.because(
           "the members at %s say that they are reached at %s, which holds on their own machine"
               + " only: start this one there anew after: curl -X PUT %s/v2/members/%s -H"
               + " 'Content-Type: application/json' -d '{\"peerURLs\":[\"%s\"]}'",
-          MemberUrl.join(through),
+          MemberUrl.join(seedUrls),
           MemberUrl.join(peerUrls),
           first.clientUrls().stream().findFirst().orElse(""),
           first.id(),
-          new MemberUrl(known.scheme(), through.getFirst().host(), known.port()));
+          new MemberUrl(known.scheme(), seedUrls.getFirst().host(), known.port()));
     }
-    change(running, request());
+    change(running, addRequest());
   }
 
   /**
@@ -142,15 +147,16 @@ final class Admission {
       return;
     }
     try {
-      Answer answer = new ClusterClient(clientUrls, clients.settings(clientUrls)).ask(request);
-      if (!DONE.contains(answer.status())) {
-        String problem = answer.endpoint() + " says: " + answer.body().utf8().strip();
+      Response response =
+          new ClusterClient(clientUrls, apiClient.settings(clientUrls)).send(request);
+      if (!DONE.contains(response.status())) {
+        String problem = response.endpoint() + " says: " + response.body().utf8().strip();
         problems.add(problem);
-        if (answer.status() < SERVER_ERROR) {
+        if (response.status() < SERVER_ERROR) {
           throw StartRefused.because("the cluster does not admit this member: %s", problem);
         }
       }
-    } catch (ClusterClient.Unanswered silent) {
+    } catch (ClusterClient.NoResponse silent) {
       problems.add(silent.getMessage());
     }
   }
@@ -159,16 +165,16 @@ final class Admission {
    * Returns the URLs with the scheme of this member's client URLs, assuming that the others use the
    * same.
    */
-  private List<MemberUrl> ofClients(List<MemberUrl> urls) {
+  private List<MemberUrl> withClientScheme(List<MemberUrl> urls) {
     String scheme = settings.listenClientUrls().getFirst().scheme();
     return urls.stream().map(url -> new MemberUrl(scheme, url.host(), url.port())).toList();
   }
 
-  private static boolean isHere(MemberUrl url) {
+  private static boolean isLoopback(MemberUrl url) {
     return url.host().startsWith("127.") || url.host().equals("localhost");
   }
 
-  private Request request() {
+  private Request addRequest() {
     List<String> urls =
         settings.advertisePeerUrls().stream().map(url -> "\"" + url + "\"").toList();
     String body = "{\"peerURLs\":[" + String.join(",", urls) + "]}";

@@ -49,7 +49,7 @@ public record Bootstrap(
       throws StartRefused {
     verify(settings);
     if (!values.clusterToJoin().isEmpty()) {
-      return Joining.beAdded(settings, values.clusterToJoin(), values.startsAnew(), log);
+      return Joining.addAndJoin(settings, values.clusterToJoin(), values.startsAnew(), log);
     }
     if (settings.joinsCluster()) {
       return Joining.join(settings, log);
@@ -63,29 +63,29 @@ public record Bootstrap(
    * Returns a copy with the id of a stopped cluster that this one replaces, since its clients know
    * that id.
    */
-  Bootstrap withClusterId(long ofEnded) {
-    return new Bootstrap(self, ofEnded, founders, peerUrls);
+  Bootstrap withClusterId(long replacedClusterId) {
+    return new Bootstrap(self, replacedClusterId, founders, peerUrls);
   }
 
   /**
    * Writes this member's identity and the peer URLs to the data directory. A matching identity from
    * an earlier start is kept. The files are durable when the method returns.
    */
-  public void settle(DataDirectory directory, RandomGenerator random)
+  public void initialize(DataDirectory directory, RandomGenerator random)
       throws IOException, StartRefused {
     boolean joins = founders.isEmpty();
-    boolean settled =
+    boolean initialized =
         directory
             .identity()
             .filter(known -> known.member().equals(self) && known.clusterId() == clusterId)
             .filter(known -> known.joined() == joins)
             .isPresent();
-    if (!settled) {
-      directory.forget();
+    if (!initialized) {
+      directory.discardUnformed();
     }
     peerUrls.write(directory);
     // Written last, because a member that has joined does not query the others again.
-    if (!settled) {
+    if (!initialized) {
       directory.write(
           new Identity(self, clusterId, Identity.newIncarnation(random), 0, joins, false));
     }
@@ -207,7 +207,7 @@ public record Bootstrap(
     @Override
     public Beginning beginning() {
       if (identity().formed()) {
-        return new Beginning.Over();
+        return new Beginning.AlreadyBegun();
       }
       if (identity().joined()) {
         return new Beginning.Join();
@@ -215,7 +215,7 @@ public record Bootstrap(
       return bootstrap
           .flatMap(Bootstrap::founders)
           .<Beginning>map(Beginning.NewCluster::new)
-          .orElseGet(Beginning.Over::new);
+          .orElseGet(Beginning.AlreadyBegun::new);
     }
 
     @Override
@@ -226,7 +226,7 @@ public record Bootstrap(
       }
       try {
         directory.write(identity().asFormed());
-        Files.deleteIfExists(directory.member().resolveSibling(Founders.REGISTERED));
+        Files.deleteIfExists(directory.member().resolveSibling(Founders.MARKER_FILE));
       } catch (IOException e) {
         throw new UncheckedIOException("cannot write the member's identity", e);
       }

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Answer;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Exchange;
 import io.conclave.client.HttpProxy;
 import io.conclave.http.MemberUrl;
@@ -43,9 +43,9 @@ public final class Discovery {
   private static final String REGISTRY = "/v2/keys/_etcd/registry/";
   private static final String PLAIN = "quorum=false&recursive=false&sorted=false";
   private static final String FORM = "application/x-www-form-urlencoded";
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
-  private static final int ANSWER_BYTES_MAX = 4 << 20;
+  private static final int RESPONSE_BYTES_MAX = 4 << 20;
   private static final int TOKEN_BYTES = 16;
   private static final int HOPS_MAX = 10;
   private static final int KEY_NOT_FOUND = 100;
@@ -122,19 +122,19 @@ public final class Discovery {
     this.url = url;
     this.proxy = proxy;
     this.log = log;
-    askAt(url);
+    useUrl(url);
   }
 
-  private void askAt(String place) throws StartRefused {
-    ServiceUrl asked = ServiceUrl.parse(place, "--discovery");
-    if (asked.path().isEmpty()) {
-      throw StartRefused.because("--discovery: there is no token in %s", place);
+  private void useUrl(String location) throws StartRefused {
+    ServiceUrl parsed = ServiceUrl.parse(location, "--discovery");
+    if (parsed.path().isEmpty()) {
+      throw StartRefused.because("--discovery: there is no token in %s", location);
     }
     var settings =
         new ClusterClient.Settings(
-            PATIENCE, PATIENCE, ANSWER_BYTES_MAX, Optional.empty(), asked.credentials());
-    directory = asked.path();
-    service = new ClusterClient(List.of(asked.endpoint()), settings, proxy);
+            TIMEOUT, TIMEOUT, RESPONSE_BYTES_MAX, Optional.empty(), parsed.credentials());
+    directory = parsed.path();
+    service = new ClusterClient(List.of(parsed.endpoint()), settings, proxy);
   }
 
   /**
@@ -166,9 +166,9 @@ public final class Discovery {
     byte[] random = new byte[TOKEN_BYTES];
     new SecureRandom().nextBytes(random);
     String directory = REGISTRY + HexFormat.of().formatHex(random);
-    Answer answer = cluster.ask(put(directory + "/_config/size", "" + size));
-    node(answer);
-    return answer.endpoint() + directory;
+    Response response = cluster.send(put(directory + "/_config/size", "" + size));
+    node(response);
+    return response.endpoint() + directory;
   }
 
   /**
@@ -176,20 +176,20 @@ public final class Discovery {
    * resume with the same name and URLs.
    *
    * @param urls this member's peer URLs
-   * @param note a marker file that distinguishes an interrupted start from a lost data directory
+   * @param marker a marker file that distinguishes an interrupted start from a lost data directory
    * @return all founders, in the format of {@code --initial-cluster}
    * @throws ClusterIsFull if enough other members have already registered
    * @throws StartRefused if the service returns an error that a retry would not fix
    */
-  public String found(MemberId self, String name, List<MemberUrl> urls, Path note)
+  public String registerAndAwait(MemberId self, String name, List<MemberUrl> urls, Path marker)
       throws ClusterIsFull, StartRefused {
     List<String> pairs = urls.stream().map(peerUrl -> name + "=" + peerUrl).toList();
     Registration own = new Registration(self.toString(), String.join(",", pairs), 0);
-    return persist(
+    return withRetries(
         () -> {
           Listing before = list();
           refuseIfFull(before, own);
-          note(before, own, note);
+          writeMarker(before, own, marker);
           register(own);
           Listing listing = list();
           refuseIfFull(listing, own);
@@ -198,13 +198,14 @@ public final class Discovery {
   }
 
   /**
-   * Checks that this member could still register with {@link #found}, without registering it.
+   * Checks that this member could still register with {@link #registerAndAwait}, without
+   * registering it.
    *
    * @throws ClusterIsFull if enough other members have already registered
    */
-  public void lookForPlace(MemberId self) throws ClusterIsFull, StartRefused {
+  public void checkNotFull(MemberId self) throws ClusterIsFull, StartRefused {
     Registration own = new Registration(self.toString(), "", 0);
-    persist(
+    withRetries(
         () -> {
           refuseIfFull(list(), own);
           return "";
@@ -214,7 +215,7 @@ public final class Discovery {
   /** Waits until all founders have registered, and returns them. Used by a proxy. */
   public String members() throws StartRefused {
     try {
-      return persist(() -> await(list()));
+      return withRetries(() -> await(list()));
     } catch (ClusterIsFull impossible) {
       throw new IllegalStateException(impossible);
     }
@@ -229,17 +230,17 @@ public final class Discovery {
   }
 
   private interface Attempt {
-    String make() throws IOException, ClusterIsFull, StartRefused;
+    String run() throws IOException, ClusterIsFull, StartRefused;
   }
 
   /**
    * Runs the attempt, and retries after 2, 4, 8 seconds and so on while the service is unreachable.
    */
-  private String persist(Attempt attempt) throws ClusterIsFull, StartRefused {
+  private String withRetries(Attempt attempt) throws ClusterIsFull, StartRefused {
     Duration pause = Duration.ofSeconds(2);
     while (true) {
       try {
-        return attempt.make();
+        return attempt.run();
       } catch (Refusal refusal) {
         throw StartRefused.because("%s", refusal.getMessage());
       } catch (IOException unreachable) {
@@ -259,20 +260,20 @@ public final class Discovery {
   }
 
   private Listing list() throws IOException, StartRefused {
-    String size = node(first("/_config/size")).path("value").asText();
+    String size = node(getFollowingRedirects("/_config/size")).path("value").asText();
     if (!size.matches("[1-9]\\d?") || Integer.parseInt(size) > Membership.MEMBERS_MAX) {
       throw new Refusal(0, "discovery: size key is bad");
     }
-    Answer answer = get("?" + PLAIN);
+    Response response = get("?" + PLAIN);
     List<Registration> registered = new ArrayList<>();
-    for (JsonNode node : node(answer).path("nodes")) {
+    for (JsonNode node : node(response).path("nodes")) {
       Registration one = Registration.of(node);
       if (!one.id().equals("_config") && !one.urls().isEmpty()) {
         registered.add(one);
       }
     }
     registered.sort(Comparator.comparingLong(Registration::createdIndex));
-    String index = answer.headers().getOrDefault("x-etcd-index", "0");
+    String index = response.headers().getOrDefault("x-etcd-index", "0");
     return new Listing(Integer.parseInt(size), registered, Long.parseLong(index));
   }
 
@@ -288,17 +289,18 @@ public final class Discovery {
    * Writes the marker file, or refuses the start if this member is already registered without one.
    * Founding the cluster again without the member's data would lose acknowledged writes.
    */
-  private void note(Listing listing, Registration own, Path note) throws StartRefused {
+  private void writeMarker(Listing listing, Registration own, Path marker) throws StartRefused {
     try {
       Optional<Registration> known =
           listing.registered().stream().filter(one -> one.id().equals(own.id())).findFirst();
-      if (known.isPresent() && !(Files.exists(note) && Files.readString(note).equals(token(url)))) {
+      if (known.isPresent()
+          && !(Files.exists(marker) && Files.readString(marker).equals(token(url)))) {
         throw registeredBefore(own, known.get().urls());
       }
-      DurableFiles.createDirectories(note.getParent());
-      DurableFiles.write(note, Bytes.utf8(token(url)));
+      DurableFiles.createDirectories(marker.getParent());
+      DurableFiles.write(marker, Bytes.utf8(token(url)));
     } catch (IOException e) {
-      throw StartRefused.because("cannot write %s: %s", note, StartRefused.reason(e));
+      throw StartRefused.because("cannot write %s: %s", marker, StartRefused.reason(e));
     }
   }
 
@@ -310,7 +312,7 @@ public final class Discovery {
     String key = directory + "/" + own.id();
     try {
       long index =
-          node(service.ask(put(key + "?prevExist=false", own.urls())))
+          node(service.send(put(key + "?prevExist=false", own.urls())))
               .path("createdIndex")
               .asLong();
       node(get("/" + own.id() + "?recursive=false&wait=true&waitIndex=" + index));
@@ -343,9 +345,9 @@ public final class Discovery {
     List<Registration> founders = new ArrayList<>();
     Set<String> names = new HashSet<>();
     long next = listing.index() + 1;
-    List<Registration> news = listing.registered();
+    List<Registration> newEntries = listing.registered();
     while (true) {
-      for (Registration one : news) {
+      for (Registration one : newEntries) {
         if (founders.size() < listing.size()) {
           founders.add(one);
           log.accept(
@@ -368,7 +370,7 @@ public final class Discovery {
       if (known && one.urls().isEmpty()) { // members that list later will not see it
         throw new IOException("a registration was withdrawn");
       }
-      news = known || one.urls().isEmpty() ? List.of() : List.of(one);
+      newEntries = known || one.urls().isEmpty() ? List.of() : List.of(one);
     }
   }
 
@@ -379,7 +381,7 @@ public final class Discovery {
   private JsonNode nextEvent(long index) throws IOException {
     Request watch = Request.get(directory + "?recursive=true&wait=true&waitIndex=" + index);
     try (Exchange exchange = service.open(watch)) {
-      byte[] body = exchange.body().readNBytes(ANSWER_BYTES_MAX);
+      byte[] body = exchange.body().readNBytes(RESPONSE_BYTES_MAX);
       if (body.length == 0) {
         throw new IOException("the service has ended the watch");
       }
@@ -390,21 +392,21 @@ public final class Discovery {
   }
 
   /** Gets a key below the directory and follows redirects, which are mostly from http to https. */
-  private Answer first(String below) throws IOException, StartRefused {
-    Answer answer = get(below + "?" + PLAIN);
-    for (int hops = 0; answer.status() / 100 == 3 && hops < HOPS_MAX; hops++) {
-      String place = answer.headers().getOrDefault("location", "").replaceFirst("\\?.*", "");
-      if (!place.endsWith(below)) {
-        throw new Refusal(0, "discovery: the service points to \"" + place + "\"");
+  private Response getFollowingRedirects(String below) throws IOException, StartRefused {
+    Response response = get(below + "?" + PLAIN);
+    for (int hops = 0; response.status() / 100 == 3 && hops < HOPS_MAX; hops++) {
+      String location = response.headers().getOrDefault("location", "").replaceFirst("\\?.*", "");
+      if (!location.endsWith(below)) {
+        throw new Refusal(0, "discovery: the service points to \"" + location + "\"");
       }
-      askAt(place.substring(0, place.length() - below.length()));
-      answer = get(below + "?" + PLAIN);
+      useUrl(location.substring(0, location.length() - below.length()));
+      response = get(below + "?" + PLAIN);
     }
-    return answer;
+    return response;
   }
 
-  private Answer get(String below) throws IOException {
-    return service.ask(Request.get(directory + below));
+  private Response get(String below) throws IOException {
+    return service.send(Request.get(directory + below));
   }
 
   private static Request put(String target, String value) {
@@ -412,8 +414,8 @@ public final class Discovery {
     return new Request("PUT", target, Map.of("Content-Type", FORM), Bytes.utf8(body));
   }
 
-  private static JsonNode node(Answer answer) throws IOException {
-    return node(answer.status(), answer.body().toArray());
+  private static JsonNode node(Response response) throws IOException {
+    return node(response.status(), response.body().toArray());
   }
 
   /**

@@ -23,7 +23,7 @@ public final class Founders {
    * Name of a marker file that is in the data directory from registration until the cluster has
    * formed.
    */
-  static final String REGISTERED = "discovery";
+  static final String MARKER_FILE = "discovery";
 
   private Founders() {}
 
@@ -39,11 +39,11 @@ public final class Founders {
     if (!url.isEmpty()) {
       String members =
           discovery(values, log)
-              .found(
+              .registerAndAwait(
                   self(settings, url),
                   settings.name(),
                   settings.advertisePeerUrls(),
-                  settings.dataDirectory().resolve(REGISTERED));
+                  settings.dataDirectory().resolve(MARKER_FILE));
       return settings.founding(settings.name(), members, Discovery.token(url));
     }
     String domain = values.text(Flag.DISCOVERY_SRV);
@@ -55,11 +55,11 @@ public final class Founders {
    *
    * @throws ClusterIsFull if enough other members have already registered
    */
-  public static void lookForPlace(FlagValues values, NodeSettings settings, StartupLog log)
+  public static void checkNotFull(FlagValues values, NodeSettings settings, StartupLog log)
       throws ClusterIsFull, StartRefused {
     String url = values.text(Flag.DISCOVERY);
     if (!url.isEmpty()) {
-      discovery(values, log).lookForPlace(self(settings, url));
+      discovery(values, log).checkNotFull(self(settings, url));
     }
   }
 

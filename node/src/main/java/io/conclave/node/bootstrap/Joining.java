@@ -29,11 +29,11 @@ final class Joining {
   private static final int VERSION_MAX = 2003;
 
   private final NodeSettings settings;
-  private final RemoteCluster.Questions questions;
+  private final RemoteCluster.Client client;
 
   private Joining(NodeSettings settings, Duration timeout, Consumer<String> warnings) {
     this.settings = settings;
-    this.questions = new RemoteCluster.Questions(timeout, settings.peerTls(), warnings);
+    this.client = new RemoteCluster.Client(timeout, settings.peerTls(), warnings);
   }
 
   /**
@@ -49,13 +49,13 @@ final class Joining {
   /**
    * Has the running cluster add this member, unless it already did, and then joins it.
    *
-   * @param anew whether to replace a member that has already run at the same peer URLs
+   * @param replaceExisting whether to replace a member that has already run at the same peer URLs
    * @throws StartRefused if the cluster does not add the member, or knows it as already started
    */
-  static Bootstrap beAdded(
-      NodeSettings settings, List<MemberUrl> through, boolean anew, StartupLog log)
+  static Bootstrap addAndJoin(
+      NodeSettings settings, List<MemberUrl> seedUrls, boolean replaceExisting, StartupLog log)
       throws StartRefused {
-    RemoteCluster running = Admission.ask(settings, through, anew);
+    RemoteCluster running = Admission.join(settings, seedUrls, replaceExisting);
     RemoteCluster.Member self = running.memberAt(settings.advertisePeerUrls()).orElseThrow();
     return new Joining(settings, JOIN_TIMEOUT, log::warn).begin(running, self);
   }
@@ -68,7 +68,7 @@ final class Joining {
   static void refuseSecondFounding(NodeSettings settings, Bootstrap own) throws StartRefused {
     // No warnings: it is normal that the other founders are not running yet.
     Joining joining = new Joining(settings, BOOTSTRAP_TIMEOUT, ignored -> {});
-    Optional<RemoteCluster> running = joining.questions.members(joining.othersUrls());
+    Optional<RemoteCluster> running = joining.client.members(joining.othersUrls());
     if (running.isPresent()
         && (running.get().clusterId() != own.clusterId()
             || running.get().member(own.self()).isEmpty())) {
@@ -84,7 +84,7 @@ final class Joining {
 
   private Bootstrap join() throws StartRefused {
     RemoteCluster running =
-        questions
+        client
             .members(othersUrls())
             .orElseThrow(
                 () ->
@@ -158,7 +158,7 @@ final class Joining {
         continue;
       }
       Optional<Integer> version =
-          questions.clusterVersion(MemberUrl.parse(member.peerUrls())).flatMap(Joining::number);
+          client.clusterVersion(MemberUrl.parse(member.peerUrls())).flatMap(Joining::number);
       if (version.filter(number -> number < VERSION_MIN || number > VERSION_MAX).isPresent()) {
         return false;
       }

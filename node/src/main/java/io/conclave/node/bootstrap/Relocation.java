@@ -28,24 +28,24 @@ public final class Relocation {
 
   private final NodeSettings settings;
   private final Publications published;
-  private final String present;
-  private final RemoteCluster.Questions questions;
+  private final String currentAddress;
+  private final RemoteCluster.Client client;
 
   /**
    * The last address found not to lead to this cluster. Kept so that the warning is logged once.
    */
-  private Optional<ArteryAddress> wrong = Optional.empty();
+  private Optional<ArteryAddress> lastWarnedAddress = Optional.empty();
 
   /**
    * Creates the detector for a running member.
    *
-   * @param present the current Artery address of this process
+   * @param currentAddress the current Artery address of this process
    */
-  public Relocation(NodeSettings settings, Publications published, String present) {
+  public Relocation(NodeSettings settings, Publications published, String currentAddress) {
     this.settings = settings;
     this.published = published;
-    this.present = present;
-    this.questions = new RemoteCluster.Questions(TIMEOUT, settings.peerTls(), ignored -> {});
+    this.currentAddress = currentAddress;
+    this.client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), ignored -> {});
   }
 
   /**
@@ -53,8 +53,10 @@ public final class Relocation {
    * contact.
    */
   public boolean isDue() {
-    return !missed().isEmpty()
-        && known().filter(address -> !address.toString().equals(present)).isPresent();
+    return !unreachableUrls().isEmpty()
+        && registeredAddress()
+            .filter(address -> !address.toString().equals(currentAddress))
+            .isPresent();
   }
 
   /**
@@ -63,20 +65,20 @@ public final class Relocation {
    * for several seconds.
    */
   public Optional<ArteryAddress> target() {
-    Optional<ArteryAddress> known = known();
-    if (!questions.isAnswered(missed())) {
+    Optional<ArteryAddress> known = registeredAddress();
+    if (!client.anyResponds(unreachableUrls())) {
       return Optional.empty();
     }
     boolean leadsHere =
-        questions
+        client
             .members(urls(this::isSelf))
             .filter(cluster -> cluster.clusterId() == published.view().get().clusterId())
             .isPresent();
     if (leadsHere) {
       return known;
     }
-    if (!known.equals(wrong)) {
-      wrong = known;
+    if (!known.equals(lastWarnedAddress)) {
+      lastWarnedAddress = known;
       LOG.atWarn()
           .addKeyValue("known", MemberUrl.join(urls(this::isSelf)))
           .addKeyValue("listening", MemberUrl.join(settings.listenPeerUrls()))
@@ -86,7 +88,7 @@ public final class Relocation {
   }
 
   /** Returns the peer URLs of the members that are out of contact. */
-  private List<MemberUrl> missed() {
+  private List<MemberUrl> unreachableUrls() {
     MemberView view = published.view().get();
     if (view.isLeader()) {
       Set<MemberId> silent =
@@ -99,7 +101,7 @@ public final class Relocation {
     return view.hasLeader() ? List.of() : urls(member -> !isSelf(member));
   }
 
-  private Optional<ArteryAddress> known() {
+  private Optional<ArteryAddress> registeredAddress() {
     return Optional.of(urls(this::isSelf)).filter(own -> !own.isEmpty()).map(ArteryAddress::of);
   }
 

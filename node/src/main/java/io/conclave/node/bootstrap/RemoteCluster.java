@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Answer;
-import io.conclave.client.ClusterClient.Unanswered;
+import io.conclave.client.ClusterClient.NoResponse;
+import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Failover;
 import io.conclave.http.MemberUrl;
 import io.conclave.http.Probes;
@@ -31,12 +31,12 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Maximum size of a response. A list of 64 members with 64 URLs each is smaller. */
-  private static final int ANSWER_BYTES_MAX = 4 << 20;
+  private static final int RESPONSE_BYTES_MAX = 4 << 20;
 
   private static final int NOT_FOUND = 404;
 
   /** Maximum number of characters of an unparsable response that an error message quotes. */
-  private static final int SAID_MAX = 200;
+  private static final int QUOTED_CHARS_MAX = 200;
 
   /**
    * A blocking HTTP client that queries members one after the other. It needs no running member.
@@ -45,9 +45,9 @@ public record RemoteCluster(long clusterId, List<Member> members) {
    * @param tls the TLS settings for https URLs
    * @param warnings receives a message for each URL that failed, with the reason
    */
-  public record Questions(Duration timeout, TlsSettings tls, Consumer<String> warnings) {
+  public record Client(Duration timeout, TlsSettings tls, Consumer<String> warnings) {
     private interface Reader<T> {
-      T read(Answer answer) throws IOException;
+      T read(Response response) throws IOException;
     }
 
     /** Returns the member list from the first of {@code peerUrls} that responds. */
@@ -68,23 +68,24 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     /**
      * Returns whether a process responds at one of {@code peerUrls}, even if it is still starting.
      */
-    boolean isAnswered(List<MemberUrl> peerUrls) {
-      return first(peerUrls, Probes.LIVE, "an answer of ", Answer::status).isPresent();
+    boolean anyResponds(List<MemberUrl> peerUrls) {
+      return first(peerUrls, Probes.LIVE, "an answer of ", Response::status).isPresent();
     }
 
     private <T> Optional<T> first(
         List<MemberUrl> peerUrls, String path, String what, Reader<T> reader) {
-      return new Failover<>(peerUrls, true).first(url -> ask(url, path, what, reader));
+      return new Failover<>(peerUrls, true).first(url -> fetch(url, path, what, reader));
     }
 
-    private <T> T ask(MemberUrl url, String path, String what, Reader<T> reader) throws Unanswered {
+    private <T> T fetch(MemberUrl url, String path, String what, Reader<T> reader)
+        throws NoResponse {
       try {
         var client = new ClusterClient(List.of(url), settings(List.of(url)));
-        return reader.read(client.ask(ClusterClient.Request.get(path)));
+        return reader.read(client.send(ClusterClient.Request.get(path)));
       } catch (IOException | StartRefused failed) {
-        String why = (failed instanceof Unanswered ? "" : url + ": ") + failed.getMessage();
+        String why = (failed instanceof NoResponse ? "" : url + ": ") + failed.getMessage();
         warnings.accept("could not get " + what + why);
-        throw Unanswered.unusable(why);
+        throw NoResponse.unusable(why);
       }
     }
 
@@ -94,9 +95,11 @@ public record RemoteCluster(long clusterId, List<Member> members) {
      */
     ClusterClient.Settings settings(List<MemberUrl> urls) throws StartRefused {
       Optional<SSLContext> context =
-          urls.stream().anyMatch(MemberUrl::isHttps) ? Optional.of(tls.asking()) : Optional.empty();
+          urls.stream().anyMatch(MemberUrl::isHttps)
+              ? Optional.of(tls.outgoingContext())
+              : Optional.empty();
       return new ClusterClient.Settings(
-          timeout, timeout, ANSWER_BYTES_MAX, context, Optional.empty());
+          timeout, timeout, RESPONSE_BYTES_MAX, context, Optional.empty());
     }
   }
 
@@ -131,15 +134,15 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     members = List.copyOf(members);
   }
 
-  private static RemoteCluster parse(Answer answer) throws IOException {
-    JsonNode list = json(answer);
+  private static RemoteCluster parse(Response response) throws IOException {
+    JsonNode list = json(response);
     if (list == null || !list.isArray()) {
       throw new IOException("could not unmarshal cluster response");
     }
     var members = new ArrayList<Member>();
     list.forEach(node -> members.add(Member.of(node)));
     try {
-      String clusterId = answer.headers().getOrDefault("x-etcd-cluster-id", "");
+      String clusterId = response.headers().getOrDefault("x-etcd-cluster-id", "");
       return new RemoteCluster(Long.parseUnsignedLong(clusterId, 16), members);
     } catch (NumberFormatException e) {
       throw new IOException("could not parse the cluster ID from cluster res");
@@ -147,9 +150,9 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   }
 
   /** Extracts the peer URLs of all members from a {@code /v2/members} response. */
-  private static List<MemberUrl> peerUrls(Answer answer) throws IOException {
+  private static List<MemberUrl> peerUrls(Response response) throws IOException {
     var urls = new ArrayList<String>();
-    json(answer).path("members").forEach(member -> urls.addAll(texts(member.path("peerURLs"))));
+    json(response).path("members").forEach(member -> urls.addAll(texts(member.path("peerURLs"))));
     Optional<String> problem = MemberUrl.problemOf(urls);
     if (problem.isPresent()) {
       throw new IOException(problem.get());
@@ -157,22 +160,23 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     return MemberUrl.parse(urls);
   }
 
-  private static String version(Answer answer) throws IOException {
-    return answer.status() == NOT_FOUND
+  private static String version(Response response) throws IOException {
+    return response.status() == NOT_FOUND
         ? "2.0.0" // this version had no /version path
-        : json(answer).path("etcdcluster").asText();
+        : json(response).path("etcdcluster").asText();
   }
 
   /**
    * Parses the body. A server that is not a member, or expects https, responds in plain text, which
    * the exception quotes.
    */
-  private static JsonNode json(Answer answer) throws IOException {
+  private static JsonNode json(Response response) throws IOException {
     try {
-      return JSON.readTree(answer.body().toArray());
+      return JSON.readTree(response.body().toArray());
     } catch (JsonProcessingException text) {
-      String says = answer.body().utf8().strip();
-      throw new IOException("it says: " + says.substring(0, Math.min(says.length(), SAID_MAX)));
+      String body = response.body().utf8().strip();
+      throw new IOException(
+          "it says: " + body.substring(0, Math.min(body.length(), QUOTED_CHARS_MAX)));
     }
   }
 

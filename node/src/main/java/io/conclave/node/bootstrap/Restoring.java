@@ -1,7 +1,7 @@
 package io.conclave.node.bootstrap;
 
 import io.conclave.etcd.EtcdDirectory;
-import io.conclave.etcd.EtcdEnd;
+import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.V3Check;
 import io.conclave.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
@@ -62,10 +62,10 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
   /**
    * Reads a backup and derives the new cluster's ids.
    *
-   * @param place a backup file, a directory created by {@code conclavectl backup}, or an etcd data
+   * @param source a backup file, a directory created by {@code conclavectl backup}, or an etcd data
    *     directory
    */
-  private static Restoring read(Path place, NodeSettings settings, StartupLog log)
+  private static Restoring read(Path source, NodeSettings settings, StartupLog log)
       throws StartRefused {
     if (settings.joinsCluster()) {
       throw StartRefused.because(
@@ -78,31 +78,31 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
       Bootstrap.verify(settings);
       founders.putAll(settings.initialCluster().members());
     }
-    Path file = Files.isDirectory(place) ? place.resolve("member").resolve(Backup.FILE) : place;
+    Path file = Files.isDirectory(source) ? source.resolve("member").resolve(Backup.FILE) : source;
     try {
-      V3Check.refuseSnapshotFile(place);
+      V3Check.refuseSnapshotFile(source);
       Optional<EtcdDirectory> etcd =
-          Files.exists(file) ? Optional.empty() : EtcdDirectory.at(place, Optional.empty());
-      if (etcd.isEmpty() && Files.isDirectory(place) && Files.notExists(file)) {
+          Files.exists(file) ? Optional.empty() : EtcdDirectory.at(source, Optional.empty());
+      if (etcd.isEmpty() && Files.isDirectory(source) && Files.notExists(file)) {
         throw new IOException(
-            place + " holds neither a backup (conclavectl backup makes one) nor keys of an etcd");
+            source + " holds neither a backup (conclavectl backup makes one) nor keys of an etcd");
       }
       if (etcd.isEmpty() && settings.dropV3Data()) {
         throw StartRefused.because(
             "--drop-v3-data applies only to a data directory of etcd, which %s is not: leave the"
                 + " flag out",
-            place);
+            source);
       }
       Backup given =
-          etcd.isPresent() ? TakingOver.from(etcd.get(), settings, log) : Backup.read(file);
-      boolean goesOn = EtcdEnd.isRecent(given);
-      Backup backup = goesOn ? given : given.asCopy();
+          etcd.isPresent() ? EtcdTakeover.from(etcd.get(), settings, log) : Backup.read(file);
+      boolean continues = EtcdShutdownCheck.isRecent(given);
+      Backup backup = continues ? given : given.asCopy();
       // Founders that disagree on whether the backup is recent must not form one cluster.
       String token =
-          settings.clusterToken() + (goesOn ? "/continued/" : "/restored/") + backup.mark();
+          settings.clusterToken() + (continues ? "/continued/" : "/restored/") + backup.mark();
       Bootstrap bootstrap = Bootstrap.of(founders, settings.name(), token);
       return new Restoring(
-          etcd.isPresent() ? place : file,
+          etcd.isPresent() ? source : file,
           backup,
           backup
               .endedCluster()
@@ -123,9 +123,9 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
    * Initializes the data directory with this founder's identity, and with the backup as the start
    * of its log.
    */
-  public void settle(DataDirectory directory, RandomGenerator random)
+  public void initialize(DataDirectory directory, RandomGenerator random)
       throws IOException, StartRefused {
-    directory.forget();
+    directory.discardUnformed();
     backup.restore(bootstrap.founders().orElseThrow(), directory.member(), directory.journal());
     bootstrap.peerUrls().write(directory);
     directory.write(

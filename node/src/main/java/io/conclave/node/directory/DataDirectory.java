@@ -111,13 +111,13 @@ public final class DataDirectory implements AutoCloseable {
           "%s holds the log of etcd: leave it there, and choose another --wal-dir", journal);
     }
     Optional<Identity> identity = readIdentity(root.resolve("member"));
-    if (began(identity)) {
+    if (hasFormedOrJoined(identity)) {
       return Content.MEMBER;
     }
     return memberNames.contains(Backup.FILE) ? Content.BACKUP : Content.NOTHING;
   }
 
-  private static boolean began(Optional<Identity> identity) {
+  private static boolean hasFormedOrJoined(Optional<Identity> identity) {
     return identity.filter(known -> known.formed() || known.joined()).isPresent();
   }
 
@@ -165,7 +165,7 @@ public final class DataDirectory implements AutoCloseable {
               + " from the cluster and add it again with an empty one",
           journal);
     }
-    if (!isEmpty && !owner().map(known.incarnation()::equals).orElse(began(identity))) {
+    if (!isEmpty && !owner().map(known.incarnation()::equals).orElse(hasFormedOrJoined(identity))) {
       throw StartRefused.because(
           "%s holds the journal of another member: is --wal-dir right?", journal);
     }
@@ -271,8 +271,8 @@ public final class DataDirectory implements AutoCloseable {
    *     remaining data of a member; or if a member has formed or joined a cluster here since the
    *     call of {@link #contentOf}, which can be long ago
    */
-  public void forget() throws IOException, StartRefused {
-    if (began(identity)) {
+  public void discardUnformed() throws IOException, StartRefused {
+    if (hasFormedOrJoined(identity)) {
       throw StartRefused.because(
           "%s: another start began a member here meanwhile, which goes on if you start again",
           member);

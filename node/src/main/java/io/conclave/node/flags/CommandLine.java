@@ -65,15 +65,15 @@ public final class CommandLine {
    */
   public static Request read(
       List<String> arguments, Map<String, String> environment, StartupLog log) throws StartRefused {
-    if (FirstFlags.areMeant(arguments)) {
-      return readFirst(FirstFlags.read(arguments, environment), environment, log);
+    if (Etcd01Flags.isEtcd01CommandLine(arguments)) {
+      return readEtcd01(Etcd01Flags.read(arguments, environment), environment, log);
     }
     GoArguments read = GoArguments.read(arguments);
     Map<Flag, String> given = new EnumMap<>(Flag.class);
     Optional<String> problem = take(read.flags(), given, log).or(read::problem);
     if (problem.isPresent()) {
       return new Request.Misused(
-          problem.get() + meant(problem.get()) + " " + StartRefused.SEE_HELP);
+          problem.get() + suggestion(problem.get()) + " " + StartRefused.SEE_HELP);
     }
     if (read.help()) {
       return new Request.Print(usage());
@@ -95,7 +95,7 @@ public final class CommandLine {
   }
 
   /** Returns the end of an error message, which suggests the intended name for a mistyped flag. */
-  private static String meant(String problem) {
+  private static String suggestion(String problem) {
     return Optional.of(problem)
         .filter(text -> text.startsWith(GoArguments.UNKNOWN))
         .map(text -> text.substring(GoArguments.UNKNOWN.length()))
@@ -104,12 +104,12 @@ public final class CommandLine {
         .orElse(problem.endsWith(".") ? "" : ".");
   }
 
-  private static Request readFirst(
-      FirstFlags first, Map<String, String> environment, StartupLog log) throws StartRefused {
+  private static Request readEtcd01(
+      Etcd01Flags first, Map<String, String> environment, StartupLog log) throws StartRefused {
     if (first.flags().containsKey(Flag.VERSION)) {
       return version(first.flags(), environment);
     }
-    log.info("flags of etcd 0.1, which stand for: " + first.today());
+    log.info("flags of etcd 0.1, which stand for: " + first.asCurrentCommandLine());
     addVariables(first.flags(), environment, log);
     return new Request.Start(new FlagValues(first.flags(), first.cluster(), first.anew()));
   }
@@ -124,8 +124,8 @@ public final class CommandLine {
       int equals = word.indexOf('=');
       String name = word.substring(2, equals);
       String text = word.substring(equals + 1);
-      if (LaterFlags.standsAlone(name).isPresent()) {
-        Optional<String> problem = LaterFlags.problemOf(name, text);
+      if (Etcd3Flags.standsAlone(name).isPresent()) {
+        Optional<String> problem = Etcd3Flags.problemOf(name, text);
         if (problem.isPresent()) {
           return problem;
         }
@@ -182,20 +182,20 @@ public final class CommandLine {
           "recognized environment variable %s, but unused: shadowed by corresponding flag ";
       log.info(form.formatted(name));
     }
-    unknown.forEach((name, text) -> tellOfUnknown(name, text, log));
+    unknown.forEach((name, text) -> logUnknownVariable(name, text, log));
     if (last.isPresent()) {
       throw StartRefused.because("%s", last.get());
     }
   }
 
   /** Logs an unknown variable. As in etcd 2, it does not prevent the start. */
-  private static void tellOfUnknown(String name, String text, StartupLog log) {
-    Optional<String> later = LaterFlags.ofVariable(name);
+  private static void logUnknownVariable(String name, String text, StartupLog log) {
+    Optional<String> later = Etcd3Flags.ofVariable(name);
     if (later.isEmpty()) {
       log.warn("unrecognized environment variable %s=%s".formatted(name, text));
       return;
     }
-    LaterFlags.problemOf(later.get(), text)
+    Etcd3Flags.problemOf(later.get(), text)
         .ifPresentOrElse(
             problem -> log.warn("environment variable %s is ignored: %s".formatted(name, problem)),
             () ->

@@ -28,7 +28,7 @@ record GoArguments(
         name ->
             Flag.named(name)
                 .map(flag -> flag.kind().isBoolean())
-                .or(() -> LaterFlags.standsAlone(name)));
+                .or(() -> Etcd3Flags.standsAlone(name)));
   }
 
   /**

@@ -85,7 +85,7 @@ public record TlsSettings(
    * Returns the context for outgoing connections, which presents this side's certificate and trusts
    * the same authorities.
    */
-  public SSLContext asking() throws StartRefused {
+  public SSLContext outgoingContext() throws StartRefused {
     return read().context();
   }
 

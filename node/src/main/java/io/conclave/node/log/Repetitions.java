@@ -21,7 +21,7 @@ public final class Repetitions extends TurboFilter {
   private static final String ACCEPT = "Accept error";
   private static final String ARTERY = "org.apache.pekko.remote.artery.";
   private static final String CONNECTS_AGAIN = "failed. Restarting it.";
-  private static final Duration ARTERY_TOLD_EVERY = Duration.ofMinutes(1);
+  private static final Duration ARTERY_LOG_INTERVAL = Duration.ofMinutes(1);
 
   private final LogInterval accepting = new LogInterval(Duration.ofSeconds(10));
 
@@ -45,7 +45,7 @@ public final class Repetitions extends TurboFilter {
       if ((isWhole ? format : String.valueOf(arguments[0])).contains(CONNECTS_AGAIN)) {
         return FilterReply.DENY;
       }
-      return artery.computeIfAbsent(name, first -> new LogInterval(ARTERY_TOLD_EVERY)).isDue()
+      return artery.computeIfAbsent(name, first -> new LogInterval(ARTERY_LOG_INTERVAL)).isDue()
           ? FilterReply.NEUTRAL
           : FilterReply.DENY;
     }

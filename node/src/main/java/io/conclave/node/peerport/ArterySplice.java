@@ -1,6 +1,6 @@
 package io.conclave.node.peerport;
 
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -43,34 +43,34 @@ final class ArterySplice extends ChannelInboundHandlerAdapter {
     ByteBuf bytes = (ByteBuf) message;
     if (guard.isEmpty()) {
       artery.writeAndFlush(bytes);
-    } else if (isFine(bytes, guard.get())) {
-      passOn(bytes, guard.get());
+    } else if (checkFraming(bytes, guard.get())) {
+      forward(bytes, guard.get());
     } else {
       bytes.release();
     }
   }
 
-  private boolean isFine(ByteBuf bytes, FrameGuard frames) {
+  private boolean checkFraming(ByteBuf bytes, FrameGuard frames) {
     int magic = Math.min(magicLeft, bytes.readableBytes());
     magicLeft -= magic;
     return switch (frames.inspect(
         bytes.nioBuffer(bytes.readerIndex() + magic, bytes.readableBytes() - magic))) {
       case FINE -> true;
       case UNKNOWN_STREAM -> {
-        connection.refuse(Refused.UNKNOWN_STREAM);
+        connection.refuse(ResetReason.UNKNOWN_STREAM);
         yield false;
       }
       case FRAME_LENGTH -> {
-        connection.refuse(Refused.FRAME_LENGTH);
+        connection.refuse(ResetReason.FRAME_LENGTH);
         yield false;
       }
     };
   }
 
-  private void passOn(ByteBuf bytes, FrameGuard frames) {
+  private void forward(ByteBuf bytes, FrameGuard frames) {
     ByteBuf all = held.isReadable() ? Unpooled.wrappedBuffer(held, bytes) : bytes;
-    int begun = Math.min(all.readableBytes(), frames.unfinishedBytes());
-    int kept = begun >= HELD_BYTES_MAX ? 0 : begun;
+    int partialBytes = Math.min(all.readableBytes(), frames.unfinishedBytes());
+    int kept = partialBytes >= HELD_BYTES_MAX ? 0 : partialBytes;
     connection.received(frames.wholeFrames() > wholeFrames, frames.unfinishedBytes() - kept);
     wholeFrames = frames.wholeFrames();
     int whole = all.readableBytes() - kept;
@@ -90,10 +90,10 @@ final class ArterySplice extends ChannelInboundHandlerAdapter {
    * Handles the loopback connection to Artery, and relays Artery's output to the peer. Artery
    * writes only what TLS needs.
    */
-  static final class Back extends ChannelInboundHandlerAdapter {
+  static final class LoopbackHandler extends ChannelInboundHandlerAdapter {
     private final Channel peer;
 
-    Back(Channel peer) {
+    LoopbackHandler(Channel peer) {
       this.peer = peer;
     }
 

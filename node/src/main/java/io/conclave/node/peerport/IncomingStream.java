@@ -1,6 +1,6 @@
 package io.conclave.node.peerport;
 
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.raft.codec.MalformedData;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.Sizes;
@@ -26,7 +26,7 @@ final class IncomingStream extends ByteToMessageDecoder {
 
   private final PeerConnection connection;
   private final PeerPort.Messages receiver;
-  private boolean owesAnswer;
+  private boolean ackScheduled;
 
   IncomingStream(PeerConnection connection, PeerPort.Messages receiver) {
     this.connection = connection;
@@ -37,31 +37,31 @@ final class IncomingStream extends ByteToMessageDecoder {
    * Sends an acknowledgement. The first one accepts the stream; later ones confirm that data
    * arrived.
    */
-  private void answer(ChannelHandlerContext context) {
-    owesAnswer = false;
-    context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {MessageStreams.TAKEN}));
+  private void acknowledge(ChannelHandlerContext context) {
+    ackScheduled = false;
+    context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {MessageStreams.ACK}));
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    answer(context);
+    acknowledge(context);
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
-    if (!owesAnswer) {
-      owesAnswer = true;
-      context.executor().schedule(() -> answer(context), 1, TimeUnit.SECONDS);
+    if (!ackScheduled) {
+      ackScheduled = true;
+      context.executor().schedule(() -> acknowledge(context), 1, TimeUnit.SECONDS);
     }
     super.channelRead(context, message);
   }
 
   @Override
-  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> nothing) {
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     int length = in.readableBytes() < Integer.BYTES ? 1 : in.getInt(in.readerIndex());
     if (length < 1 || length > Sizes.LARGE_FRAME) {
       in.skipBytes(in.readableBytes());
-      connection.refuse(Refused.FRAME_LENGTH);
+      connection.refuse(ResetReason.FRAME_LENGTH);
     } else if (in.readableBytes() < Integer.BYTES + length) {
       connection.received(false, in.readableBytes());
     } else {

@@ -29,7 +29,7 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   static final int GREETING_BYTES = MAGIC.length + 2 * Long.BYTES;
 
   /** The byte with which the receiver accepts a stream, and later acknowledges messages. */
-  static final byte TAKEN = 1;
+  static final byte ACK = 1;
 
   /** The ALPN protocol name (RFC 7301) of streams that use TLS. */
   static final byte[] PROTOCOL = "conclave-messages/1".getBytes(US_ASCII);
@@ -39,7 +39,7 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   private final Optional<InetSocketAddress> from;
   private final Map<String, Pair> peers = new ConcurrentHashMap<>();
   private final Map<PeerLane, ActorRef<PeerEnvelope>> receivers = new ConcurrentHashMap<>();
-  private volatile Boot own = Boot.NONE;
+  private volatile Boot ownBoot = Boot.NONE;
 
   private record Pair(Boot boot, OutgoingStream urgent, OutgoingStream large) {
     private void end() {
@@ -62,13 +62,13 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
 
   @Override
   public void receive(Boot boot, PeerLane lane, ActorRef<PeerEnvelope> receiver) {
-    own = boot;
+    ownBoot = boot;
     receivers.put(lane, receiver);
   }
 
   @Override
   public boolean isFor(long counter, long nonce) {
-    return counter == own.counter() && nonce == own.nonce() && counter > 0;
+    return counter == ownBoot.counter() && nonce == ownBoot.nonce() && counter > 0;
   }
 
   @Override

@@ -40,23 +40,23 @@ final class OutgoingStream {
   private static final int UNSENT_BYTES_MAX = 64 << 20;
 
   private static final int CONNECT_MILLIS = 2000;
-  private static final long AGAIN_NANOS = 500_000_000L;
+  private static final long RETRY_NANOS = 500_000_000L;
 
   /**
    * Retry delay after a peer was reached but did not accept the stream. It may be upgraded later.
    */
-  private static final long REFUSED_NANOS = 60_000_000_000L;
+  private static final long RETRY_AFTER_REFUSAL_NANOS = 60_000_000_000L;
 
   /**
    * Maximum time from a send to its acknowledgement. It is generous, because a busy machine can be
    * slow.
    */
-  private static final long SILENCE_NANOS = 5_000_000_000L;
+  private static final long ACK_TIMEOUT_NANOS = 5_000_000_000L;
 
   private final Target target;
   private final EventLoop loop;
-  private final AtomicLong nextNanos = new AtomicLong(System.nanoTime());
-  private volatile Optional<Connection> present = Optional.empty();
+  private final AtomicLong nextAttemptNanos = new AtomicLong(System.nanoTime());
+  private volatile Optional<Connection> connection = Optional.empty();
   private volatile boolean ended;
 
   /**
@@ -75,13 +75,13 @@ final class OutgoingStream {
 
   /** Sends a message, with the contract of {@link io.conclave.raft.peer.PeerStreams#send}. */
   boolean send(PeerLane lane, PeerEnvelope envelope) {
-    Optional<Connection> to = present;
+    Optional<Connection> to = connection;
     if (to.isPresent()) {
       return to.get().send(lane, envelope);
     }
-    long due = nextNanos.get();
+    long due = nextAttemptNanos.get();
     long now = System.nanoTime();
-    if (now - due >= 0 && nextNanos.compareAndSet(due, now + REFUSED_NANOS)) {
+    if (now - due >= 0 && nextAttemptNanos.compareAndSet(due, now + RETRY_AFTER_REFUSAL_NANOS)) {
       Thread.ofVirtual().name("peer-stream").start(this::connect); // DNS may take seconds
     }
     return false;
@@ -90,7 +90,7 @@ final class OutgoingStream {
   /** Closes the stream permanently. */
   void end() {
     ended = true;
-    present.ifPresent(Connection::end);
+    connection.ifPresent(Connection::end);
   }
 
   private void connect() {
@@ -121,16 +121,16 @@ final class OutgoingStream {
       connecting.addListener(
           done -> {
             if (!done.isSuccess()) {
-              tryAgainIn(AGAIN_NANOS);
+              tryAgainIn(RETRY_NANOS);
             }
           });
     } catch (UnknownHostException | RejectedExecutionException notNow) {
-      tryAgainIn(AGAIN_NANOS);
+      tryAgainIn(RETRY_NANOS);
     }
   }
 
   private void tryAgainIn(long nanos) {
-    nextNanos.set(System.nanoTime() + nanos);
+    nextAttemptNanos.set(System.nanoTime() + nanos);
   }
 
   /**
@@ -147,9 +147,9 @@ final class OutgoingStream {
     private final AtomicBoolean queued = new AtomicBoolean();
 
     /** Time of the first send since the last acknowledgement; 0 if there was none. */
-    private final AtomicLong unheardNanos = new AtomicLong();
+    private final AtomicLong unacknowledgedSinceNanos = new AtomicLong();
 
-    private volatile boolean taken;
+    private volatile boolean accepted;
 
     Connection(Channel channel) {
       this.channel = channel;
@@ -157,10 +157,11 @@ final class OutgoingStream {
 
     boolean send(PeerLane lane, PeerEnvelope envelope) {
       long now = System.nanoTime() | 1;
-      if (!unheardNanos.compareAndSet(0, now) && now - unheardNanos.get() > SILENCE_NANOS) {
+      if (!unacknowledgedSinceNanos.compareAndSet(0, now)
+          && now - unacknowledgedSinceNanos.get() > ACK_TIMEOUT_NANOS) {
         end();
       }
-      if (!taken || !channel.isActive()) {
+      if (!accepted || !channel.isActive()) {
         return false;
       }
       if (channel.isWritable()) {
@@ -200,7 +201,7 @@ final class OutgoingStream {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-      present = Optional.of(this);
+      connection = Optional.of(this);
       if (ended) {
         end();
         return;
@@ -212,29 +213,30 @@ final class OutgoingStream {
               .writeLong(target.boot().nonce()));
       loop.schedule(
           () -> {
-            if (!taken) {
+            if (!accepted) {
               end();
             }
           },
-          2 * SILENCE_NANOS,
+          2 * ACK_TIMEOUT_NANOS,
           TimeUnit.NANOSECONDS);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      ByteBuf answer = (ByteBuf) message;
-      unheardNanos.set(0);
-      taken |= answer.isReadable() && answer.getByte(answer.readerIndex()) == MessageStreams.TAKEN;
-      answer.release();
-      if (!taken) {
+      ByteBuf response = (ByteBuf) message;
+      unacknowledgedSinceNanos.set(0);
+      accepted |=
+          response.isReadable() && response.getByte(response.readerIndex()) == MessageStreams.ACK;
+      response.release();
+      if (!accepted) {
         end();
       }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      tryAgainIn(taken ? AGAIN_NANOS : REFUSED_NANOS);
-      present = Optional.empty();
+      tryAgainIn(accepted ? RETRY_NANOS : RETRY_AFTER_REFUSAL_NANOS);
+      connection = Optional.empty();
       write(); // the writes fail, which releases the buffers
     }
 

@@ -1,8 +1,8 @@
 package io.conclave.node.peerport;
 
 import io.conclave.http.transport.EventLoops;
-import io.conclave.http.transport.HandshakeTurns;
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.http.transport.HandshakeQueue;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * <p>Runs on the connection's event loop. Methods that other threads may call say so.
  */
 final class PeerConnection extends ChannelInboundHandlerAdapter
-    implements Places.Holder, PeerTls.Incoming {
+    implements ConnectionSlots.Holder, PeerTls.Incoming {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
 
   /** The first bytes of our Artery connections; must equal the setting {@code tcp-magic}. */
@@ -70,15 +70,15 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   /** Whether a TLS handler for a member's message stream is ahead of this one in the pipeline. */
   private boolean secured;
 
-  private ByteBuf first = Unpooled.EMPTY_BUFFER;
+  private ByteBuf buffered = Unpooled.EMPTY_BUFFER;
   private Stage stage = Stage.FIRST_BYTES;
-  private boolean ended;
+  private boolean inputEnded;
   private boolean refused;
 
   /** Time at which the last complete frame, or any HTTP data, was received. */
-  private volatile long heardNanos = System.nanoTime();
+  private volatile long lastReceivedNanos = System.nanoTime();
 
-  private volatile boolean framed;
+  private volatile boolean frameReceived;
   private long unfinished;
 
   PeerConnection(PeerPort port, Channel channel, boolean tls) {
@@ -96,7 +96,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
             .schedule(
                 () -> {
                   if (silent.getAsBoolean()) {
-                    refuse(Refused.SILENT);
+                    refuse(ResetReason.SILENT);
                   }
                 },
                 nanos,
@@ -115,66 +115,66 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   }
 
   @Override
-  public long heardNanos() {
-    return heardNanos;
+  public long lastReceivedNanos() {
+    return lastReceivedNanos;
   }
 
   @Override
-  public boolean hasSpoken() {
-    return framed;
+  public boolean hasSentFrame() {
+    return frameReceived;
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (stage == Stage.MEMBER || stage == Stage.HTTP) {
       if (stage == Stage.HTTP) {
-        heardNanos = System.nanoTime();
+        lastReceivedNanos = System.nanoTime();
       }
       context.fireChannelRead(message);
       return;
     }
     ByteBuf more = (ByteBuf) message;
-    if (refused || first.readableBytes() > KEPT_BYTES_MAX) {
+    if (refused || buffered.readableBytes() > KEPT_BYTES_MAX) {
       more.release(); // the TLS handler still delivers its buffered data
       reset();
       return;
     }
-    first = Unpooled.copiedBuffer(first, more); // a few bytes, or one TLS record
+    buffered = Unpooled.copiedBuffer(buffered, more); // a few bytes, or one TLS record
     more.release();
-    if (first.isReadable() && stage == Stage.FIRST_BYTES) {
-      decide();
+    if (buffered.isReadable() && stage == Stage.FIRST_BYTES) {
+      detectProtocol();
     }
   }
 
-  private void decide() {
-    byte begins = first.getByte(first.readerIndex());
+  private void detectProtocol() {
+    byte firstByte = buffered.getByte(buffered.readerIndex());
     if (tls) {
-      decideTls(begins);
-    } else if (begins != ARTERY[0] && !secured) {
+      detectTlsProtocol(firstByte);
+    } else if (firstByte != ARTERY[0] && !secured) {
       serve(port.targets().http());
-    } else if (first.readableBytes() >= ARTERY.length) {
-      byte[] magic = ByteBufUtil.getBytes(first, first.readerIndex(), ARTERY.length);
+    } else if (buffered.readableBytes() >= ARTERY.length) {
+      byte[] magic = ByteBufUtil.getBytes(buffered, buffered.readerIndex(), ARTERY.length);
       if (Arrays.equals(magic, MessageStreams.MAGIC)) {
-        decideMessages();
+        checkStreamGreeting();
       } else if (Arrays.equals(magic, ARTERY) && !secured) {
-        asMember(() -> spliceToArtery(Optional.of(new FrameGuard(port.limits().frames()))));
+        admitAsMember(() -> spliceToArtery(Optional.of(new FrameGuard(port.limits().frames()))));
       } else {
-        refuse(Refused.WRONG_MAGIC);
+        refuse(ResetReason.WRONG_MAGIC);
       }
-    } else if (begins != ARTERY[0]) {
-      refuse(Refused.WRONG_MAGIC);
+    } else if (firstByte != ARTERY[0]) {
+      refuse(ResetReason.WRONG_MAGIC);
     }
   }
 
-  private void decideMessages() {
-    if (first.readableBytes() < MessageStreams.GREETING_BYTES) {
+  private void checkStreamGreeting() {
+    if (buffered.readableBytes() < MessageStreams.GREETING_BYTES) {
       return;
     }
-    first.skipBytes(MessageStreams.MAGIC.length);
-    if (port.targets().messages().isFor(first.readLong(), first.readLong())) {
-      asMember(this::receiveMessages);
+    buffered.skipBytes(MessageStreams.MAGIC.length);
+    if (port.targets().messages().isFor(buffered.readLong(), buffered.readLong())) {
+      admitAsMember(this::receiveMessages);
     } else {
-      refuse(Refused.UNKNOWN_STREAM);
+      refuse(ResetReason.UNKNOWN_STREAM);
     }
   }
 
@@ -182,29 +182,30 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
    * Routes by the ClientHello. Input that is not TLS goes to the HTTPS server, which reports the
    * error.
    */
-  private void decideTls(byte begins) {
+  private void detectTlsProtocol(byte firstByte) {
     PeerPort.Secured to = port.targets().secured().orElseThrow();
-    if (begins != TLS_HANDSHAKE) {
+    if (firstByte != TLS_HANDSHAKE) {
       serve(to.https());
       return;
     }
-    if (first.readableBytes() < TLS_HEADER_BYTES) {
+    if (buffered.readableBytes() < TLS_HEADER_BYTES) {
       return;
     }
-    int length = first.getUnsignedShort(first.readerIndex() + TLS_HEADER_BYTES - Short.BYTES);
+    int length = buffered.getUnsignedShort(buffered.readerIndex() + TLS_HEADER_BYTES - Short.BYTES);
     if (length > TLS_RECORD_BYTES_MAX) {
-      refuse(Refused.WRONG_MAGIC);
-    } else if (first.readableBytes() >= TLS_HEADER_BYTES + length) {
-      byte[] hello = ByteBufUtil.getBytes(first, first.readerIndex(), TLS_HEADER_BYTES + length);
-      if (PeerTls.isFor(MessageStreams.PROTOCOL, hello)) {
+      refuse(ResetReason.WRONG_MAGIC);
+    } else if (buffered.readableBytes() >= TLS_HEADER_BYTES + length) {
+      byte[] hello =
+          ByteBufUtil.getBytes(buffered, buffered.readerIndex(), TLS_HEADER_BYTES + length);
+      if (PeerTls.offersProtocol(MessageStreams.PROTOCOL, hello)) {
         tls = false;
         secured = true;
-        HandshakeTurns.secure(channel, to.tls().serverHandler());
-        passThrough();
-      } else if (PeerTls.isFor(PeerTls.PROTOCOL, hello)) {
+        HandshakeQueue.secure(channel, to.tls().serverHandler());
+        deliverToHead();
+      } else if (PeerTls.offersProtocol(PeerTls.PROTOCOL, hello)) {
         to.tls().expect(hello, this);
         channel.closeFuture().addListener(_ -> to.tls().forget(hello));
-        asMember(() -> spliceToArtery(Optional.empty()));
+        admitAsMember(() -> spliceToArtery(Optional.empty()));
       } else {
         serve(to.https());
       }
@@ -214,23 +215,23 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   private void serve(Consumer<Channel> server) {
     stage = Stage.HTTP;
     server.accept(channel);
-    passThrough();
+    deliverToHead();
   }
 
-  private void asMember(Runnable then) {
+  private void admitAsMember(Runnable then) {
     stage = Stage.MEMBER;
-    heardNanos = System.nanoTime();
-    if (port.tryArtery(this)) {
-      channel.closeFuture().addListener(_ -> port.arteryEnded(this, remote));
+    lastReceivedNanos = System.nanoTime();
+    if (port.tryReserveMemberSlot(this)) {
+      channel.closeFuture().addListener(_ -> port.releaseMemberSlot(this, remote));
       then.run();
     } else {
-      refuse(Refused.TOO_MANY_CONNECTIONS);
+      refuse(ResetReason.TOO_MANY_CONNECTIONS);
     }
   }
 
   private void receiveMessages() {
     channel.pipeline().addLast(new IncomingStream(this, port.targets().messages()));
-    passOn();
+    deliverToNext();
   }
 
   /**
@@ -238,18 +239,18 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
    * connects only when it has a message and sends it at once, but a non-member may send nothing.
    */
   private void spliceToArtery(Optional<FrameGuard> guard) {
-    resetIf(() -> !framed, port.limits().silence().toNanos());
+    resetIf(() -> !frameReceived, port.limits().silence().toNanos());
     channel.config().setAutoRead(false);
     stage = Stage.CONNECTING;
     ChannelFutureListener begin =
         connected -> {
           if (!connected.isSuccess()) {
-            refuse(Refused.NO_TARGET);
+            refuse(ResetReason.NO_TARGET);
           } else if (channel.isOpen()) {
             channel.pipeline().addLast(new ArterySplice(this, connected.channel(), guard));
             stage = Stage.MEMBER;
-            passOn();
-            if (ended) {
+            deliverToNext();
+            if (inputEnded) {
               channel.close();
             } else {
               channel.config().setAutoRead(true);
@@ -260,42 +261,42 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
         };
     EventLoops.connecting()
         .group(channel.eventLoop())
-        .handler(new ArterySplice.Back(channel))
+        .handler(new ArterySplice.LoopbackHandler(channel))
         .connect(port.targets().artery())
         .addListener(begin);
   }
 
   /** Delivers the buffered bytes to the handlers after this one in the pipeline. */
-  private void passOn() {
-    channel.pipeline().context(this).fireChannelRead(taken());
+  private void deliverToNext() {
+    channel.pipeline().context(this).fireChannelRead(takeBuffered());
   }
 
   /** Delivers the buffered bytes to the head of the pipeline, where a TLS handler may now be. */
-  private void passThrough() {
-    channel.pipeline().fireChannelRead(taken());
+  private void deliverToHead() {
+    channel.pipeline().fireChannelRead(takeBuffered());
   }
 
-  private ByteBuf taken() {
-    ByteBuf all = first;
-    first = Unpooled.EMPTY_BUFFER;
+  private ByteBuf takeBuffered() {
+    ByteBuf all = buffered;
+    buffered = Unpooled.EMPTY_BUFFER;
     return all;
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (secured && event instanceof SslHandshakeCompletionEvent greeted) {
+    if (secured && event instanceof SslHandshakeCompletionEvent handshake) {
       try {
-        if (!greeted.isSuccess()) {
-          throw new SSLException(greeted.cause());
+        if (!handshake.isSuccess()) {
+          throw new SSLException(handshake.cause());
         }
         PeerTls.checkMember(channel.pipeline().get(SslHandler.class).engine().getSession());
       } catch (SSLException untrusted) {
-        failed(Refused.TLS, String.valueOf(untrusted.getMessage()));
+        failed(ResetReason.TLS, String.valueOf(untrusted.getMessage()));
         refused = true;
         reset();
       }
     } else if (event instanceof ChannelInputShutdownEvent && stage == Stage.CONNECTING) {
-      ended = true;
+      inputEnded = true;
     } else if (event instanceof ChannelInputShutdownEvent && stage != Stage.HTTP) {
       channel.close();
     }
@@ -332,7 +333,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   /**
    * Counts the reason and then resets the connection, so the count is visible once the reset is.
    */
-  void refuse(Refused why) {
+  void refuse(ResetReason why) {
     refused = true;
     try {
       port.count(remote, why);
@@ -349,12 +350,12 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   @Override
   public void received(boolean wholeFrame, long unfinishedBytes) {
     if (wholeFrame) {
-      heardNanos = System.nanoTime();
-      framed = true;
+      lastReceivedNanos = System.nanoTime();
+      frameReceived = true;
     }
     if (unfinishedBytes != unfinished) {
       unfinished = unfinishedBytes;
-      port.unfinished(this, unfinishedBytes);
+      port.recordUnfinished(this, unfinishedBytes);
     }
   }
 
@@ -363,7 +364,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
    * connection.
    */
   @Override
-  public void failed(Refused why, String reason) {
+  public void failed(ResetReason why, String reason) {
     port.countTls(remote, why, reason);
   }
 }

@@ -1,6 +1,6 @@
 package io.conclave.node.peerport;
 
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.Function;
@@ -40,10 +40,10 @@ final class PeerEngine extends SSLEngine {
   private int magicLeft = MAGIC_BYTES;
 
   /** Whether the end of a handshake was reported. Plain text has none, but callers wait for it. */
-  private boolean greeted;
+  private boolean handshakeReported;
 
   /** Whether the peer's certificate has passed {@link PeerTls#checkMember}. */
-  private boolean isLetIn;
+  private boolean peerVerified;
 
   private boolean inboundClosed;
   private boolean outboundClosed;
@@ -51,11 +51,11 @@ final class PeerEngine extends SSLEngine {
   /**
    * The additional state of an accepted connection.
    *
-   * @param takesPlain whether plain text is allowed
+   * @param acceptsPlain whether plain text is allowed
    * @param lookUp finds the connection that sent a ClientHello; returns null if it is unknown
    */
   private record Server(
-      boolean takesPlain, FrameGuard guard, Function<ByteBuffer, PeerTls.Incoming> lookUp) {}
+      boolean acceptsPlain, FrameGuard guard, Function<ByteBuffer, PeerTls.Incoming> lookUp) {}
 
   private PeerEngine(SSLEngine tls, Optional<Server> server, Optional<Boolean> isPlain) {
     this.tls = tls;
@@ -69,17 +69,17 @@ final class PeerEngine extends SSLEngine {
 
   static SSLEngine ofServer(
       SSLEngine tls,
-      boolean takesPlain,
+      boolean acceptsPlain,
       FrameGuard guard,
       Function<ByteBuffer, PeerTls.Incoming> lookUp) {
-    Server server = new Server(takesPlain, guard, lookUp);
+    Server server = new Server(acceptsPlain, guard, lookUp);
     return new PeerEngine(tls, Optional.of(server), Optional.empty());
   }
 
   @Override
   public SSLEngineResult unwrap(ByteBuffer from, ByteBuffer[] to, int offset, int length)
       throws SSLException {
-    if (isPlain.isEmpty() && !decide(from, server.orElseThrow())) {
+    if (isPlain.isEmpty() && !detectProtocol(from, server.orElseThrow())) {
       return new SSLEngineResult(Status.BUFFER_UNDERFLOW, HandshakeStatus.NEED_UNWRAP, 0, 0);
     }
     if (isPlain.orElseThrow()) {
@@ -91,7 +91,7 @@ final class PeerEngine extends SSLEngine {
             () -> {
               SSLEngineResult one = tls.unwrap(from, to, offset, length);
               if (one.bytesProduced() > 0) {
-                letIn(); // Data can arrive before the end of the handshake is reported.
+                verifyPeer(); // Data can arrive before the end of the handshake is reported.
               }
               return one;
             });
@@ -112,8 +112,8 @@ final class PeerEngine extends SSLEngine {
   /**
    * Detects whether the connection is plain text or TLS. Returns false if more bytes are needed.
    */
-  private boolean decide(ByteBuffer first, Server as) {
-    if (as.takesPlain() && first.hasRemaining() && first.get(first.position()) == PLAIN) {
+  private boolean detectProtocol(ByteBuffer first, Server as) {
+    if (as.acceptsPlain() && first.hasRemaining() && first.get(first.position()) == PLAIN) {
       isPlain = Optional.of(true);
     } else if (PeerTls.hasRandom(first)) {
       isPlain = Optional.of(false);
@@ -123,26 +123,27 @@ final class PeerEngine extends SSLEngine {
   }
 
   private interface Step {
-    SSLEngineResult take() throws SSLException;
+    SSLEngineResult run() throws SSLException;
   }
 
   private SSLEngineResult handshaking(Step step) throws SSLException {
     try {
-      SSLEngineResult result = step.take();
+      SSLEngineResult result = step.run();
       if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
-        letIn();
+        verifyPeer();
       }
       return result;
     } catch (SSLException refused) {
-      connection.ifPresent(one -> one.failed(Refused.TLS, String.valueOf(refused.getMessage())));
-      throw ended(refused);
+      connection.ifPresent(
+          one -> one.failed(ResetReason.TLS, String.valueOf(refused.getMessage())));
+      throw closeAfter(refused);
     }
   }
 
-  private void letIn() throws SSLException {
-    if (!isLetIn) {
+  private void verifyPeer() throws SSLException {
+    if (!peerVerified) {
       PeerTls.checkMember(tls.getSession());
-      isLetIn = true;
+      peerVerified = true;
     }
   }
 
@@ -150,7 +151,7 @@ final class PeerEngine extends SSLEngine {
    * Closes the engine after an error. Artery keeps a connection until its engine closes, whatever
    * it throws.
    */
-  private SSLException ended(SSLException refused) {
+  private SSLException closeAfter(SSLException refused) {
     tls.closeOutbound();
     return refused;
   }
@@ -161,12 +162,12 @@ final class PeerEngine extends SSLEngine {
     long whole = guard.wholeFrames();
     FrameGuard.Verdict verdict = guard.inspect(clear.position(clear.position() + magic));
     if (verdict != FrameGuard.Verdict.FINE) {
-      Refused why =
+      ResetReason why =
           verdict == FrameGuard.Verdict.FRAME_LENGTH
-              ? Refused.FRAME_LENGTH
-              : Refused.UNKNOWN_STREAM;
+              ? ResetReason.FRAME_LENGTH
+              : ResetReason.UNKNOWN_STREAM;
       connection.ifPresent(one -> one.failed(why, "it does not speak as a member does"));
-      throw ended(new SSLException("no frames of a member"));
+      throw closeAfter(new SSLException("no frames of a member"));
     }
     boolean hasMore = guard.wholeFrames() > whole;
     connection.ifPresent(one -> one.received(hasMore, guard.unfinishedBytes()));
@@ -179,8 +180,9 @@ final class PeerEngine extends SSLEngine {
     int count = Math.min(from.remaining(), to.remaining());
     to.put(from.slice(from.position(), count));
     from.position(from.position() + count);
-    HandshakeStatus status = greeted ? HandshakeStatus.NOT_HANDSHAKING : HandshakeStatus.FINISHED;
-    greeted = true;
+    HandshakeStatus status =
+        handshakeReported ? HandshakeStatus.NOT_HANDSHAKING : HandshakeStatus.FINISHED;
+    handshakeReported = true;
     return new SSLEngineResult(Status.OK, status, count, count);
   }
 
@@ -192,7 +194,9 @@ final class PeerEngine extends SSLEngine {
     if (!isPlain.get()) {
       return tls.getHandshakeStatus();
     }
-    return greeted || outboundClosed ? HandshakeStatus.NOT_HANDSHAKING : HandshakeStatus.NEED_WRAP;
+    return handshakeReported || outboundClosed
+        ? HandshakeStatus.NOT_HANDSHAKING
+        : HandshakeStatus.NEED_WRAP;
   }
 
   @Override

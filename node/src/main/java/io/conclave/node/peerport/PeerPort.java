@@ -45,13 +45,13 @@ public final class PeerPort implements AutoCloseable {
   private final Events events;
   private final List<Channel> listeners = new ArrayList<>();
   private final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
-  private final Places<PeerConnection> arteryPlaces;
+  private final ConnectionSlots<PeerConnection> memberSlots;
 
   /** Slots for HTTP connections, and for connections whose protocol is not known yet. */
-  private final Places<PeerConnection> otherPlaces;
+  private final ConnectionSlots<PeerConnection> otherSlots;
 
-  private final Map<Refused, LongAdder> refused =
-      Stream.of(Refused.values())
+  private final Map<ResetReason, LongAdder> refused =
+      Stream.of(ResetReason.values())
           .collect(Collectors.toUnmodifiableMap(Function.identity(), why -> new LongAdder()));
   private final LogInterval tlsFailures = new LogInterval(Duration.ofMinutes(1));
   private volatile boolean closed;
@@ -108,7 +108,7 @@ public final class PeerPort implements AutoCloseable {
       long unfinishedBytesMax) {}
 
   /** Why a connection was reset. */
-  public enum Refused {
+  public enum ResetReason {
     TOO_MANY_CONNECTIONS,
     /** The first bytes, or the first frame, did not arrive in time. */
     SILENT,
@@ -132,17 +132,18 @@ public final class PeerPort implements AutoCloseable {
     /** Reports that an admitted member connection has closed, for any reason. */
     void arteryClosed(InetSocketAddress remote);
 
-    void refused(InetSocketAddress remote, Refused why);
+    void refused(InetSocketAddress remote, ResetReason why);
   }
 
   private PeerPort(Targets targets, Limits limits, Events events, LongSupplier nanoTime) {
     this.targets = targets;
     this.limits = limits;
     this.events = events;
-    this.arteryPlaces =
-        new Places<>(
+    this.memberSlots =
+        new ConnectionSlots<>(
             limits.arteryConnectionsMax(), limits.silence(), limits.unfinishedBytesMax(), nanoTime);
-    this.otherPlaces = new Places<>(limits.httpConnectionsMax(), Duration.ZERO, 0, nanoTime);
+    this.otherSlots =
+        new ConnectionSlots<>(limits.httpConnectionsMax(), Duration.ZERO, 0, nanoTime);
   }
 
   /**
@@ -214,7 +215,7 @@ public final class PeerPort implements AutoCloseable {
   }
 
   /** How many connections were reset for this reason since the port opened. */
-  public long refused(Refused why) {
+  public long refused(ResetReason why) {
     return refused.get(why).sum();
   }
 
@@ -223,12 +224,12 @@ public final class PeerPort implements AutoCloseable {
   }
 
   public int arteryConnections() {
-    return arteryPlaces.taken();
+    return memberSlots.usedSlots();
   }
 
   /** Returns the number of bytes currently buffered for incomplete frames. */
   public long unfinishedBytes() {
-    return arteryPlaces.unfinishedBytes();
+    return memberSlots.unfinishedBytes();
   }
 
   /** Stops listening and resets every connection. Not to be called on an event loop. */
@@ -245,8 +246,8 @@ public final class PeerPort implements AutoCloseable {
       return;
     }
     PeerConnection connection = new PeerConnection(this, channel, tls);
-    if (!take(otherPlaces, connection)) {
-      connection.refuse(Refused.TOO_MANY_CONNECTIONS);
+    if (!reserve(otherSlots, connection)) {
+      connection.refuse(ResetReason.TOO_MANY_CONNECTIONS);
       return;
     }
     open.add(connection);
@@ -255,7 +256,7 @@ public final class PeerPort implements AutoCloseable {
         .addListener(
             _ -> {
               open.remove(connection);
-              otherPlaces.release(connection);
+              otherSlots.release(connection);
             });
     if (closed) {
       connection.reset();
@@ -272,19 +273,20 @@ public final class PeerPort implements AutoCloseable {
   }
 
   /**
-   * Tries to reserve a slot for a member connection. On success, {@link #arteryEnded} must follow.
+   * Tries to reserve a slot for a member connection. On success, {@link #releaseMemberSlot} must
+   * follow.
    */
-  boolean tryArtery(PeerConnection newcomer) {
-    boolean admitted = take(arteryPlaces, newcomer);
+  boolean tryReserveMemberSlot(PeerConnection newcomer) {
+    boolean admitted = reserve(memberSlots, newcomer);
     if (admitted) {
-      otherPlaces.release(newcomer);
+      otherSlots.release(newcomer);
     }
     return admitted;
   }
 
-  private boolean take(Places<PeerConnection> places, PeerConnection newcomer) {
-    Places.Outcome<PeerConnection> outcome = places.take(newcomer);
-    outcome.gaveWay().ifPresent(gone -> end(gone, Refused.GAVE_WAY));
+  private boolean reserve(ConnectionSlots<PeerConnection> slots, PeerConnection newcomer) {
+    ConnectionSlots.Outcome<PeerConnection> outcome = slots.reserve(newcomer);
+    outcome.evicted().ifPresent(evicted -> evict(evicted, ResetReason.GAVE_WAY));
     return outcome.admitted();
   }
 
@@ -292,31 +294,31 @@ public final class PeerPort implements AutoCloseable {
    * Charges a connection's incomplete frame to the budget. This may evict any connection, including
    * this one.
    */
-  void unfinished(PeerConnection connection, long bytes) {
-    arteryPlaces
+  void recordUnfinished(PeerConnection connection, long bytes) {
+    memberSlots
         .unfinished(connection, bytes)
-        .ifPresent(gone -> end(gone, Refused.UNFINISHED_FRAMES));
+        .ifPresent(evicted -> evict(evicted, ResetReason.UNFINISHED_FRAMES));
   }
 
-  private void end(PeerConnection connection, Refused why) {
+  private void evict(PeerConnection connection, ResetReason why) {
     refused.get(why).increment();
     connection.reset();
   }
 
-  void arteryEnded(PeerConnection connection, InetSocketAddress remote) {
-    arteryPlaces.release(connection);
+  void releaseMemberSlot(PeerConnection connection, InetSocketAddress remote) {
+    memberSlots.release(connection);
     if (!closed) {
       events.arteryClosed(remote);
     }
   }
 
-  void count(InetSocketAddress remote, Refused why) {
+  void count(InetSocketAddress remote, ResetReason why) {
     refused.get(why).increment();
     events.refused(remote, why);
   }
 
   /** Counts every TLS failure, and logs at most one a minute, with the total so far. */
-  void countTls(InetSocketAddress remote, Refused why, String reason) {
+  void countTls(InetSocketAddress remote, ResetReason why, String reason) {
     count(remote, why);
     if (tlsFailures.isDue()) {
       LOG.atWarn()

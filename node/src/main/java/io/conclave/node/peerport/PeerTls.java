@@ -59,20 +59,23 @@ public final class PeerTls implements AutoCloseable {
   /** Number of connections that Artery opens to one peer. */
   private static final int STREAMS = 3;
 
-  /** One in this many reconnections to an {@code http} peer tries TLS; see {@link #callsPlain}. */
-  private static final int CALLS_WITH_TLS = 4;
+  /**
+   * One in this many reconnections to an {@code http} peer tries TLS; see {@link
+   * #connectsInPlainText}.
+   */
+  private static final int TLS_ATTEMPT_ONE_IN = 4;
 
-  private static final int GREETING_BYTES_MAX = 1 << 18;
-  private static final int GREETING_STEPS_MAX = 1000;
+  private static final int HANDSHAKE_BYTES_MAX = 1 << 18;
+  private static final int HANDSHAKE_STEPS_MAX = 1000;
 
   private final LiveTls<SSLContext> live;
   private final boolean demandsCertificate;
-  private final boolean takesPlain;
+  private final boolean acceptsPlain;
   private final Map<ByteBuffer, Incoming> incoming = new ConcurrentHashMap<>();
   private volatile Predicate<String> isPlain = address -> false;
 
   /** Number of Artery connections opened to each {@code http} peer, by address. */
-  private final Map<String, Integer> plainCalls = new ConcurrentHashMap<>();
+  private final Map<String, Integer> plainConnects = new ConcurrentHashMap<>();
 
   /** Callbacks of a connection whose TLS terminates in Artery. Called on Artery's threads. */
   interface Incoming {
@@ -85,25 +88,25 @@ public final class PeerTls implements AutoCloseable {
     void received(boolean wholeFrame, long unfinishedBytes);
 
     /** Reports why the connection is about to be closed. */
-    void failed(PeerPort.Refused why, String reason);
+    void failed(PeerPort.ResetReason why, String reason);
   }
 
-  private PeerTls(TlsFiles files, boolean demandsCertificate, boolean takesPlain)
+  private PeerTls(TlsFiles files, boolean demandsCertificate, boolean acceptsPlain)
       throws UnusableFile {
     this.live = LiveTls.open(files, TlsMaterial::context);
     this.demandsCertificate = demandsCertificate;
-    this.takesPlain = takesPlain;
+    this.acceptsPlain = acceptsPlain;
   }
 
   /**
    * Loads the certificates and keys in {@code files}.
    *
    * @param demandsCertificate whether peers must present a certificate that {@code files} trust
-   * @param takesPlain whether one of this member's peer URLs is {@code http}
+   * @param acceptsPlain whether one of this member's peer URLs is {@code http}
    */
-  public static PeerTls open(TlsFiles files, boolean demandsCertificate, boolean takesPlain)
+  public static PeerTls open(TlsFiles files, boolean demandsCertificate, boolean acceptsPlain)
       throws UnusableFile {
-    return new PeerTls(files, demandsCertificate, takesPlain);
+    return new PeerTls(files, demandsCertificate, acceptsPlain);
   }
 
   /**
@@ -111,7 +114,7 @@ public final class PeerTls implements AutoCloseable {
    *
    * @param isPlain whether the peer at this {@code host:port} has an {@code http} URL
    */
-  public void reach(Predicate<String> isPlain) {
+  public void setPlainTextPeers(Predicate<String> isPlain) {
     this.isPlain = isPlain;
   }
 
@@ -143,17 +146,17 @@ public final class PeerTls implements AutoCloseable {
    * signs for both clients and members. Members also act as servers, so their certificates allow
    * server authentication; a client certificate must not pass as a member's.
    *
-   * @param greeted a session in which the peer has presented its certificate, if one is required
+   * @param session a session in which the peer has presented its certificate, if one is required
    */
-  static void checkMember(SSLSession greeted) throws SSLException {
+  static void checkMember(SSLSession session) throws SSLException {
     try {
-      X509Certificate shown = (X509Certificate) greeted.getPeerCertificates()[0];
-      shown.checkValidity(); // a resumed session was verified only at its start
-      List<String> uses = shown.getExtendedKeyUsage();
+      X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
+      certificate.checkValidity(); // a resumed session was verified only at its start
+      List<String> uses = certificate.getExtendedKeyUsage();
       if (uses != null && !uses.contains(SERVER_AUTH) && !uses.contains(ANY_USE)) {
         throw new SSLException("a client's certificate: its extendedKeyUsage lacks serverAuth");
       }
-    } catch (SSLPeerUnverifiedException nobodyIsAsked) {
+    } catch (SSLPeerUnverifiedException noCertificate) {
       // No certificate is required, so anyone may connect as a member.
     } catch (CertificateException odd) {
       throw new SSLException(odd);
@@ -164,7 +167,7 @@ public final class PeerTls implements AutoCloseable {
    * Returns whether a ClientHello contains this ALPN name. The result is only for routing, and
    * authenticates nothing.
    */
-  static boolean isFor(byte[] protocol, byte[] hello) {
+  static boolean offersProtocol(byte[] protocol, byte[] hello) {
     if (!hasRandom(ByteBuffer.wrap(hello))) {
       return false;
     }
@@ -203,17 +206,18 @@ public final class PeerTls implements AutoCloseable {
    *
    * @param host the host name by which peers reach this member
    */
-  public Optional<String> refusal(String host) {
+  public Optional<String> selfTestFailure(String host) {
     SSLEngine client = engine(host, 1, true, PROTOCOL);
     SSLEngine server = engine(host, 1, false, PROTOCOL);
-    ByteBuffer question = ByteBuffer.allocate(GREETING_BYTES_MAX);
-    ByteBuffer answer = ByteBuffer.allocate(GREETING_BYTES_MAX);
+    ByteBuffer toServer = ByteBuffer.allocate(HANDSHAKE_BYTES_MAX);
+    ByteBuffer toClient = ByteBuffer.allocate(HANDSHAKE_BYTES_MAX);
     try {
       client.beginHandshake();
       server.beginHandshake();
       boolean isOver = false;
-      for (int step = 0; !isOver && step < GREETING_STEPS_MAX; step++) {
-        isOver = isDone(client, answer, question) & isDone(server, question, answer);
+      for (int step = 0; !isOver && step < HANDSHAKE_STEPS_MAX; step++) {
+        isOver =
+            stepHandshake(client, toClient, toServer) & stepHandshake(server, toServer, toClient);
       }
       return Optional.empty();
     } catch (SSLException refused) {
@@ -225,14 +229,14 @@ public final class PeerTls implements AutoCloseable {
    * Returns true if this side has finished the handshake. Otherwise performs one step and returns
    * false.
    */
-  private static boolean isDone(SSLEngine side, ByteBuffer heard, ByteBuffer said)
+  private static boolean stepHandshake(SSLEngine side, ByteBuffer inbound, ByteBuffer outbound)
       throws SSLException {
     switch (side.getHandshakeStatus()) {
-      case NEED_WRAP -> side.wrap(ByteBuffer.allocate(0), said);
+      case NEED_WRAP -> side.wrap(ByteBuffer.allocate(0), outbound);
       case NEED_TASK -> side.getDelegatedTask().run();
       case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
-        side.unwrap(heard.flip(), ByteBuffer.allocate(GREETING_BYTES_MAX));
-        heard.compact();
+        side.unwrap(inbound.flip(), ByteBuffer.allocate(HANDSHAKE_BYTES_MAX));
+        inbound.compact();
       }
       case NOT_HANDSHAKING, FINISHED -> {
         return true;
@@ -272,10 +276,10 @@ public final class PeerTls implements AutoCloseable {
    * learn that from the log, but gets the log from that peer. So after the first few connections,
    * some attempts use TLS.
    */
-  private boolean callsPlain(String address) {
+  private boolean connectsInPlainText(String address) {
     return isPlain.test(address)
-        && (plainCalls.merge(address, 1, Integer::sum) <= STREAMS
-            || ThreadLocalRandom.current().nextInt(CALLS_WITH_TLS) > 0);
+        && (plainConnects.merge(address, 1, Integer::sum) <= STREAMS
+            || ThreadLocalRandom.current().nextInt(TLS_ATTEMPT_ONE_IN) > 0);
   }
 
   private final class Engines implements SSLEngineProvider {
@@ -290,14 +294,14 @@ public final class PeerTls implements AutoCloseable {
     public SSLEngine createClientSSLEngine(String host, int port) {
       String name = PeerAddress.hostName(host).replaceAll("[\\[\\]]", "");
       SSLEngine tls = engine(name, port, true, PROTOCOL);
-      return PeerEngine.ofClient(tls, callsPlain(host + ":" + port));
+      return PeerEngine.ofClient(tls, connectsInPlainText(host + ":" + port));
     }
 
     @Override
     public SSLEngine createServerSSLEngine(String host, int port) {
       return PeerEngine.ofServer(
           engine(host, port, false, PROTOCOL),
-          takesPlain,
+          acceptsPlain,
           new FrameGuard(frames),
           hello -> incoming.get(random(hello)));
     }

@@ -92,10 +92,11 @@ final class BootstrapTest {
     try (DataDirectory directory = DataDirectory.open(settings)) {
       Path taken = Files.createDirectories(directory.member().resolve("peer-urls/taken"));
       Bootstrap bootstrap = Bootstrap.of(settings);
-      assertThrows(IOException.class, () -> bootstrap.settle(directory, new SplittableRandom(1)));
+      assertThrows(
+          IOException.class, () -> bootstrap.initialize(directory, new SplittableRandom(1)));
       assertEquals(Optional.empty(), directory.identity());
       DurableFiles.deleteTree(taken.getParent());
-      bootstrap.settle(directory, new SplittableRandom(2));
+      bootstrap.initialize(directory, new SplittableRandom(2));
       assertEquals(bootstrap.self(), directory.identity().orElseThrow().member());
     }
   }

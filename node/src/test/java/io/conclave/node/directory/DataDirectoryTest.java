@@ -91,12 +91,12 @@ final class DataDirectoryTest {
     Path journal = temporary.resolve("wal");
     try (DataDirectory directory = DataDirectory.open(settings("--wal-dir", journal.toString()))) {
       Files.createDirectory(journal.resolve("lost+found"));
-      directory.forget();
+      directory.discardUnformed();
       Path segment = Files.createDirectory(journal.resolve("0000000007"));
-      var refused = assertThrows(StartRefused.class, directory::forget);
+      var refused = assertThrows(StartRefused.class, directory::discardUnformed);
       assertTrue(refused.getMessage().startsWith(journal + " holds the journal of another member"));
       directory.write(identity());
-      directory.forget();
+      directory.discardUnformed();
       assertTrue(Files.notExists(segment), "begun, and never formed");
       assertTrue(Files.exists(journal.resolve("lost+found")));
     }
@@ -108,7 +108,7 @@ final class DataDirectoryTest {
     try (DataDirectory directory = DataDirectory.open(settings())) {
       directory.write(identity().asFormed());
       Path segment = Files.createDirectory(directory.journal().resolve("0000000001"));
-      var refused = assertThrows(StartRefused.class, directory::forget);
+      var refused = assertThrows(StartRefused.class, directory::discardUnformed);
       assertTrue(refused.getMessage().contains("another start"), refused.getMessage());
       assertTrue(Files.exists(segment));
     }

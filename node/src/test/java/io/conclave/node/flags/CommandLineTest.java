@@ -71,7 +71,7 @@ final class CommandLineTest {
   void noFlagOfOursIsTakenForOneOfEtcd3() throws StartRefused {
     assertEquals("json", values(Map.of(), "--log-format=json").text(Flag.LOG_FORMAT));
     for (Flag flag : Flag.values()) {
-      assertEquals(Optional.empty(), LaterFlags.standsAlone(flag.flagName()), flag.flagName());
+      assertEquals(Optional.empty(), Etcd3Flags.standsAlone(flag.flagName()), flag.flagName());
     }
   }
 

@@ -93,7 +93,7 @@ final class LogLineLayoutTest {
 
   @Test
   void originsAreShort() {
-    assertEquals("raft/peer", LogLineLayout.origin("io.conclave.raft.peer.PeerPost"));
+    assertEquals("raft/peer", LogLineLayout.origin("io.conclave.raft.peer.PeerTransport"));
     assertEquals("pekko/actor", LogLineLayout.origin("org.apache.pekko.actor.ActorSystemImpl"));
     assertEquals("ROOT", LogLineLayout.origin("ROOT"));
     assertEquals("node", LogLineLayout.origin("io.conclave.node.Main$1"));

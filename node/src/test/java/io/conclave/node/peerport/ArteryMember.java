@@ -3,7 +3,7 @@ package io.conclave.node.peerport;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.conclave.http.transport.EventLoops;
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -89,7 +89,7 @@ final class ArteryMember {
           }
 
           @Override
-          public void refused(InetSocketAddress remote, Refused why) {}
+          public void refused(InetSocketAddress remote, ResetReason why) {}
         });
   }
 
@@ -111,7 +111,7 @@ final class ArteryMember {
     return closed;
   }
 
-  long refused(Refused why) {
+  long refused(ResetReason why) {
     return port.refused(why);
   }
 

@@ -3,7 +3,7 @@ package io.conclave.node.peerport;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -40,7 +40,7 @@ final class ArteryThroughPeerPortTest {
     assertEquals(2_000_000, ((byte[]) await(two.received())).length);
     one.ref(two, "/user/member").tell(new byte[250_000], ActorRef.noSender());
     assertEquals(250_000, ((byte[]) await(two.received())).length);
-    assertEquals(0, two.refused(Refused.FRAME_LENGTH));
+    assertEquals(0, two.refused(ResetReason.FRAME_LENGTH));
   }
 
   @Test
@@ -57,7 +57,7 @@ final class ArteryThroughPeerPortTest {
         assertTrue(ended(stranger), "a frame near 2^31 was let in");
       }
     }
-    assertEquals(3, two.refused(Refused.FRAME_LENGTH));
+    assertEquals(3, two.refused(ResetReason.FRAME_LENGTH));
     one.ref(two, "/user/member").tell("after", ActorRef.noSender());
     assertEquals("after", await(two.received()));
   }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.http.transport.EventLoops;
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.peer.Boot;
@@ -96,11 +96,11 @@ final class MessageStreamsTest {
     PeerPort port = port(Optional.of(tls("ours/m1")));
     assertArrive(new MessageStreams(loops, Optional.of(tls("ours/m1")), "127.0.0.3"), port);
     for (String stranger : List.of("strangers/m1", "ours/alice")) {
-      long before = port.refused(Refused.TLS);
+      long before = port.refused(ResetReason.TLS);
       MessageStreams streams = new MessageStreams(loops, Optional.of(tls(stranger)), "");
       streams.connect(address(port), BOOT);
       assertFalse(streams.send(address(port), PeerLane.MEMBER, message(0)));
-      await(() -> port.refused(Refused.TLS) > before);
+      await(() -> port.refused(ResetReason.TLS) > before);
       assertFalse(streams.send(address(port), PeerLane.MEMBER, message(0)));
     }
     assertTrue(received.isEmpty());
@@ -206,7 +206,7 @@ final class MessageStreamsTest {
               public void arteryClosed(InetSocketAddress remote) {}
 
               @Override
-              public void refused(InetSocketAddress remote, Refused why) {}
+              public void refused(InetSocketAddress remote, ResetReason why) {}
             }));
   }
 

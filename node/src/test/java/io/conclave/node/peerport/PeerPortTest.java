@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.http.transport.EventLoops;
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.peer.Boot;
@@ -73,7 +73,7 @@ final class PeerPortTest {
 
   private static final int PATIENCE_MILLIS = 30_000;
 
-  private final BlockingQueue<Refused> refused = new LinkedBlockingQueue<>();
+  private final BlockingQueue<ResetReason> refused = new LinkedBlockingQueue<>();
   private final BlockingQueue<InetSocketAddress> closed = new LinkedBlockingQueue<>();
   private final BlockingQueue<Channel> http = new LinkedBlockingQueue<>();
   private final BlockingQueue<String> requests = new LinkedBlockingQueue<>();
@@ -145,7 +145,7 @@ final class PeerPortTest {
     assertEquals(Map.entry(PeerLane.BULK, sent), await(messages));
     peer.getOutputStream().write(new byte[] {127, 0, 0, 0});
     assertReset(peer);
-    assertEquals(Refused.FRAME_LENGTH, await(refused));
+    assertEquals(ResetReason.FRAME_LENGTH, await(refused));
   }
 
   @Test
@@ -153,7 +153,7 @@ final class PeerPortTest {
     byte[] another = STREAM.clone();
     another[another.length - 1]++;
     assertReset(connect(another));
-    assertEquals(Refused.UNKNOWN_STREAM, await(refused));
+    assertEquals(ResetReason.UNKNOWN_STREAM, await(refused));
   }
 
   @Test
@@ -170,15 +170,15 @@ final class PeerPortTest {
   void anUnknownStreamIsReset() throws Exception {
     Socket peer = connect(new byte[] {1, 'c', 'v', '1', 9});
     assertReset(peer);
-    assertEquals(Refused.UNKNOWN_STREAM, await(refused));
+    assertEquals(ResetReason.UNKNOWN_STREAM, await(refused));
   }
 
   @Test
   void garbageBehindTheFirstByteIsReset() throws Exception {
     Socket peer = connect(new byte[] {1, 'x', 'y', 'z'});
     assertReset(peer);
-    assertEquals(Refused.WRONG_MAGIC, await(refused));
-    assertEquals(1, port.refused(Refused.WRONG_MAGIC));
+    assertEquals(ResetReason.WRONG_MAGIC, await(refused));
+    assertEquals(1, port.refused(ResetReason.WRONG_MAGIC));
   }
 
   @Test
@@ -187,7 +187,7 @@ final class PeerPortTest {
     long start = System.nanoTime();
     Socket peer = connect(new byte[0]);
     assertReset(peer);
-    assertEquals(Refused.SILENT, await(refused));
+    assertEquals(ResetReason.SILENT, await(refused));
     // Sockets wait in whole milliseconds.
     long least = FIRST_BYTES.minusMillis(2).toNanos();
     assertTrue(System.nanoTime() - start >= least, "too early");
@@ -198,7 +198,7 @@ final class PeerPortTest {
     useShortLimits();
     Socket peer = connectWithinLimit(new byte[] {1, 'c'});
     assertReset(peer);
-    assertEquals(Refused.SILENT, await(refused));
+    assertEquals(ResetReason.SILENT, await(refused));
   }
 
   @Test
@@ -227,8 +227,8 @@ final class PeerPortTest {
     Socket cutShort = connectWithinLimit(arteryWithFrame(FRAME.length - 1));
     assertReset(silent);
     assertReset(cutShort);
-    assertEquals(Refused.SILENT, await(refused));
-    assertEquals(Refused.SILENT, await(refused));
+    assertEquals(ResetReason.SILENT, await(refused));
+    assertEquals(ResetReason.SILENT, await(refused));
     awaitNoConnections();
   }
 
@@ -240,12 +240,12 @@ final class PeerPortTest {
     idle.getOutputStream().write(FRAME);
     keep(artery.accept()).getInputStream().readNBytes(10);
     assertReset(connect(ARTERY));
-    assertEquals(Refused.TOO_MANY_CONNECTIONS, await(refused));
+    assertEquals(ResetReason.TOO_MANY_CONNECTIONS, await(refused));
     aheadNanos.set(silence.toNanos());
     connect(ARTERY);
     assertArrayEquals(ARTERY, keep(artery.accept()).getInputStream().readNBytes(ARTERY.length));
     assertReset(idle);
-    assertEquals(1, port.refused(Refused.GAVE_WAY));
+    assertEquals(1, port.refused(ResetReason.GAVE_WAY));
     assertEquals(1, port.arteryConnections());
   }
 
@@ -273,7 +273,7 @@ final class PeerPortTest {
   void aProtocolThatIsNotThereIsReset() throws Exception {
     artery.close();
     assertReset(connect(ARTERY));
-    assertEquals(Refused.NO_TARGET, await(refused));
+    assertEquals(ResetReason.NO_TARGET, await(refused));
   }
 
   @Test
@@ -291,7 +291,7 @@ final class PeerPortTest {
         new Socket(
             port.addresses().getFirst().getAddress(), port.addresses().getFirst().getPort()));
     assertReset(second);
-    assertEquals(2, port.refused(Refused.GAVE_WAY));
+    assertEquals(2, port.refused(ResetReason.GAVE_WAY));
     member.getOutputStream().write(FRAME);
     assertEquals(10, accepted.getInputStream().readNBytes(10).length);
   }
@@ -315,19 +315,19 @@ final class PeerPortTest {
       stranger.getOutputStream().write(FRAME);
       stranger.getOutputStream().write(frame, 0, LARGE - 10);
     }
-    await(() -> port.refused(Refused.UNFINISHED_FRAMES) == 4, "two have room");
+    await(() -> port.refused(ResetReason.UNFINISHED_FRAMES) == 4, "two have room");
     Socket member = connect(LARGE_STREAM);
     member.getOutputStream().write(frame);
     member.shutdownOutput();
     long whole = LARGE_STREAM.length + frame.length;
     for (long bytes = 0; bytes != whole; bytes = await(received)) {}
-    assertEquals(5, port.refused(Refused.UNFINISHED_FRAMES));
+    assertEquals(5, port.refused(ResetReason.UNFINISHED_FRAMES));
   }
 
   @Test
   void aFailureInAnArteryConnectionGivesItsSlotBack() throws Exception {
     port.close();
-    port = openPort(8, 1, failingOn(Refused.UNKNOWN_STREAM));
+    port = openPort(8, 1, failingOn(ResetReason.UNKNOWN_STREAM));
     Socket stranger = connect(new byte[] {1, 'c', 'v', '1', 9});
     keep(artery.accept());
     assertReset(stranger);
@@ -419,7 +419,7 @@ final class PeerPortTest {
         .getOutputStream()
         .write(ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN).putInt(length).array());
     assertReset(stranger);
-    assertEquals(Refused.FRAME_LENGTH, await(refused));
+    assertEquals(ResetReason.FRAME_LENGTH, await(refused));
     assertEquals(-1, accepted.getInputStream().read(), "nothing of the frame came through");
   }
 
@@ -492,7 +492,7 @@ final class PeerPortTest {
   }
 
   /** A bug of whoever is told, as good as any other. */
-  private PeerPort.Events failingOn(Refused bad) {
+  private PeerPort.Events failingOn(ResetReason bad) {
     return new PeerPort.Events() {
       @Override
       public void arteryClosed(InetSocketAddress remote) {
@@ -500,7 +500,7 @@ final class PeerPortTest {
       }
 
       @Override
-      public void refused(InetSocketAddress remote, Refused why) {
+      public void refused(InetSocketAddress remote, ResetReason why) {
         if (why == bad) {
           throw new IllegalStateException("a bug");
         }
@@ -581,7 +581,7 @@ final class PeerPortTest {
     }
 
     @Override
-    public void refused(InetSocketAddress remote, Refused why) {
+    public void refused(InetSocketAddress remote, ResetReason why) {
       refused.add(why);
     }
   }

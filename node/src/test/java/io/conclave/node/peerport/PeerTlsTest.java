@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.node.peerport.PeerPort.Refused;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -118,12 +118,19 @@ final class PeerTlsTest {
 
   @Test
   void aMemberKnowsBeforehandWhetherOthersWillRefuseIt() throws Exception {
-    assertEquals(Optional.empty(), tls("ours/m1", true).refusal("127.0.0.2"));
+    assertEquals(Optional.empty(), tls("ours/m1", true).selfTestFailure("127.0.0.2"));
     assertTrue(
-        tls("ours/elsewhere", true).refusal("127.0.0.2").orElseThrow().contains("127.0.0.2"));
+        tls("ours/elsewhere", true)
+            .selfTestFailure("127.0.0.2")
+            .orElseThrow()
+            .contains("127.0.0.2"));
     assertTrue(
-        tls("ours/alice", true).refusal("127.0.0.2").orElseThrow().contains("extendedKeyUsage"));
-    assertTrue(tls("ours/gone", true).refusal("127.0.0.2").orElseThrow().contains("revoked"));
+        tls("ours/alice", true)
+            .selfTestFailure("127.0.0.2")
+            .orElseThrow()
+            .contains("extendedKeyUsage"));
+    assertTrue(
+        tls("ours/gone", true).selfTestFailure("127.0.0.2").orElseThrow().contains("revoked"));
   }
 
   private void assertRefused(PeerTls stranger, String reason) throws IOException {
@@ -223,7 +230,7 @@ final class PeerTlsTest {
     ArteryMember alsoBefore = member("ours/m1", false);
     ArteryMember after = member("ours/m2", true);
     String secured = after.address().getHostString() + ":" + after.address().getPort();
-    opened.forEach(tls -> tls.reach(address -> !address.equals(secured)));
+    opened.forEach(tls -> tls.setPlainTextPeers(address -> !address.equals(secured)));
     assertHears(after, before, "join us");
     assertHears(before, after, "soon");
     assertHears(alsoBefore, before, "so will I");
@@ -234,7 +241,7 @@ final class PeerTlsTest {
   void aMemberFindsOutThatAnotherHasMovedToHttps() throws Exception {
     ArteryMember returned = member("ours/m1", false);
     ArteryMember moved = member("ours/m2", true);
-    opened.forEach(tls -> tls.reach(address -> true));
+    opened.forEach(tls -> tls.setPlainTextPeers(address -> true));
     for (int i = 0; moved.received().isEmpty(); i++) {
       assertTrue(i < 10 * PATIENCE_SECONDS, "it is not heard");
       returned.ref(moved, "/user/member").tell("here I am", ActorRef.noSender());
@@ -244,7 +251,7 @@ final class PeerTlsTest {
 
   private static void awaitRefused(ArteryMember by) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (by.refused(Refused.TLS) == 0) {
+    while (by.refused(ResetReason.TLS) == 0) {
       assertTrue(System.nanoTime() < deadline, "nobody was refused");
       LockSupport.parkNanos(1_000_000);
     }

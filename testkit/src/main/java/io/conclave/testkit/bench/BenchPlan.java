@@ -54,7 +54,7 @@ record BenchPlan(
     within(problems, "keys times value bytes", (long) keys * valueBytes, 1, 256L * 1024 * 1024);
     within(problems, "--write-percent", writePercent, 0, 100);
     within(problems, "--threads", threads, 1, 16);
-    if (asksV3(rows)) {
+    if (usesV3(rows)) {
       within(problems, "--value-bytes of v3 workloads", valueBytes, 1, V3_VALUE_BYTES_MAX);
       if (targets.stream().anyMatch(target -> !target.credentials().isEmpty())) {
         problems.add("v3 workloads don't log in: leave out USER:PASSWORD@");
@@ -68,7 +68,7 @@ record BenchPlan(
     }
   }
 
-  boolean asksV2() {
+  boolean usesV2() {
     return rows.stream().anyMatch(row -> !row.workload().isV3());
   }
 
@@ -76,8 +76,8 @@ record BenchPlan(
     return rows.stream().anyMatch(row -> row.workload() == Workload.V3_KEEP_ALIVE);
   }
 
-  boolean asksV3() {
-    return asksV3(rows);
+  boolean usesV3() {
+    return usesV3(rows);
   }
 
   /** Returns the total duration of the load, without creating the keys and connecting. */
@@ -87,7 +87,7 @@ record BenchPlan(
         .multipliedBy((long) rows.size() * targets.size());
   }
 
-  private static boolean asksV3(List<Row> rows) {
+  private static boolean usesV3(List<Row> rows) {
     return rows.stream().anyMatch(row -> row.workload().isV3());
   }
 

@@ -30,7 +30,7 @@ final class BenchRun {
 
   private final BenchPlan plan;
   private final Consumer<String> progress;
-  private final CallBook calls;
+  private final V3Messages calls;
 
   /**
    * Prepares a run.
@@ -40,7 +40,7 @@ final class BenchRun {
   BenchRun(BenchPlan plan, Consumer<String> progress) {
     this.plan = plan;
     this.progress = progress;
-    this.calls = new CallBook(plan.keys(), plan.valueBytes());
+    this.calls = new V3Messages(plan.keys(), plan.valueBytes());
   }
 
   /**
@@ -50,14 +50,14 @@ final class BenchRun {
    */
   List<Report.Line> measure() throws IOException, InterruptedException {
     for (Target target : plan.targets()) {
-      if (plan.asksV2()) {
+      if (plan.usesV2()) {
         fill(target);
       }
-      if (plan.asksV3()) {
-        fill(target.calling(CallBook.PUT), calls.fill());
+      if (plan.usesV3()) {
+        fill(target.calling(V3Messages.PUT), calls.fill());
       }
       if (plan.renewsLeases()) {
-        fill(target.calling(CallBook.GRANT), calls.grants());
+        fill(target.calling(V3Messages.GRANT), calls.grants());
       }
     }
     try {
@@ -68,17 +68,17 @@ final class BenchRun {
       return lines;
     } finally {
       for (Target target : plan.targets()) {
-        if (plan.asksV2()) {
-          remove(target, RequestBook.removal(target));
+        if (plan.usesV2()) {
+          remove(target, V2Requests.removal(target));
         }
-        if (plan.asksV3()) {
+        if (plan.usesV3()) {
           int written = // watch workloads write a key per connection
               plan.rows().stream().mapToInt(Row::connections).reduce(plan.keys(), Math::max);
-          var removal = new CallBook(written, plan.valueBytes()).removal();
-          remove(target.calling(CallBook.DELETE), removal);
+          var removal = new V3Messages(written, plan.valueBytes()).removal();
+          remove(target.calling(V3Messages.DELETE), removal);
         }
         if (plan.renewsLeases()) {
-          remove(target.calling(CallBook.REVOKE), calls.revocations());
+          remove(target.calling(V3Messages.REVOKE), calls.revocations());
         }
       }
     }
@@ -105,7 +105,7 @@ final class BenchRun {
         results.get(i).add(result);
         processorMicros
             .get(i)
-            .add((target.processorSeconds() - before) * 1e6 / Math.max(1, result.answers()));
+            .add((target.processorSeconds() - before) * 1e6 / Math.max(1, result.responses()));
       }
     }
     List<Summary> summaries = new ArrayList<>();
@@ -151,9 +151,9 @@ final class BenchRun {
       List<ByteBuffer> messages = calls.all(row.workload());
       return seed ->
           new RequestSource.Mix(
-              RequestBook.copies(messages), List.of(), 0, new SplittableRandom(seed));
+              V2Requests.copies(messages), List.of(), 0, new SplittableRandom(seed));
     }
-    RequestBook book = RequestBook.of(target, plan.keys(), plan.valueBytes(), row.keepAlive());
+    V2Requests book = V2Requests.of(target, plan.keys(), plan.valueBytes(), row.keepAlive());
     return seed -> book.endless(row.workload(), plan.writePercent(), seed);
   }
 
@@ -165,7 +165,7 @@ final class BenchRun {
       throws IOException, InterruptedException {
     InetSocketAddress guesser = new InetSocketAddress("127.0.0.2", 0);
     InetSocketAddress newcomer = new InetSocketAddress("127.0.0.3", 0);
-    List<ByteBuffer> guesses = RequestBook.guesses(target, guesser, GUESSES);
+    List<ByteBuffer> guesses = V2Requests.guesses(target, guesser, GUESSES);
     RequestSource passwords =
         new RequestSource.Paced(
             new RequestSource.Mix(guesses, List.of(), 0, new SplittableRandom()),
@@ -176,7 +176,7 @@ final class BenchRun {
       Future<LoadResult> refusals = thread.submit(new LoadLoop(elsewhere, passwords, many));
       Thread.sleep(length.dividedBy(2));
       // A wrong password takes the same code path as a right one that is new to the server.
-      RequestSource login = new RequestSource.Once(RequestBook.guesses(target, newcomer, 1));
+      RequestSource login = new RequestSource.Once(V2Requests.guesses(target, newcomer, 1));
       LoadShape once = new LoadShape(1, true, length, plan.timeout());
       long begun = System.nanoTime();
       new LoadLoop(target.as("", newcomer), login, once).call();
@@ -196,7 +196,7 @@ final class BenchRun {
       throws IOException, InterruptedException {
     Thread.sleep(wait);
     LoadShape shape = new LoadShape(1, true, REMOVE_TIMEOUT, REMOVE_TIMEOUT);
-    LoadResult delete = new LoadLoop(target, RequestBook.removal(target), shape).call();
+    LoadResult delete = new LoadLoop(target, V2Requests.removal(target), shape).call();
     progress.accept(
         "deleted all keys of %s in %.1f ms"
             .formatted(target.label(), delete.first().maxNanos() / 1e6));
@@ -204,7 +204,7 @@ final class BenchRun {
   }
 
   private void fill(Target target) throws IOException, InterruptedException {
-    fill(target, RequestBook.of(target, plan.keys(), plan.valueBytes(), true).fill());
+    fill(target, V2Requests.of(target, plan.keys(), plan.valueBytes(), true).fill());
   }
 
   private void fill(Target target, RequestSource keys) throws IOException, InterruptedException {

@@ -14,7 +14,7 @@ sealed interface Exchange permits ResponseParser, GrpcCalls {
    *
    * @return the bytes to send, valid until the next request
    */
-  ByteBuffer ask(ByteBuffer request);
+  ByteBuffer beginRequest(ByteBuffer request);
 
   /**
    * Consumes bytes up to the end of the response or of the buffer.

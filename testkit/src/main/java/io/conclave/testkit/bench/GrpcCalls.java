@@ -69,7 +69,7 @@ final class GrpcCalls implements Exchange {
   private boolean closes;
 
   GrpcCalls(Target target) {
-    watches = target.grpcPath().equals(CallBook.WATCH);
+    watches = target.grpcPath().equals(V3Messages.WATCH);
     staysOpen = watches || target.grpcPath().equals(Workload.V3_KEEP_ALIVE.grpcPath());
     Http2Headers headers =
         new DefaultHttp2Headers()
@@ -96,7 +96,7 @@ final class GrpcCalls implements Exchange {
   }
 
   @Override
-  public ByteBuffer ask(ByteBuffer request) {
+  public ByteBuffer beginRequest(ByteBuffer request) {
     ended = false;
     messages = 0;
     boolean begins = !open;
@@ -140,7 +140,7 @@ final class GrpcCalls implements Exchange {
       frame.put(frame.position(), in, in.position(), taken).position(frame.position() + taken);
       in.position(in.position() + taken);
       if (frame.position() == FRAME_HEAD_BYTES) {
-        makeRoom(frame.getInt(0) >>> 8);
+        expectPayload(frame.getInt(0) >>> 8);
       }
       if (!frame.hasRemaining()) {
         onFrame(frame.position() - FRAME_HEAD_BYTES);
@@ -150,7 +150,7 @@ final class GrpcCalls implements Exchange {
     return ended;
   }
 
-  private void makeRoom(int length) throws MalformedResponse {
+  private void expectPayload(int length) throws MalformedResponse {
     if (length > FRAME_BYTES_MAX) {
       throw new MalformedResponse("not HTTP/2, or a frame longer than " + FRAME_BYTES_MAX);
     }

@@ -88,7 +88,7 @@ final class LoadLoop implements Callable<LoadResult> {
     try {
       if (key.isConnectable()) {
         slot.connection.finishConnect();
-        slot.ask();
+        slot.sendNext();
         return;
       }
       if (key.isWritable()) {
@@ -109,7 +109,7 @@ final class LoadLoop implements Callable<LoadResult> {
     for (Slot slot : slots) {
       if (slot.phase == Phase.IDLE) {
         slot.start();
-      } else if (now - slot.askedNanos > shape.timeout().toNanos()) {
+      } else if (now - slot.sentNanos > shape.timeout().toNanos()) {
         slot.fail(Failure.TIMEOUT);
       }
     }
@@ -129,9 +129,9 @@ final class LoadLoop implements Callable<LoadResult> {
     private final ClientConnection connection;
     private Exchange exchange = new ResponseParser(false);
     private Phase phase = Phase.IDLE;
-    private boolean answered;
-    private boolean everAnswered;
-    private long askedNanos;
+    private boolean responded;
+    private boolean everResponded;
+    private long sentNanos;
 
     Slot(Selector selector) {
       connection = new ClientConnection(selector, target, this);
@@ -145,18 +145,18 @@ final class LoadLoop implements Callable<LoadResult> {
         exchange = new GrpcCalls(target); // its state is per connection
       }
       phase = Phase.CONNECTING;
-      answered = false;
-      askedNanos = System.nanoTime();
+      responded = false;
+      sentNanos = System.nanoTime();
       try {
         if (connection.open()) {
-          ask();
+          sendNext();
         }
       } catch (IOException e) {
         fail(phase == Phase.CONNECTING ? Failure.CONNECT : Failure.RESET);
       }
     }
 
-    void ask() throws IOException {
+    void sendNext() throws IOException {
       Optional<ByteBuffer> request = requests.next();
       if (request.isEmpty()) {
         exhausted = true;
@@ -164,10 +164,10 @@ final class LoadLoop implements Callable<LoadResult> {
         return;
       }
       phase = Phase.WAITING;
-      if (answered) {
-        askedNanos = System.nanoTime();
+      if (responded) {
+        sentNanos = System.nanoTime();
       }
-      connection.send(exchange.ask(request.get()));
+      connection.send(exchange.beginRequest(request.get()));
     }
 
     void onBytes() throws IOException {
@@ -178,15 +178,15 @@ final class LoadLoop implements Callable<LoadResult> {
         if (scratch.hasRemaining()) {
           throw new MalformedResponse("bytes behind the response");
         }
-        onAnswer();
+        onResponse();
       }
     }
 
-    private void onAnswer() throws IOException {
-      count(System.nanoTime() - askedNanos);
-      answered = true;
+    private void onResponse() throws IOException {
+      count(System.nanoTime() - sentNanos);
+      responded = true;
       if (shape.keepAlive() && !exchange.closes()) {
-        ask();
+        sendNext();
       } else {
         phase = Phase.ENDING;
       }
@@ -197,7 +197,7 @@ final class LoadLoop implements Callable<LoadResult> {
         end();
         start();
       } else if (phase == Phase.WAITING && exchange.endsWithConnection()) {
-        count(System.nanoTime() - askedNanos);
+        count(System.nanoTime() - sentNanos);
         end();
         start();
       } else {
@@ -209,13 +209,13 @@ final class LoadLoop implements Callable<LoadResult> {
       Optional<Failure> failure = exchange.failure();
       if (failure.isPresent()) {
         failures.merge(failure.get(), 1L, Long::sum);
-      } else if (shape.keepAlive() && !answered) {
+      } else if (shape.keepAlive() && !responded) {
         first.record(latencyNanos);
       } else if (measuring) {
         steady.record(latencyNanos);
       }
-      if (!everAnswered) {
-        everAnswered = true;
+      if (!everResponded) {
+        everResponded = true;
         pendingFirst--;
       }
     }

@@ -15,7 +15,7 @@ import java.util.Map;
 record LoadResult(
     double perSecond, LatencyRecorder steady, LatencyRecorder first, Map<Failure, Long> failures) {
 
-  long answers() {
+  long responses() {
     return steady.count() + first.count();
   }
 

@@ -53,7 +53,7 @@ final class ResponseParser implements Exchange {
   }
 
   @Override
-  public ByteBuffer ask(ByteBuffer request) {
+  public ByteBuffer beginRequest(ByteBuffer request) {
     reset();
     return request;
   }

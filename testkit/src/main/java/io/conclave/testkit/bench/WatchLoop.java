@@ -21,7 +21,7 @@ final class WatchLoop implements Callable<LoadResult> {
   private static final int PAUSE_MILLIS = 10;
   private static final int READ_BYTES = 64 * 1024;
   private static final int KEYS = 100;
-  private static final String DIRECTORY = RequestBook.ROOT + "/watch";
+  private static final String DIRECTORY = V2Requests.ROOT + "/watch";
 
   private final Target target;
   private final Workload workload;
@@ -59,7 +59,7 @@ final class WatchLoop implements Callable<LoadResult> {
     this.shape = shape;
     int keys = workload.hasKeyEach() ? shape.connections() : workload == Workload.WATCH ? KEYS : 1;
     if (workload.isV3()) {
-      CallBook calls = new CallBook(keys, valueBytes);
+      V3Messages calls = new V3Messages(keys, valueBytes);
       for (int key = 0; key < keys; key++) {
         writes.add(calls.put(key));
       }
@@ -67,7 +67,7 @@ final class WatchLoop implements Callable<LoadResult> {
     }
     SplittableRandom random = new SplittableRandom(valueBytes);
     for (int key = 0; key < keys; key++) {
-      writes.add(RequestBook.put(target, path(key), RequestBook.value(random, valueBytes), true));
+      writes.add(V2Requests.put(target, path(key), V2Requests.value(random, valueBytes), true));
     }
   }
 
@@ -141,10 +141,10 @@ final class WatchLoop implements Callable<LoadResult> {
 
   private void sweep(long now) {
     long limitNanos = shape.timeout().toNanos();
-    if (writer.waiting && now - writer.askedNanos > limitNanos) {
+    if (writer.waiting && now - writer.requestedNanos > limitNanos) {
       writer.fail(Failure.TIMEOUT);
     }
-    if (now - Math.max(sentNanos, writer.askedNanos) > limitNanos) {
+    if (now - Math.max(sentNanos, writer.requestedNanos) > limitNanos) {
       for (Watcher watcher : watchers) {
         if (watcher.events < watcher.wanted || !watcher.armed) {
           watcher.fail(Failure.TIMEOUT);
@@ -157,7 +157,7 @@ final class WatchLoop implements Callable<LoadResult> {
   private abstract static class Party {
     final ClientConnection connection;
     final Exchange exchange;
-    long askedNanos;
+    long requestedNanos;
     boolean alive = true;
 
     Party(Selector selector, Target target, boolean countLines) {
@@ -176,7 +176,7 @@ final class WatchLoop implements Callable<LoadResult> {
     }
 
     final void start() {
-      askedNanos = System.nanoTime();
+      requestedNanos = System.nanoTime();
       try {
         if (connection.open()) {
           onConnected();
@@ -201,7 +201,7 @@ final class WatchLoop implements Callable<LoadResult> {
     private List<Watcher> concerned = List.of();
 
     Writer(Selector selector) {
-      super(selector, workload.isV3() ? target.calling(CallBook.PUT) : target, false);
+      super(selector, workload.isV3() ? target.calling(V3Messages.PUT) : target, false);
     }
 
     @Override
@@ -214,10 +214,10 @@ final class WatchLoop implements Callable<LoadResult> {
       int next = (int) (written++ % writes.size());
       concerned = workload.hasKeyEach() ? List.of(watchers.get(next)) : watchers;
       concerned.forEach(Watcher::expectEvent);
-      askedNanos = System.nanoTime();
-      sentNanos = askedNanos;
+      requestedNanos = System.nanoTime();
+      sentNanos = requestedNanos;
       try {
-        connection.send(exchange.ask(writes.get(next).rewind()));
+        connection.send(exchange.beginRequest(writes.get(next).rewind()));
       } catch (IOException e) {
         fail(Failure.RESET);
       }
@@ -233,9 +233,9 @@ final class WatchLoop implements Callable<LoadResult> {
         return;
       }
       waiting = false;
-      if (!streaming && exchange instanceof ResponseParser answer) {
-        writtenIndex = answer.etcdIndex();
-        concerned.forEach(Watcher::askAgain);
+      if (!streaming && exchange instanceof ResponseParser response) {
+        writtenIndex = response.etcdIndex();
+        concerned.forEach(Watcher::pollAgain);
       }
     }
 
@@ -253,7 +253,7 @@ final class WatchLoop implements Callable<LoadResult> {
     private long eventsSeen;
     private boolean armed;
     private boolean begun;
-    private boolean answered;
+    private boolean responded;
 
     Watcher(Selector selector, int number) {
       super(selector, target.calling(workload.grpcPath()), true);
@@ -263,10 +263,10 @@ final class WatchLoop implements Callable<LoadResult> {
     @Override
     void onConnected() throws IOException {
       if (workload.isV3()) {
-        ask(CallBook.watch(number % writes.size()));
+        send(V3Messages.watch(number % writes.size()));
         return;
       }
-      ask(RequestBook.get(target, watched() + (streaming ? "&stream=true" : ""), true));
+      send(V2Requests.get(target, watched() + (streaming ? "&stream=true" : ""), true));
     }
 
     private String watched() {
@@ -285,22 +285,22 @@ final class WatchLoop implements Callable<LoadResult> {
     }
 
     /** Renews a completed long poll from the index after the last write, as real clients do. */
-    void askAgain() {
-      if (!alive || !answered || writer.waiting) {
+    void pollAgain() {
+      if (!alive || !responded || writer.waiting) {
         return;
       }
       try {
-        ask(RequestBook.get(target, watched() + "&waitIndex=" + (writtenIndex + 1), true));
+        send(V2Requests.get(target, watched() + "&waitIndex=" + (writtenIndex + 1), true));
       } catch (IOException e) {
         fail(Failure.RESET);
       }
     }
 
-    private void ask(ByteBuffer request) throws IOException {
+    private void send(ByteBuffer request) throws IOException {
       begun = false;
-      answered = false;
+      responded = false;
       eventsSeen = 0;
-      connection.send(exchange.ask(request));
+      connection.send(exchange.beginRequest(request));
     }
 
     @Override
@@ -325,8 +325,8 @@ final class WatchLoop implements Callable<LoadResult> {
       if (complete && streaming) {
         fail(Failure.CLOSED_EARLY);
       } else if (complete) {
-        answered = true;
-        askAgain();
+        responded = true;
+        pollAgain();
       }
     }
 
@@ -334,7 +334,7 @@ final class WatchLoop implements Callable<LoadResult> {
       armed = true;
       notArmed--;
       if (written == 0) {
-        subscriptions.record(System.nanoTime() - askedNanos);
+        subscriptions.record(System.nanoTime() - requestedNanos);
       }
     }
 

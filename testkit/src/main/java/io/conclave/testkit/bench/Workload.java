@@ -29,15 +29,15 @@ enum Workload {
   /** Linearizable reads of single keys over gRPC. */
   V3_LINEAR_RANGE("/etcdserverpb.KV/Range"),
   /** Writes over gRPC. */
-  V3_PUT(CallBook.PUT),
+  V3_PUT(V3Messages.PUT),
   /** Transactions of one compare, which holds, and one put. */
   V3_TXN("/etcdserverpb.KV/Txn"),
   /** Renewals of leases, on a stream that stays open. */
   V3_KEEP_ALIVE("/etcdserverpb.Lease/LeaseKeepAlive"),
   /** Watches of one key over gRPC, and a writer of it. */
-  V3_WATCH(CallBook.WATCH),
+  V3_WATCH(V3Messages.WATCH),
   /** gRPC watches on one key each, and a writer that cycles through the keys. */
-  V3_WATCH_KEYS(CallBook.WATCH);
+  V3_WATCH_KEYS(V3Messages.WATCH);
 
   private final String grpcPath;
 

@@ -9,20 +9,20 @@ final class Event {
   final long instant;
 
   /** The matching response if this is a call; null if this is a response. */
-  final Event answer;
+  final Event response;
 
   Event previous;
   Event next;
 
-  Event(Move move, int number, long instant, Event answer) {
+  Event(Move move, int number, long instant, Event response) {
     this.move = move;
     this.number = number;
     this.instant = instant;
-    this.answer = answer;
+    this.response = response;
   }
 
   boolean isCall() {
-    return answer != null;
+    return response != null;
   }
 
   void unlink() {

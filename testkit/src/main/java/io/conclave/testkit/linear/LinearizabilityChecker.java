@@ -28,7 +28,7 @@ import java.util.Set;
  *     linearizability (2017), whose memory of configurations keeps this from being exponential"
  */
 public final class LinearizabilityChecker {
-  private final List<Move> answered;
+  private final List<Move> completed;
   private final List<Move> unknown;
 
   /** For each operation of unknown outcome, the previous one with the same action, or -1. */
@@ -42,7 +42,7 @@ public final class LinearizabilityChecker {
   private final Event head = new Event(null, -1, 0, null);
   private Optional<String> state = RegisterModel.INITIAL;
   private int unexplained;
-  private int most = -1;
+  private int longestAttempt = -1;
   private Operation stuckAt;
 
   /** The result of checking a history. */
@@ -75,7 +75,7 @@ public final class LinearizabilityChecker {
   private sealed interface Step {
     Optional<String> before();
 
-    record Answered(Event call, Optional<String> before) implements Step {}
+    record Completed(Event call, Optional<String> before) implements Step {}
 
     record Unknown(int number, Optional<String> before) implements Step {}
   }
@@ -93,11 +93,11 @@ public final class LinearizabilityChecker {
 
   private LinearizabilityChecker(List<Operation> operations, int configurationsMax) {
     List<Move> moves = Move.of(operations);
-    this.answered = moves.stream().filter(move -> !move.isUnknown()).toList();
+    this.completed = moves.stream().filter(move -> !move.isUnknown()).toList();
     this.unknown = moves.stream().filter(Move::isUnknown).toList();
     this.same = new int[unknown.size()];
     this.configurationsMax = configurationsMax;
-    this.unexplained = answered.size();
+    this.unexplained = completed.size();
     findSame();
     link();
   }
@@ -106,11 +106,11 @@ public final class LinearizabilityChecker {
     Event event = head.next;
     while (unexplained > 0) {
       if (event.isCall()) {
-        event = tryAnswered(event) ? head.next : event.next;
+        event = tryCompleted(event) ? head.next : event.next;
       } else {
         Optional<Event> next = tryUnknown(0, event) ? Optional.of(head.next) : backtrack(event);
         if (next.isEmpty()) {
-          return new Verdict.NotLinearizable(stuckAt, most);
+          return new Verdict.NotLinearizable(stuckAt, longestAttempt);
         }
         event = next.get();
       }
@@ -122,7 +122,7 @@ public final class LinearizabilityChecker {
   }
 
   /** Linearizes the operation next, unless its result does not fit or that state was visited. */
-  private boolean tryAnswered(Event call) {
+  private boolean tryCompleted(Event call) {
     Optional<Optional<String>> after = after(call.move);
     if (after.isEmpty()) {
       return false;
@@ -132,18 +132,18 @@ public final class LinearizabilityChecker {
       linearized.clear(call.number);
       return false;
     }
-    steps.push(new Step.Answered(call, state));
+    steps.push(new Step.Completed(call, state));
     state = after.get();
     call.unlink();
-    call.answer.unlink();
+    call.response.unlink();
     unexplained--;
     return true;
   }
 
   /** Linearizes one operation of unknown outcome that was called before this response. */
-  private boolean tryUnknown(int first, Event answer) {
+  private boolean tryUnknown(int first, Event response) {
     for (int number = happened.nextClearBit(first);
-        number < unknown.size() && unknown.get(number).operation().invoked() < answer.instant;
+        number < unknown.size() && unknown.get(number).operation().invoked() < response.instant;
         number = happened.nextClearBit(number + 1)) {
       if (tryUnknown(number)) {
         return true;
@@ -193,22 +193,22 @@ public final class LinearizabilityChecker {
    *
    * @return the event at which to continue; empty if everything has been tried
    */
-  private Optional<Event> backtrack(Event answer) {
-    note(answer);
+  private Optional<Event> backtrack(Event response) {
+    note(response);
     while (!steps.isEmpty()) {
       Step last = steps.pop();
       state = last.before();
       switch (last) {
-        case Step.Answered(Event call, Optional<String> _) -> {
+        case Step.Completed(Event call, Optional<String> _) -> {
           linearized.clear(call.number);
-          call.answer.relink();
+          call.response.relink();
           call.relink();
           unexplained++;
           return Optional.of(call.next);
         }
         case Step.Unknown(int number, Optional<String> _) -> {
           happened.clear(number);
-          if (tryUnknown(number + 1, firstAnswer())) {
+          if (tryUnknown(number + 1, firstResponse())) {
             return Optional.of(head.next);
           }
         }
@@ -217,7 +217,7 @@ public final class LinearizabilityChecker {
     return Optional.empty();
   }
 
-  private Event firstAnswer() {
+  private Event firstResponse() {
     Event event = head.next;
     while (event.isCall()) {
       event = event.next;
@@ -225,10 +225,10 @@ public final class LinearizabilityChecker {
     return event;
   }
 
-  private void note(Event answer) {
-    if (steps.size() > most) {
-      most = steps.size();
-      stuckAt = answer.move.operation();
+  private void note(Event response) {
+    if (steps.size() > longestAttempt) {
+      longestAttempt = steps.size();
+      stuckAt = response.move.operation();
     }
   }
 
@@ -242,11 +242,11 @@ public final class LinearizabilityChecker {
 
   private void link() {
     List<Event> events = new ArrayList<>();
-    for (int number = 0; number < answered.size(); number++) {
-      Move move = answered.get(number);
-      Event answer = new Event(move, number, move.operation().returned(), null);
-      events.add(answer);
-      events.add(new Event(move, number, move.operation().invoked(), answer));
+    for (int number = 0; number < completed.size(); number++) {
+      Move move = completed.get(number);
+      Event response = new Event(move, number, move.operation().returned(), null);
+      events.add(response);
+      events.add(new Event(move, number, move.operation().invoked(), response));
     }
     events.sort(Comparator.comparingLong(event -> event.instant));
     Event last = head;

@@ -13,7 +13,7 @@ import javax.net.ssl.SSLContext;
 public record Certificates(Path directory) {
 
   /** Generates the certificates, which needs {@code openssl}. */
-  public static Certificates make(Path directory) throws IOException, InterruptedException {
+  public static Certificates generate(Path directory) throws IOException, InterruptedException {
     Path script = LaunchCommand.projectRoot().resolve("deploy/tls/make-certificates");
     Process process =
         new ProcessBuilder(

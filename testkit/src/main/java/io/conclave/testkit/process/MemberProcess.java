@@ -23,7 +23,7 @@ public final class MemberProcess implements AutoCloseable {
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
 
   private static final Duration END_TIMEOUT = Duration.ofMinutes(1);
-  private static final int LAST_WORDS_CHARS = 4000;
+  private static final int LOG_TAIL_CHARS = 4000;
 
   private final LaunchCommand command;
   private final Map<String, String> environment;
@@ -97,7 +97,7 @@ public final class MemberProcess implements AutoCloseable {
     try {
       return Readiness.await(clientUrl(), settle, timeout, this::requireAlive);
     } catch (TimeoutException e) {
-      TimeoutException withLog = new TimeoutException(e.getMessage() + lastWords());
+      TimeoutException withLog = new TimeoutException(e.getMessage() + logTail());
       withLog.initCause(e);
       throw withLog;
     }
@@ -143,7 +143,7 @@ public final class MemberProcess implements AutoCloseable {
   public void requireAlive() {
     if (!isAlive()) {
       String end = process == null ? "was not started" : "ended with " + process.exitValue();
-      throw new IllegalStateException(name + " " + end + lastWords());
+      throw new IllegalStateException(name + " " + end + logTail());
     }
   }
 
@@ -226,9 +226,9 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /** The end of the log, for messages about failures. */
-  public String lastWords() {
+  public String logTail() {
     String log = log();
-    String end = log.substring(Math.max(0, log.length() - LAST_WORDS_CHARS));
+    String end = log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
     return "\nLast words of " + name + ":\n" + end;
   }
 
@@ -243,7 +243,7 @@ public final class MemberProcess implements AutoCloseable {
   private void awaitEnd() throws InterruptedException {
     if (!process.waitFor(END_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
       process.destroyForcibly().waitFor();
-      throw new IllegalStateException(name + " did not end in " + END_TIMEOUT + lastWords());
+      throw new IllegalStateException(name + " did not end in " + END_TIMEOUT + logTail());
     }
   }
 

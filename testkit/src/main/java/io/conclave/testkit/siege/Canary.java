@@ -27,7 +27,7 @@ final class Canary {
   private static final Duration GIVE_UP = Duration.ofSeconds(30);
 
   private final Duration waitMax;
-  private final Consumer<String> complaints;
+  private final Consumer<String> findings;
   private final List<Long> waitMillis = new ArrayList<>();
   private Duration longestFair = Duration.ZERO;
   private WireConnection connection;
@@ -40,15 +40,15 @@ final class Canary {
 
   /**
    * @param waitMax limit for one write, measured in the member's {@link FairTime}
-   * @param complaints receives a message for each write that took longer
+   * @param findings receives a message for each write that took longer
    */
-  Canary(Duration waitMax, Consumer<String> complaints) {
+  Canary(Duration waitMax, Consumer<String> findings) {
     this.waitMax = waitMax;
-    this.complaints = complaints;
+    this.findings = findings;
   }
 
   /** Writes until the thread is interrupted or the member ends. */
-  void sing(MemberProcess member) {
+  void run(MemberProcess member) {
     try {
       while (member.isAlive()) {
         set(member);
@@ -58,7 +58,7 @@ final class Canary {
       trying
           .map(begun -> begun.until(FairTime.now(member.pid())))
           .filter(fair -> fair.compareTo(waitMax) > 0)
-          .ifPresent(fair -> complaints.accept("a small PUT was not done in " + fair));
+          .ifPresent(fair -> findings.accept("a small PUT was not done in " + fair));
       Thread.currentThread().interrupt();
     } finally {
       disconnect();
@@ -103,7 +103,7 @@ final class Canary {
     String refusal = answer;
     while (!answer.isEmpty() && member.isAlive()) {
       if (begun.until(FairTime.now(member.pid())).compareTo(GIVE_UP) > 0) {
-        complaints.accept("a small PUT fails for 30 s: " + answer);
+        findings.accept("a small PUT fails for 30 s: " + answer);
         trying = Optional.empty();
         return;
       }
@@ -119,7 +119,7 @@ final class Canary {
       waitMillis.add((ended.nanos() - begun.nanos()) / 1_000_000);
       longestFair = fair.compareTo(longestFair) > 0 ? fair : longestFair;
       if (fair.compareTo(waitMax) > 0) {
-        complaints.accept(
+        findings.accept(
             "a small PUT took %d ms, %d ms without what others had of the machine%s"
                 .formatted(
                     waitMillis.getLast(),

@@ -27,7 +27,7 @@ enum Mischief {
         WireConnection client = visit.connect();
         visit.flood(client, visit.number(1, 40), i -> set(key + i, "value=1&ttl=60"));
         visit.flood(client, visit.number(1, 20), i -> get(top + "?recursive=true&sorted=true"));
-        visit.ask(client, delete(top));
+        visit.exchange(client, delete(top));
       }),
 
   ESCAPED_VALUES(
@@ -35,7 +35,8 @@ enum Mischief {
       visit -> {
         String key = "/siege/escaped/" + visit.number(1, 9);
         for (int i = visit.number(1, 30); i > 0; i--) {
-          visit.send(visit.connectTight(), get(key + "?wait=true&stream=true&recursive=true"));
+          visit.send(
+              visit.connectWithSmallBuffer(), get(key + "?wait=true&stream=true&recursive=true"));
         }
         String value =
             visit.any(List.of("%01", "<", "%22", "%FF")).repeat(visit.number(1, 200_000));
@@ -49,10 +50,10 @@ enum Mischief {
       visit -> {
         String key = "/siege/compared/" + visit.number(1, 9);
         String value = "v".repeat(visit.number(1, 1_000_000));
-        visit.ask(visit.connect(), set(key, "value=" + value));
+        visit.exchange(visit.connect(), set(key, "value=" + value));
         List<WireConnection> clients = new ArrayList<>();
         for (int i = visit.number(1, 16); i > 0; i--) {
-          WireConnection client = visit.connectTight();
+          WireConnection client = visit.connectWithSmallBuffer();
           String comparison = set(key, "value=x&prevValue=other" + value.substring(1));
           if (visit.send(client, comparison + set(key, "value=x&prevIndex=1"))) {
             clients.add(client);
@@ -69,7 +70,7 @@ enum Mischief {
       visit -> {
         String key = "/siege/refreshed/" + visit.number(1, 9);
         WireConnection client = visit.connect();
-        visit.ask(client, set(key, "ttl=100&value=" + "v".repeat(visit.number(100, 300_000))));
+        visit.exchange(client, set(key, "ttl=100&value=" + "v".repeat(visit.number(100, 300_000))));
         visit.flood(
             client,
             visit.number(100, 3000),
@@ -80,10 +81,11 @@ enum Mischief {
       "large values asked for again and again, and not taken",
       visit -> {
         String key = "/siege/unread/" + visit.number(1, 9);
-        visit.ask(visit.connect(), set(key, "value=" + "u".repeat(visit.number(1, 2_000_000))));
-        String question = get(visit.any(List.of(key, key + "?quorum=true", "/?recursive=true")));
+        visit.exchange(
+            visit.connect(), set(key, "value=" + "u".repeat(visit.number(1, 2_000_000))));
+        String query = get(visit.any(List.of(key, key + "?quorum=true", "/?recursive=true")));
         for (int i = visit.number(1, 40); i > 0; i--) {
-          visit.send(visit.connectTight(), question.repeat(visit.number(1, 50)));
+          visit.send(visit.connectWithSmallBuffer(), query.repeat(visit.number(1, 50)));
         }
         visit.linger();
       }),
@@ -91,12 +93,13 @@ enum Mischief {
   UNREAD_TRIFLES(
       "thousands of small questions, some of them with work, and no answer taken",
       visit -> {
-        List<String> questions =
+        List<String> queries =
             List.of("/metrics", "/health", "/version", "/v2/stats/self", "/v2/stats/store").stream()
                 .map(target -> request("GET", target, ""))
                 .toList();
         for (int i = visit.number(1, 30); i > 0; i--) {
-          visit.send(visit.connectTight(), visit.any(questions).repeat(visit.number(1, 2000)));
+          visit.send(
+              visit.connectWithSmallBuffer(), visit.any(queries).repeat(visit.number(1, 2000)));
         }
         visit.linger();
       }),
@@ -104,10 +107,10 @@ enum Mischief {
   QUORUM_READS(
       "reads that need the leader, thousands at once, half of them given up",
       visit -> {
-        String question = get("/siege?quorum=true").repeat(visit.number(1, 1000));
+        String query = get("/siege?quorum=true").repeat(visit.number(1, 1000));
         for (int i = visit.number(1, 20); i > 0; i--) {
           WireConnection client = visit.connect();
-          visit.send(client, question);
+          visit.send(client, query);
           if (i % 2 == 0) {
             client.reset();
           }
@@ -154,7 +157,7 @@ enum Mischief {
         for (String method : List.of("GET", "PUT", "DELETE", "HEAD", "OPTIONS")) {
           visit.send(visit.connect(), request(method, target, ""));
         }
-        visit.ask(visit.connect(), request("GET", target, ""));
+        visit.exchange(visit.connect(), request("GET", target, ""));
       }),
 
   SLOW_BODIES(
@@ -177,7 +180,7 @@ enum Mischief {
         String head =
             formHead("PUT", "/siege/chunks", "Transfer-Encoding: chunked\r\n") + "6\r\nvalue=\r\n";
         String tiny = "1\r\nc\r\n".repeat(visit.number(1, 200_000)) + "0\r\n\r\n";
-        visit.ask(visit.connect(), head + tiny);
+        visit.exchange(visit.connect(), head + tiny);
         for (String size :
             List.of("7fffffffffffffff", "ffffffffffffffffff", "-1", "", "0x1", "1;")) {
           String odd = size + visit.any(List.of("\r\n", "\n", ";a=b", "e".repeat(100_000)));
@@ -214,7 +217,7 @@ enum Mischief {
         String type =
             "application/x-www-form-urlencoded" + parameter.repeat(visit.number(1, 200_000));
         String headers = "Content-Type: " + type + "\r\n" + lengthOf("value=1");
-        visit.ask(visit.connect(), request("PUT", "/v2/keys/siege/type", headers) + "value=1");
+        visit.exchange(visit.connect(), request("PUT", "/v2/keys/siege/type", headers) + "value=1");
       }),
 
   CROOKED_FORMS(
@@ -222,15 +225,17 @@ enum Mischief {
       visit -> {
         String part =
             visit.any(List.of("&", "=", "%", "a&", "%2", "value=1&", "ttl=1&", "+", ";", "\0"));
-        visit.ask(visit.connect(), set("/siege/form", part.repeat(visit.number(1, 1_000_000))));
-        visit.ask(visit.connect(), get("/siege?" + part.strip().repeat(visit.number(1, 20_000))));
+        visit.exchange(
+            visit.connect(), set("/siege/form", part.repeat(visit.number(1, 1_000_000))));
+        visit.exchange(
+            visit.connect(), get("/siege?" + part.strip().repeat(visit.number(1, 20_000))));
       }),
 
   STALLED_WATCHES(
       "watches on everything that are never read, while much is written",
       visit -> {
         for (int i = visit.number(1, 300); i > 0; i--) {
-          visit.send(visit.connectTight(), get("/?wait=true&recursive=true&stream=true"));
+          visit.send(visit.connectWithSmallBuffer(), get("/?wait=true&recursive=true&stream=true"));
         }
         String value = "value=" + "w".repeat(visit.number(1, 300_000));
         visit.flood(visit.connect(), visit.number(10, 200), i -> set("/siege/watched", value + i));
@@ -243,7 +248,7 @@ enum Mischief {
         visit.flood(visit.connect(), visit.number(1, 1000), i -> set("/siege/old/" + i, "value=o"));
         String watch = "/?wait=true&recursive=true&waitIndex=" + visit.number(1, 100_000);
         for (int i = visit.number(1, 200); i > 0; i--) {
-          WireConnection client = visit.connectTight();
+          WireConnection client = visit.connectWithSmallBuffer();
           visit.send(client, get(watch + (i % 2 == 0 ? "&stream=true" : "")).repeat(i));
         }
         visit.linger();
@@ -259,14 +264,15 @@ enum Mischief {
         for (int i = Math.min(keys, visit.number(1, 500)); i > 0; i--) {
           visit.send(visit.connect(), get(top + "/" + i % 70 + "/" + i + "?wait=true"));
         }
-        visit.ask(writer, delete(visit.any(List.of(top, top, top, "/siege"))));
+        visit.exchange(writer, delete(visit.any(List.of(top, top, top, "/siege"))));
       }),
 
   EXPIRING_KEYS(
       "keys by the thousand whose TTLs end together",
       visit -> {
         String top = "/siege/expiring/" + visit.number(1, 9);
-        visit.send(visit.connectTight(), get(top + "?wait=true&recursive=true&stream=true"));
+        visit.send(
+            visit.connectWithSmallBuffer(), get(top + "?wait=true&recursive=true&stream=true"));
         WireConnection writer = visit.connect();
         visit.flood(writer, visit.number(10, 10_000), i -> set(top + "/" + i, "value=e&ttl=1"));
         visit.linger();
@@ -334,7 +340,7 @@ enum Mischief {
         for (String line :
             List.of("POST /v2/members", "PUT /v2/members/1", "DELETE /v2/members/zz")) {
           String[] words = line.split(" ");
-          visit.ask(visit.connect(), request(words[0], words[1], headers) + json);
+          visit.exchange(visit.connect(), request(words[0], words[1], headers) + json);
         }
       }),
 
@@ -366,13 +372,13 @@ enum Mischief {
           visit.send(visit.connectToPeerPort(), "\1cv2" + ("\0\0\0\5\1\1\2" + noise).repeat(i));
           visit.send(visit.connectToPeerPort(), noise);
           visit.send(visit.connectToPeerPort(), "GET /" + "a/".repeat(i * 1000));
-          visit.ask(visit.connectToPeerPort(), request("GET", "/members", ""));
+          visit.exchange(visit.connectToPeerPort(), request("GET", "/members", ""));
         }
       }),
 
   V3_UNREAD_ANSWERS(
       "v3: large values asked for by hundreds of calls that share a connection, and not taken",
-      V3Mischief::unreadAnswers),
+      V3Mischief::unreadResponses),
 
   V3_STALLED_WATCHES(
       "v3: watches by the thousand that are never read, while much is written",
@@ -389,20 +395,20 @@ enum Mischief {
   private static final String FORM = "Content-Type: application/x-www-form-urlencoded\r\n";
 
   private final String description;
-  private final Trick trick;
+  private final Misbehavior behavior;
 
   /** The behavior of one client. It may end early when a connection breaks. */
-  private interface Trick {
-    void play(Visit visit) throws IOException, InterruptedException;
+  private interface Misbehavior {
+    void play(SiegeClient visit) throws IOException, InterruptedException;
   }
 
-  Mischief(String description, Trick trick) {
+  Mischief(String description, Misbehavior behavior) {
     this.description = description;
-    this.trick = trick;
+    this.behavior = behavior;
   }
 
-  void play(Visit visit) throws IOException, InterruptedException {
-    trick.play(visit);
+  void play(SiegeClient visit) throws IOException, InterruptedException {
+    behavior.play(visit);
   }
 
   /** Returns the name used on the command line. */

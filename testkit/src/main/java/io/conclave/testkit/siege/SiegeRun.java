@@ -39,7 +39,7 @@ final class SiegeRun {
   private final Deque<Mischief> deck = new ArrayDeque<>();
   private final List<Mischief> atWork = new ArrayList<>();
   private final Map<Mischief, Integer> times = new EnumMap<>(Mischief.class);
-  private final Map<Mischief, Map<String, Integer>> answers = new EnumMap<>(Mischief.class);
+  private final Map<Mischief, Map<String, Integer>> responses = new EnumMap<>(Mischief.class);
   private final List<String> findings = new ArrayList<>();
   private long residentKilobytes;
   private long longestStartMillis;
@@ -63,7 +63,7 @@ final class SiegeRun {
     this.length = length;
     this.random = new Random(seed);
     this.timeline = timeline;
-    this.canary = new Canary(waitMax, this::find);
+    this.canary = new Canary(waitMax, this::addFinding);
     List<String> flags = List.of("-Xmx" + heap, "-Xlog:gc:" + home.resolve("gc.log"));
     this.member = MemberProcess.prepare(LaunchCommand.member(flags), "besieged", home);
   }
@@ -83,13 +83,13 @@ final class SiegeRun {
           residentKilobytes = Math.max(residentKilobytes, residentKilobytes());
           member.kill();
           start();
-          canary.lost(member).ifPresent(this::find);
+          canary.lost(member).ifPresent(this::addFinding);
         } else {
-          find("the member has ended" + member.lastWords());
+          addFinding("the member has ended" + member.logTail());
         }
       }
     } catch (TimeoutException | IllegalStateException e) {
-      find("the member does not start again: " + e.getMessage());
+      addFinding("the member does not start again: " + e.getMessage());
     }
     return findings();
   }
@@ -99,7 +99,7 @@ final class SiegeRun {
     List<String> lines = new ArrayList<>();
     times.forEach(
         (kind, count) ->
-            lines.add("%-20s %5d  %s".formatted(kind.word(), count, answers.get(kind))));
+            lines.add("%-20s %5d  %s".formatted(kind.word(), count, responses.get(kind))));
     lines.add(canary.summary());
     lines.add("memory of the process: %d MB at most".formatted(residentKilobytes / 1024));
     lines.add("%d starts, the longest took %d ms".formatted(starts, longestStartMillis));
@@ -115,7 +115,7 @@ final class SiegeRun {
   }
 
   private void besiege(long endNanos) throws InterruptedException {
-    Thread singer = Thread.ofPlatform().start(() -> canary.sing(member));
+    Thread canaryThread = Thread.ofPlatform().start(() -> canary.run(member));
     List<Thread> besiegers = new ArrayList<>();
     for (int i = 0; i < BESIEGERS; i++) {
       besiegers.add(Thread.ofVirtual().start(() -> playOn(endNanos)));
@@ -123,33 +123,33 @@ final class SiegeRun {
     for (Thread besieger : besiegers) {
       besieger.join();
     }
-    singer.interrupt();
-    singer.join();
+    canaryThread.interrupt();
+    canaryThread.join();
   }
 
   private void playOn(long endNanos) {
     while (System.nanoTime() < endNanos && member.isAlive()) {
       Mischief kind;
-      Visit visit;
+      SiegeClient visit;
       synchronized (this) {
         kind = next();
-        visit = new Visit(member, new SplittableRandom(random.nextLong()), endNanos);
+        visit = new SiegeClient(member, new SplittableRandom(random.nextLong()), endNanos);
         atWork.add(kind);
       }
       try (visit) {
         kind.play(visit);
-      } catch (Visit.Misbehaved e) {
-        find(e.getMessage());
+      } catch (SiegeClient.Misbehaved e) {
+        addFinding(e.getMessage());
       } catch (IOException broken) {
-        visit.answers().merge("broken off", 1, Integer::sum);
+        visit.responses().merge("broken off", 1, Integer::sum);
       } catch (InterruptedException e) {
         throw new IllegalStateException("nobody interrupts besiegers", e);
       }
       synchronized (this) {
         atWork.remove(kind);
         times.merge(kind, 1, Integer::sum);
-        Map<String, Integer> sums = answers.computeIfAbsent(kind, none -> new TreeMap<>());
-        visit.answers().forEach((answer, count) -> sums.merge(answer, count, Integer::sum));
+        Map<String, Integer> sums = responses.computeIfAbsent(kind, none -> new TreeMap<>());
+        visit.responses().forEach((response, count) -> sums.merge(response, count, Integer::sum));
       }
     }
   }
@@ -164,7 +164,7 @@ final class SiegeRun {
     return deck.remove();
   }
 
-  private synchronized void find(String what) {
+  private synchronized void addFinding(String what) {
     double seconds = (System.nanoTime() - begunNanos) / 1e9;
     String during = atWork.stream().map(Mischief::word).sorted().distinct().toList().toString();
     findings.add("%.1f s, during %s: %s".formatted(seconds, during, what));

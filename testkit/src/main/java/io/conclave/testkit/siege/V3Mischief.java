@@ -24,23 +24,23 @@ final class V3Mischief {
 
   private V3Mischief() {}
 
-  static void unreadAnswers(Visit visit) throws IOException, InterruptedException {
+  static void unreadResponses(SiegeClient visit) throws IOException, InterruptedException {
     String key = TOP + "unread/" + visit.number(1, 9);
     String value = "u".repeat(visit.number(1, 1_000_000));
-    visit.ask(visit.connect(), Mischief.set(key, "value=" + value));
-    Message question = visit.any(List.of(range(key, ""), range(TOP, TOP_END)));
+    visit.exchange(visit.connect(), Mischief.set(key, "value=" + value));
+    Message query = visit.any(List.of(range(key, ""), range(TOP, TOP_END)));
     for (int i = visit.number(1, 20); i > 0; i--) {
-      WireConnection client = visit.connectTight();
+      WireConnection client = visit.connectWithSmallBuffer();
       visit.send(client, visit.any(List.of(BEGIN, BEGIN_WITHOUT_LIMIT)));
       int calls = visit.number(1, 200);
       for (int number = 0; number < calls; number++) {
-        visit.send(client, call(number, "KV/Range", question));
+        visit.send(client, call(number, "KV/Range", query));
       }
     }
     visit.linger();
   }
 
-  static void stalledWatches(Visit visit) throws IOException, InterruptedException {
+  static void stalledWatches(SiegeClient visit) throws IOException, InterruptedException {
     Message watch =
         Message.of("WatchRequest")
             .set(
@@ -51,7 +51,7 @@ final class V3Mischief {
                     .set("start_revision", visit.number(1, 10_000))
                     .set("prev_kv", true));
     for (int i = visit.number(1, 10); i > 0; i--) {
-      WireConnection client = visit.connectTight();
+      WireConnection client = visit.connectWithSmallBuffer();
       StringBuilder watches = new StringBuilder(BEGIN_WITHOUT_LIMIT);
       int calls = visit.number(1, 100);
       for (int number = 0; number < calls; number++) {
@@ -68,7 +68,7 @@ final class V3Mischief {
     visit.linger();
   }
 
-  static void endingLeases(Visit visit) throws IOException, InterruptedException {
+  static void endingLeases(SiegeClient visit) throws IOException, InterruptedException {
     WireConnection client = visit.connect();
     visit.send(client, BEGIN_WITHOUT_LIMIT);
     int first = visit.number(1, 1_000_000_000);
@@ -83,7 +83,7 @@ final class V3Mischief {
     visit.linger();
   }
 
-  static void frames(Visit visit) throws IOException, InterruptedException {
+  static void frames(SiegeClient visit) throws IOException, InterruptedException {
     String text = "h".repeat(100);
     String begun = frame(Http2Text.HEADERS, 0, 1, field("a", text));
     List<String> floods =
@@ -97,7 +97,7 @@ final class V3Mischief {
             frame(77, 0, 0, text),
             frame(Http2Text.CONTINUATION, 0, 1, field("a", text)));
     for (int i = visit.number(1, 20); i > 0; i--) {
-      WireConnection client = visit.connectTight();
+      WireConnection client = visit.connectWithSmallBuffer();
       String flood = visit.any(floods);
       String before = flood.equals(floods.getLast()) ? begun : open(0, "Watch/Watch");
       visit.send(client, BEGIN + before);
@@ -108,20 +108,20 @@ final class V3Mischief {
     }
   }
 
-  static void resets(Visit visit) throws IOException, InterruptedException {
+  static void resets(SiegeClient visit) throws IOException, InterruptedException {
     WireConnection client = visit.connect();
     visit.send(client, BEGIN);
-    Message question = range(TOP, TOP_END);
+    Message query = range(TOP, TOP_END);
     String cancel = "\0\0\0\10";
     boolean taken = true;
     int calls = visit.number(10, 20_000);
     for (int number = 0; number < calls && taken; number++) {
       String reset = frame(Http2Text.RST_STREAM, 0, stream(number), cancel);
-      taken = visit.send(client, call(number, "KV/Range", question) + reset);
+      taken = visit.send(client, call(number, "KV/Range", query) + reset);
     }
   }
 
-  static void garbled(Visit visit) throws IOException, InterruptedException {
+  static void garbled(SiegeClient visit) throws IOException, InterruptedException {
     for (int i = visit.number(10, 300); i > 0; i--) {
       byte[] bytes =
           Http2Text.bytes(BEGIN + call(0, "KV/Put", put(TOP + "garbled", "1"))).toArray();

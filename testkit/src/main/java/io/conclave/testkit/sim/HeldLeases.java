@@ -46,7 +46,7 @@ final class HeldLeases {
    *
    * @param unique whether no other command has the same bytes
    */
-  record Step(Command command, boolean unique, Consumer<Outcome> answered) {}
+  record Step(Command command, boolean unique, Consumer<Outcome> onOutcome) {}
 
   /** One lease as its client knows it. The {@code ...At} fields are the times of responses. */
   private final class Held {
@@ -61,10 +61,10 @@ final class HeldLeases {
     private long takenAt = NOT_YET;
     private long goneAt = NOT_YET;
     private long aliveUntil;
-    private boolean keysAsked;
-    private boolean takeAsked;
-    private boolean revokeAsked;
-    private boolean left;
+    private boolean keysRequested;
+    private boolean takeRequested;
+    private boolean revokeRequested;
+    private boolean abandoned;
 
     /**
      * @param before the client's previous lease, from which the new one takes over a key
@@ -74,10 +74,10 @@ final class HeldLeases {
       this.seconds = seconds;
       keys.addAll(List.of("lease/" + id, "/lease/" + id, taken()));
       before
-          .filter(old -> old.keysAt != NOT_YET && !old.takeAsked)
+          .filter(old -> old.keysAt != NOT_YET && !old.takeRequested)
           .ifPresent(
               old -> {
-                old.takeAsked = true;
+                old.takeRequested = true;
                 keys.add(old.taken());
               });
     }
@@ -87,27 +87,27 @@ final class HeldLeases {
     }
 
     private boolean isPromised() {
-      return !revokeAsked && clock.nowMicros() < aliveUntil - TOLERANCE_MICROS;
+      return !revokeRequested && clock.nowMicros() < aliveUntil - TOLERANCE_MICROS;
     }
 
     private Step grant() {
-      long asked = clock.nowMicros();
+      long requestedMicros = clock.nowMicros();
       return new Step(
           new Command.Grant(id, seconds),
           true,
           outcome -> {
             SafetyChecker.check(outcome instanceof Outcome.Done, "granted anew: %s", outcome);
             grantedAt = clock.nowMicros();
-            renewedAt(asked);
+            renewedAt(requestedMicros);
           });
     }
 
-    private void renewedAt(long asked) {
-      aliveUntil = Math.max(aliveUntil, asked + seconds * 1_000_000);
+    private void renewedAt(long requestedMicros) {
+      aliveUntil = Math.max(aliveUntil, requestedMicros + seconds * 1_000_000);
     }
 
     private Step putKeys() {
-      keysAsked = true;
+      keysRequested = true;
       List<KeyOperation> puts = new ArrayList<>();
       for (String key : keys) {
         puts.add(new Put(Bytes.utf8(key), VALUE, id, false, false, false));
@@ -125,7 +125,7 @@ final class HeldLeases {
     }
 
     private Step renew() {
-      long asked = clock.nowMicros();
+      long requestedMicros = clock.nowMicros();
       return new Step(
           new Command.KeepAlive(List.of(id)),
           false,
@@ -133,14 +133,14 @@ final class HeldLeases {
             if (((Outcome.Renewed) outcome).seconds().getFirst() == 0) {
               gone();
             } else {
-              SafetyChecker.check(goneAt > asked, "lease %d is back", id);
-              renewedAt(asked);
+              SafetyChecker.check(goneAt > requestedMicros, "lease %d is back", id);
+              renewedAt(requestedMicros);
             }
           });
     }
 
     private Step take() {
-      takeAsked = true;
+      takeRequested = true;
       return new Step(
           new Command.Set(KeyPath.of(taken()), VALUE, false, Ttl.PERMANENT, false),
           true,
@@ -148,7 +148,7 @@ final class HeldLeases {
     }
 
     private Step revoke() {
-      revokeAsked = true;
+      revokeRequested = true;
       return new Step(new Command.Revoke(id), true, outcome -> gone());
     }
 
@@ -164,7 +164,7 @@ final class HeldLeases {
           there || grantedAt >= begunMicros || !isPromised(), "lease %d ends early", id);
       for (String key : keys) {
         List<KeyValue> found = find(key, tree);
-        boolean mayBeTaken = takeAsked && key.equals(taken());
+        boolean mayBeTaken = takeRequested && key.equals(taken());
         SafetyChecker.check(
             there || found.stream().noneMatch(one -> one.lease() == id),
             "%s outlives its lease",
@@ -186,23 +186,23 @@ final class HeldLeases {
     if (held == null
         || held.grantedAt == NOT_YET
         || held.goneAt != NOT_YET
-        || held.revokeAsked
-        || held.left) {
+        || held.revokeRequested
+        || held.abandoned) {
       held = new Held(all.size() + 1L, 1 + random.nextInt(2), Optional.ofNullable(held));
       all.add(held);
       current.put(client, held);
       return held.grant();
     }
-    if (!held.keysAsked) {
+    if (!held.keysRequested) {
       return held.putKeys();
     }
     int draw = random.nextInt(10);
     if (draw == 0) {
       return held.revoke();
-    } else if (draw == 1 && held.keysAt != NOT_YET && !held.takeAsked) {
+    } else if (draw == 1 && held.keysAt != NOT_YET && !held.takeRequested) {
       return held.take();
     } else if (draw == 2) {
-      held.left = true; // it is left to expire
+      held.abandoned = true; // it is left to expire
     }
     return held.renew();
   }

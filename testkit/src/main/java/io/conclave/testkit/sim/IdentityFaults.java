@@ -26,15 +26,15 @@ final class IdentityFaults {
     this.random = random;
   }
 
-  void strike() {
-    List<SimHost> sound = cluster.homes().stream().filter(SimHost::isSound).toList();
+  void inject() {
+    List<SimHost> sound = cluster.memberHosts().stream().filter(SimHost::isSound).toList();
     SimHost victim = sound.get(random.nextInt(sound.size()));
     if (!victim.isUp() || !isDispensable(victim) || !isKnownToAll(victim)) {
       return;
     }
     switch (random.nextInt(5)) {
       case 0 -> wipe(victim);
-      case 1 -> victim.diskBeforeLastBoot().ifPresent(copy -> bringBack(victim, copy));
+      case 1 -> victim.diskBeforeLastBoot().ifPresent(copy -> startOldCopy(victim, copy));
       case 2 -> startClone(victim);
       case 3 -> loseRecord(victim);
       default -> loseTail(victim);
@@ -58,7 +58,7 @@ final class IdentityFaults {
   private boolean isMajorityLeft(Collection<MemberId> members, SimHost victim) {
     long left =
         members.stream()
-            .map(cluster::home)
+            .map(cluster::memberHost)
             .filter(host -> host != victim && host.isSound())
             .count();
     return left >= members.size() / 2 + 1;
@@ -67,7 +67,7 @@ final class IdentityFaults {
   /** Whether all other members have saved the current boot of {@code victim} on disk. */
   private boolean isKnownToAll(SimHost victim) {
     Boot boot = victim.member().directory().origin().boot();
-    return cluster.homes().stream()
+    return cluster.memberHosts().stream()
         .filter(host -> host != victim && host.standing() == SimHost.Standing.GOOD)
         .allMatch(
             host ->
@@ -75,19 +75,19 @@ final class IdentityFaults {
   }
 
   private void wipe(SimHost victim) {
-    cluster.tally.count(Happening.DISK_WIPED);
+    cluster.tally.count(CountedEvent.DISK_WIPED);
     victim.crash(false);
     SimDisk blank = SimDisk.empty(random, cluster.tally);
     victim.replaceDisk(blank, Set.of(IdentityRefusal.OTHER_DATA_DIR));
     if (cluster.founders().member(victim.id).isPresent()) {
-      victim.found(cluster.founders());
+      victim.writeBootstrapEntry(cluster.founders());
     }
     startAgain(victim);
   }
 
   /** Restarts the victim on a disk copy that is two boots old. All peers know the later boot. */
-  private void bringBack(SimHost victim, SimDisk copy) {
-    cluster.tally.count(Happening.OLD_COPY_STARTED);
+  private void startOldCopy(SimHost victim, SimDisk copy) {
+    cluster.tally.count(CountedEvent.OLD_COPY_STARTED);
     victim.crash(false);
     victim.replaceDisk(copy, Set.of(IdentityRefusal.OLD_COPY));
     startAgain(victim);
@@ -95,7 +95,7 @@ final class IdentityFaults {
 
   /** Starts a clone beside the original, whose boot all peers know. */
   private void startClone(SimHost victim) {
-    cluster.tally.count(Happening.CLONE_STARTED);
+    cluster.tally.count(CountedEvent.CLONE_STARTED);
     SimHost clone = cluster.impostor(victim.id, victim.diskBeforeBoot().copy());
     clone.replaceDisk(clone.disk(), Set.of(IdentityRefusal.CLONE, IdentityRefusal.OLD_COPY));
     clone.start();
@@ -105,7 +105,7 @@ final class IdentityFaults {
   private void loseRecord(SimHost victim) {
     victim.crash(false);
     if (victim.disk().loseRecord(random)) {
-      cluster.tally.count(Happening.RECORD_LOST);
+      cluster.tally.count(CountedEvent.RECORD_LOST);
       victim.expectDamage();
     }
     startAgain(victim);
@@ -129,11 +129,11 @@ final class IdentityFaults {
     victim.crash(false);
     disk.cutBack(known.getAsLong() - 1);
     if (left.isPresent()) {
-      cluster.tally.count(Happening.TAIL_LOST);
+      cluster.tally.count(CountedEvent.TAIL_LOST);
       victim.replaceDisk(disk, Set.of(IdentityRefusal.LOST_WRITES));
-      cluster.mishaps.holdOffUntilRefused(victim);
+      cluster.faults.holdOffUntilRefused(victim);
     } else {
-      cluster.tally.count(Happening.RECORD_LOST);
+      cluster.tally.count(CountedEvent.RECORD_LOST);
       victim.expectDamage();
     }
     startAgain(victim);
@@ -143,7 +143,7 @@ final class IdentityFaults {
   private OptionalLong knownToAll(SimHost victim) {
     Boot boot = victim.member().directory().origin().boot();
     long least = Long.MAX_VALUE;
-    for (SimHost host : cluster.homes()) {
+    for (SimHost host : cluster.memberHosts()) {
       if (host == victim || host.standing() != SimHost.Standing.GOOD) {
         continue;
       }
@@ -170,7 +170,11 @@ final class IdentityFaults {
     try {
       return OptionalLong.of(
           new SimJournal(
-                  copy, new SimJournal.Quality(), new Life(cluster.clock), random, cluster.tally)
+                  copy,
+                  new SimJournal.Quality(),
+                  new ProcessScheduler(cluster.clock),
+                  random,
+                  cluster.tally)
               .recover(cluster.emptyTree())
               .lastSeq());
     } catch (JournalDamage damage) {

@@ -26,8 +26,8 @@ final class LeaseHolder {
   private final LeaseRules rules;
   private final RandomGenerator random;
   private long lease;
-  private long grantAskedMillis = -PATIENCE_MILLIS;
-  private long renewalAskedMillis;
+  private long grantSentMillis = -PATIENCE_MILLIS;
+  private long renewalSentMillis;
   private long renewedMillis;
   private long respondedMillis;
   private int connection;
@@ -49,7 +49,7 @@ final class LeaseHolder {
   /** Stops renewing the present lease and returns its id. The holder goes on with a new one. */
   long abandon() {
     rules.abandon(lease);
-    grantAskedMillis = -PATIENCE_MILLIS;
+    grantSentMillis = -PATIENCE_MILLIS;
     return lease++;
   }
 
@@ -85,16 +85,16 @@ final class LeaseHolder {
     } else if (now - renewedMillis >= TTL_MILLIS / 3) {
       renew(now);
     } else if (random.nextInt(10) == 0) {
-      ask(false, now);
+      sendLeaseRequest(false, now);
     }
     cluster.clock.after(STEP_MICROS, this::step);
   }
 
   private void grant(long now) {
-    if (now - grantAskedMillis >= PATIENCE_MILLIS) {
+    if (now - grantSentMillis >= PATIENCE_MILLIS) {
       abandon();
       rules.hold(lease);
-      grantAskedMillis = now;
+      grantSentMillis = now;
       connection++;
       var grant = CommandCodec.encode(new Command.Grant(lease, SECONDS));
       send(new Request.Propose(grant, deadlineNanos(now), Operator.IGNORED));
@@ -102,19 +102,19 @@ final class LeaseHolder {
   }
 
   private void renew(long now) {
-    boolean isRepeated = renewalAskedMillis > renewedMillis;
-    if (isRepeated && !reconnects && now - renewalAskedMillis < TTL_MILLIS / 3) {
+    boolean isRepeated = renewalSentMillis > renewedMillis;
+    if (isRepeated && !reconnects && now - renewalSentMillis < TTL_MILLIS / 3) {
       return;
     }
     if (isRepeated && reconnects) {
       connection++;
-      cluster.tally.count(Happening.HOLDER_RECONNECTED);
+      cluster.tally.count(CountedEvent.HOLDER_RECONNECTED);
     }
-    renewalAskedMillis = now;
-    ask(true, now);
+    renewalSentMillis = now;
+    sendLeaseRequest(true, now);
   }
 
-  private void ask(boolean renews, long askedMillis) {
+  private void sendLeaseRequest(boolean renews, long sentMillis) {
     long id = lease;
     Request.LeaseCaller caller =
         new Request.LeaseCaller() {
@@ -126,10 +126,10 @@ final class LeaseHolder {
                 "lease %d exists, but is not found",
                 id);
             if (seconds >= 0) {
-              rules.promised(id, askedMillis + seconds * 1000);
+              rules.promised(id, sentMillis + seconds * 1000);
             }
             if (renews && seconds > 0 && id == lease) {
-              renewedMillis = Math.max(renewedMillis, askedMillis);
+              renewedMillis = Math.max(renewedMillis, sentMillis);
               respondedMillis = cluster.clock.nowMillis();
             }
           }
@@ -137,7 +137,7 @@ final class LeaseHolder {
           @Override
           public void failed(Failure why) {}
         };
-    send(new Request.Leases(renews, List.of(id), deadlineNanos(askedMillis), caller));
+    send(new Request.Leases(renews, List.of(id), deadlineNanos(sentMillis), caller));
   }
 
   private static long deadlineNanos(long nowMillis) {
@@ -145,7 +145,7 @@ final class LeaseHolder {
   }
 
   private void send(Request request) {
-    member().ifPresent(host -> host.member().takeUnlessPaused(request));
+    member().ifPresent(host -> host.member().submitUnlessPaused(request));
   }
 
   private Optional<SimHost> member() {

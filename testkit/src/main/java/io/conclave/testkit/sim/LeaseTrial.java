@@ -73,7 +73,7 @@ final class LeaseTrial {
   /** Pauses all members at once, so that none detects it and the leader stays the same. */
   private void freezeAll() {
     long micros = random.nextLong(2 * TTL_MICROS);
-    cluster.up().forEach(host -> cluster.mishaps.pause(host, micros));
+    cluster.up().forEach(host -> cluster.faults.pause(host, micros));
     run.accept(micros + TTL_MICROS / 2);
   }
 
@@ -84,7 +84,7 @@ final class LeaseTrial {
     while (rules.exists(lease)) {
       SafetyChecker.check(
           cluster.clock.nowMillis() < deadline, "elections keep the abandoned lease %d", lease);
-      cluster.mishaps.transfer();
+      cluster.faults.transfer();
       run.accept(TTL_MICROS / 2 + random.nextLong(TTL_MICROS / 4));
     }
   }
@@ -101,7 +101,7 @@ final class LeaseTrial {
     full.forEach(SimHost::fillDisk);
     writeFor(TTL_MICROS);
     if (!needsElection) {
-      full.forEach(SimHost::fillDiskUp);
+      full.forEach(SimHost::fillDiskCompletely);
     }
     writeFor(TTL_MICROS);
     full.forEach(SimHost::freeDisk);
@@ -115,7 +115,7 @@ final class LeaseTrial {
       long deadlineNanos = (cluster.clock.nowMicros() + STEP_MICROS) * 1000;
       Request write =
           new Request.Propose(CommandCodec.encode(set), deadlineNanos, Operator.IGNORED);
-      cluster.up().stream().filter(SimHost::leads).forEach(host -> host.member().take(write));
+      cluster.up().stream().filter(SimHost::leads).forEach(host -> host.member().submit(write));
       run.accept(STEP_MICROS);
     }
   }

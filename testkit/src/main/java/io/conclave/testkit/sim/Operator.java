@@ -49,20 +49,20 @@ final class Operator {
     }
     boolean hasty = cluster.plan.kind() == RunPlan.Kind.RECONFIGURATION && random.nextBoolean();
     for (int i = hasty ? 2 : 1; i > 0; i--) {
-      toAny(random.nextInt(8) == 0 ? rename() : growOrShrink());
+      proposeAtAnyMember(random.nextInt(8) == 0 ? changePeerUrls() : growOrShrink());
     }
   }
 
   /** Proposes to remove a member that cannot recover. Returns false if there is none. */
   boolean repair() {
     Optional<SimHost> lost = lost().stream().findFirst();
-    lost.ifPresent(host -> toAny(Optional.of(new Change.Remove(host.id))));
+    lost.ifPresent(host -> proposeAtAnyMember(Optional.of(new Change.Remove(host.id))));
     return lost.isPresent();
   }
 
   /** Returns the members of the configuration whose disk was wiped, replaced or damaged. */
   List<SimHost> lost() {
-    return cluster.homes().stream()
+    return cluster.memberHosts().stream()
         .filter(host -> !host.isSound())
         .filter(host -> host.standing() != SimHost.Standing.REMOVED)
         .filter(host -> cluster.applied().member(host.id).isPresent())
@@ -85,7 +85,7 @@ final class Operator {
   }
 
   /** Returns a change that gives a member a second peer URL, at which nothing listens. */
-  private Optional<Change> rename() {
+  private Optional<Change> changePeerUrls() {
     List<MemberId> ids = new ArrayList<>(cluster.applied().members().keySet());
     MemberId id = ids.get(random.nextInt(ids.size()));
     return Optional.of(
@@ -93,15 +93,15 @@ final class Operator {
             id, List.of("http://m" + id + ":2380", "http://n" + nextMember++ + ":2380")));
   }
 
-  private void toAny(Optional<Change> change) {
+  private void proposeAtAnyMember(Optional<Change> change) {
     List<SimHost> up = cluster.up();
     if (change.isPresent() && !up.isEmpty()) {
       SimHost host = up.get(random.nextInt(up.size()));
       long patience = cluster.plan.kind() == RunPlan.Kind.IDENTITY ? 200_000 : 3_000_000;
       long deadline = cluster.clock.nowMicros() + patience / 4 + random.nextLong(patience);
-      cluster.changeAsked(deadline);
+      cluster.changeRequested(deadline);
       host.member()
-          .take(new Request.Propose(new Proposal.Change(change.get()), deadline * 1000, IGNORED));
+          .submit(new Request.Propose(new Proposal.Change(change.get()), deadline * 1000, IGNORED));
     }
   }
 }

@@ -33,7 +33,7 @@ final class PromiseChecker {
   private final Map<Ballot, MemberId> votes = new HashMap<>();
   private final Map<MemberId, Long> lastVoted = new HashMap<>();
   private final Map<MemberId, Acknowledged> acknowledged = new HashMap<>();
-  private final Set<Ballot> asked = new HashSet<>();
+  private final Set<Ballot> transferBallots = new HashSet<>();
 
   /** Records that {@code to} has accepted a message from {@code from}. */
   void accepted(MemberId from, MemberId to, RaftMessage message) {
@@ -41,7 +41,7 @@ final class PromiseChecker {
       case RequestVote(long term, LogPosition ignored, boolean transfer) -> {
         vote(new Ballot(from, term), from);
         if (transfer) {
-          asked.add(new Ballot(from, term));
+          transferBallots.add(new Ballot(from, term));
         }
       }
       case RequestVoteResponse(long term, boolean granted) when granted ->
@@ -93,7 +93,7 @@ final class PromiseChecker {
   }
 
   /** Whether {@code candidate} campaigned in this term because of a leadership transfer. */
-  boolean wasAsked(MemberId candidate, long term) {
-    return asked.contains(new Ballot(candidate, term));
+  boolean wasTransferredTo(MemberId candidate, long term) {
+    return transferBallots.contains(new Ballot(candidate, term));
   }
 }

@@ -71,7 +71,7 @@ final class Registers {
           case Action.Delete() -> "v" + nextValue;
           case Action.Read() -> throw new IllegalArgumentException("a read is no command");
         };
-    return bothApis && Twins.wrote(value) ? Twins.command(key, action) : ofV2(path, action);
+    return bothApis && Twins.isWrittenByV3(value) ? Twins.command(key, action) : ofV2(path, action);
   }
 
   private static Command ofV2(KeyPath path, Action action) {
@@ -106,7 +106,7 @@ final class Registers {
       }
       case Outcome.Refused(V2Error error) -> refusal(error);
       case Outcome.Operated operated -> Twins.result(operated.result());
-      case Outcome.Unfit unfit -> new Result.Failed();
+      case Outcome.Rejected unfit -> new Result.Failed();
       default -> throw new SafetyViolation("a register was answered " + outcome);
     };
   }

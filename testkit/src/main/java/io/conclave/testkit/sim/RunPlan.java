@@ -15,7 +15,8 @@ import java.util.random.RandomGenerator;
  * @param lateFounders number of initial members that first start when the others already run
  * @param votersMin number of voters below which the operator removes none
  * @param historyMax number of events that the key space retains
- * @param ambushes factor on the probabilities of {@link Ambush}; 1 is the normal rate
+ * @param targetedFaultRate factor on the probabilities of {@link TargetedFaults}; 1 is the normal
+ *     rate
  */
 record RunPlan(
     Kind kind,
@@ -25,7 +26,7 @@ record RunPlan(
     RaftOptions options,
     Pace pace,
     int historyMax,
-    double ambushes) {
+    double targetedFaultRate) {
   enum Kind {
     /** A mix of all ordinary faults and operations. */
     MIXED,

@@ -38,26 +38,26 @@ final class SimClient {
   private final Registers registers;
   private final HeldLeases leases;
   private final long untilMicros;
-  private Optional<Turn> turn = Optional.empty();
-  private int unanswered;
+  private Optional<PendingRequest> pendingRequest = Optional.empty();
+  private int outstanding;
 
   /**
    * One request. It ends with its response, or as unknown when the client times out and moves on. A
    * response that arrives after that is still checked.
    */
-  private final class Turn {
+  private final class PendingRequest {
     private final Optional<History.Pending> pending;
     private boolean over;
-    private boolean answered;
+    private boolean responded;
 
-    private Turn(Optional<History.Pending> pending) {
+    private PendingRequest(Optional<History.Pending> pending) {
       this.pending = pending;
     }
 
-    private void answer(Result result) {
-      SafetyChecker.check(!answered, "client %d is answered twice", number);
-      answered = true;
-      unanswered--;
+    private void onResponse(Result result) {
+      SafetyChecker.check(!responded, "client %d is answered twice", number);
+      responded = true;
+      outstanding--;
       end(result);
     }
 
@@ -71,7 +71,7 @@ final class SimClient {
 
     private void giveUp() {
       if (!over) {
-        cluster.tally.count(Happening.CLIENT_GAVE_UP);
+        cluster.tally.count(CountedEvent.CLIENT_GAVE_UP);
         end(new Result.Unknown());
       }
     }
@@ -98,14 +98,14 @@ final class SimClient {
 
   /** Ends the outstanding request as unknown, at the end of the run. */
   void end() {
-    turn.ifPresent(open -> open.end(new Result.Unknown()));
+    pendingRequest.ifPresent(open -> open.end(new Result.Unknown()));
   }
 
   /**
    * Whether all requests have a response. Each gets one by its deadline or when its member ends.
    */
-  boolean isAnswered() {
-    return unanswered == 0;
+  boolean hasAllResponses() {
+    return outstanding == 0;
   }
 
   private void next() {
@@ -122,20 +122,20 @@ final class SimClient {
       HeldLeases.Step step = leases.next(number, random);
       Function<Outcome, Result> seen =
           outcome -> {
-            step.answered().accept(outcome);
+            step.onOutcome().accept(outcome);
             return new Result.Done();
           };
-      write(host, turn(Optional.empty()), step.command(), step.unique(), seen);
+      write(host, pendingRequest(Optional.empty()), step.command(), step.unique(), seen);
       return;
     }
     if (random.nextInt(5) == 0) {
-      Turn next = turn(Optional.empty());
-      write(host, next, other(), true, outcome -> new Result.Done());
+      PendingRequest next = pendingRequest(Optional.empty());
+      write(host, next, fillerCommand(), true, outcome -> new Result.Done());
       return;
     }
     String key = registers.key(cluster.clock.nowMicros());
     Action action = registers.action(key);
-    Turn next = turn(Optional.of(cluster.history.invoke(number, key, action)));
+    PendingRequest next = pendingRequest(Optional.of(cluster.history.invoke(number, key, action)));
     if (action instanceof Action.Read) {
       read(host, next, key);
     } else {
@@ -145,11 +145,11 @@ final class SimClient {
     }
   }
 
-  private Turn turn(Optional<History.Pending> pending) {
+  private PendingRequest pendingRequest(Optional<History.Pending> pending) {
     long election = cluster.plan.electionMicros();
-    Turn next = new Turn(pending);
-    unanswered++;
-    turn = Optional.of(next);
+    PendingRequest next = new PendingRequest(pending);
+    outstanding++;
+    pendingRequest = Optional.of(next);
     cluster.clock.after(election / 2 + random.nextLong(3 * election), next::giveUp);
     return next;
   }
@@ -161,39 +161,44 @@ final class SimClient {
   }
 
   private void write(
-      SimHost host, Turn asked, Command command, boolean unique, Function<Outcome, Result> seen) {
+      SimHost host,
+      PendingRequest request,
+      Command command,
+      boolean unique,
+      Function<Outcome, Result> seen) {
     Bytes bytes = CommandCodec.encode(command);
     Proposer proposer =
         new Proposer() {
           @Override
           public void applied(Outcome outcome, LogPosition position) {
             cluster.checker.acknowledges(bytes, position);
-            asked.answer(seen.apply(outcome));
+            request.onResponse(seen.apply(outcome));
           }
 
           @Override
           public void failed(Failure failure) {
             boolean stopped = failure instanceof Failure.Stopped;
-            if (stopped && asked.answered) {
+            if (stopped && request.responded) {
               return; // the process died right after responding
             }
             SafetyChecker.check(
                 !(failure instanceof Failure.NotYet), "members of one release say: %s", failure);
             boolean unknown = stopped || failure instanceof Failure.Unknown;
-            cluster.tally.count(unknown ? Happening.PROPOSAL_UNKNOWN : Happening.PROPOSAL_REFUSED);
+            cluster.tally.count(
+                unknown ? CountedEvent.PROPOSAL_UNKNOWN : CountedEvent.PROPOSAL_REFUSED);
             if (!unknown) {
               cluster.checker.refuses(bytes);
             }
-            asked.answer(unknown ? new Result.Unknown() : new Result.Failed());
+            request.onResponse(unknown ? new Result.Unknown() : new Result.Failed());
           }
         };
     if (unique) {
       cluster.checker.proposes(bytes);
     }
-    host.member().take(new Request.Propose(bytes, deadlineNanos(), proposer));
+    host.member().submit(new Request.Propose(bytes, deadlineNanos(), proposer));
   }
 
-  private void read(SimHost host, Turn asked, String key) {
+  private void read(SimHost host, PendingRequest request, String key) {
     MemberId member = host.id;
     long horizon = cluster.checker.horizon();
     long begunMicros = cluster.clock.nowMicros();
@@ -203,21 +208,21 @@ final class SimClient {
           public void applied(KeySpace tree, LogPosition applied) {
             cluster.checker.reads(member, horizon, applied.index());
             leases.check(begunMicros, tree);
-            asked.answer(registers.read(key, tree));
+            request.onResponse(registers.read(key, tree));
           }
 
           @Override
           public void failed(Failure why) {
-            asked.answer(new Result.Unknown());
+            request.onResponse(new Result.Unknown());
           }
         };
-    host.member().take(new Request.Read(deadlineNanos(), reader));
+    host.member().submit(new Request.Read(deadlineNanos(), reader));
   }
 
   /**
    * Returns a unique command that is not a register operation and only adds variety to the tree.
    */
-  private Command other() {
+  private Command fillerCommand() {
     Bytes value = Bytes.utf8("c" + number + "-" + cluster.clock.nowMicros());
     int draw = random.nextInt(10);
     if (draw < 4) {

@@ -30,7 +30,7 @@ final class SimCluster {
   private static final int TRACE_LINES_MAX = 500;
 
   /** A trace entry. It is formatted lazily, because few runs need the text. */
-  private record Happened(long atMicros, String where, Object event) {
+  private record TraceEntry(long atMicros, String where, Object event) {
     @Override
     public String toString() {
       return "%10.3f %s %s".formatted(atMicros / 1000.0, where, event);
@@ -41,7 +41,7 @@ final class SimCluster {
   final SplittableRandom random;
 
   /** A separate generator for watches, so that they do not alter the rest of the run. */
-  final SplittableRandom watching;
+  final SplittableRandom watchRandom;
 
   final SimClock clock = new SimClock();
   final Tally tally = new Tally();
@@ -51,29 +51,29 @@ final class SimCluster {
   final History history = new History();
   final KnownChanges changes = new KnownChanges();
   final Optional<LeaseRules> leaseRules;
-  final Mishaps mishaps;
-  final Ambush ambush;
-  private final Map<MemberId, SimHost> homes = new TreeMap<>();
-  private final List<SimHost> others = new ArrayList<>();
+  final SimFaults faults;
+  final TargetedFaults targetedFaults;
+  private final Map<MemberId, SimHost> memberHosts = new TreeMap<>();
+  private final List<SimHost> impostors = new ArrayList<>();
   private final KeySpace emptyTree;
-  private final Deque<Happened> trace = new ArrayDeque<>();
+  private final Deque<TraceEntry> trace = new ArrayDeque<>();
   private final Membership founders;
   private Membership applied;
   private long appliedMembershipIndex;
   private long changesOpenUntilMicros;
 
-  SimCluster(RunPlan plan, SplittableRandom random, SplittableRandom watching) {
+  SimCluster(RunPlan plan, SplittableRandom random, SplittableRandom watchRandom) {
     this.plan = plan;
     this.random = random;
-    this.watching = watching;
+    this.watchRandom = watchRandom;
     this.network =
         new SimNetwork(clock, random.split(), tally, plan.options().batching().peerBytesMax());
     this.leaseRules =
         plan.kind() == RunPlan.Kind.LEASES
             ? Optional.of(new LeaseRules(clock, plan))
             : Optional.empty();
-    this.mishaps = new Mishaps(this, random.split());
-    this.ambush = new Ambush(this, mishaps, random.split());
+    this.faults = new SimFaults(this, random.split());
+    this.targetedFaults = new TargetedFaults(this, faults, random.split());
     this.emptyTree = KeySpace.initial(plan.history());
     List<Membership.Member> initial = new ArrayList<>();
     for (int i = 1; i <= plan.voters(); i++) {
@@ -82,10 +82,10 @@ final class SimCluster {
     this.founders = Membership.of(initial);
     this.applied = founders;
     for (Membership.Member each : initial) {
-      SimHost host = home(each);
-      host.found(founders);
-      if (homes.size() <= plan.lateFounders()) {
-        tally.count(Happening.FOUNDER_LATE);
+      SimHost host = memberHost(each);
+      host.writeBootstrapEntry(founders);
+      if (memberHosts.size() <= plan.lateFounders()) {
+        tally.count(CountedEvent.FOUNDER_LATE);
         clock.after(random.nextLong(plan.pace().faultsMicros()), host::start);
       } else {
         host.start();
@@ -97,19 +97,19 @@ final class SimCluster {
     return new Membership.Member(id, "", List.of("http://m" + id + ":2380"), learner);
   }
 
-  private SimHost home(Membership.Member member) {
+  private SimHost memberHost(Membership.Member member) {
     String address = PeerAddress.ofUrl(member.peerUrls().getFirst()).orElseThrow();
     SimDisk disk = SimDisk.empty(random, tally);
     SimHost host = new SimHost(this, member.id(), address, disk);
-    homes.put(member.id(), host);
+    memberHosts.put(member.id(), host);
     return host;
   }
 
   /** Adds another host that claims to be member {@code id}. */
   SimHost impostor(MemberId id, SimDisk disk) {
-    String address = "copy" + others.size() + "-of-m" + id + ":2380";
+    String address = "copy" + impostors.size() + "-of-m" + id + ":2380";
     SimHost host = new SimHost(this, id, address, disk);
-    others.add(host);
+    impostors.add(host);
     return host;
   }
 
@@ -123,18 +123,18 @@ final class SimCluster {
   }
 
   /** Returns the original host of each member, ordered by id. */
-  List<SimHost> homes() {
-    return List.copyOf(homes.values());
+  List<SimHost> memberHosts() {
+    return List.copyOf(memberHosts.values());
   }
 
-  SimHost home(MemberId id) {
-    return homes.get(id);
+  SimHost memberHost(MemberId id) {
+    return memberHosts.get(id);
   }
 
   /** Returns the hosts with a running process, including impostors. */
   List<SimHost> up() {
-    List<SimHost> up = new ArrayList<>(homes.values());
-    up.addAll(others);
+    List<SimHost> up = new ArrayList<>(memberHosts.values());
+    up.addAll(impostors);
     up.removeIf(host -> !host.isUp());
     return up;
   }
@@ -157,14 +157,14 @@ final class SimCluster {
   }
 
   /** Records that a membership change was requested and may be retried until the deadline. */
-  void changeAsked(long deadlineMicros) {
+  void changeRequested(long deadlineMicros) {
     changesOpenUntilMicros = Math.max(changesOpenUntilMicros, deadlineMicros);
   }
 
   /** Whether a membership change may be in progress: requested, or logged but not applied. */
   boolean isChangeOpen() {
     return clock.nowMicros() < changesOpenUntilMicros + CHANGE_ON_ITS_WAY_MICROS
-        || homes.values().stream()
+        || memberHosts.values().stream()
             .filter(SimHost::isUp)
             .map(host -> host.member().core().membership())
             .anyMatch(inForce -> !inForce.members().equals(applied.members()));
@@ -177,7 +177,7 @@ final class SimCluster {
       AppliedTree.Applied part = tree.apply(entries.subList(done, entries.size()));
       part.events().stream()
           .filter(event -> event.event().action() == KeyEvent.Action.EXPIRE)
-          .forEach(event -> tally.count(Happening.KEY_EXPIRED));
+          .forEach(event -> tally.count(CountedEvent.KEY_EXPIRED));
       for (Outcome outcome : part.outcomes()) {
         LogEntry entry = entries.get(done);
         checker.applies(host.id, entry, outcome);
@@ -203,23 +203,23 @@ final class SimCluster {
   private void changed(LogEntry entry, Change change) {
     switch (change) {
       case Change.Add(Membership.Member added) -> {
-        tally.count(Happening.MEMBER_ADDED);
-        SimHost host = home(added);
+        tally.count(CountedEvent.MEMBER_ADDED);
+        SimHost host = memberHost(added);
         clock.after(random.nextLong(300_000), host::start);
       }
-      case Change.Promote ignored -> tally.count(Happening.LEARNER_PROMOTED);
+      case Change.Promote ignored -> tally.count(CountedEvent.LEARNER_PROMOTED);
       case Change.Remove(MemberId gone) -> {
-        tally.count(Happening.MEMBER_REMOVED);
+        tally.count(CountedEvent.MEMBER_REMOVED);
         if (checker.isLeader(gone, entry.term())) {
-          tally.count(Happening.LEADER_REMOVED_ITSELF);
+          tally.count(CountedEvent.LEADER_REMOVED_ITSELF);
         }
       }
-      case Change.UpdatePeerUrls ignored -> tally.count(Happening.URLS_CHANGED);
+      case Change.UpdatePeerUrls ignored -> tally.count(CountedEvent.URLS_CHANGED);
     }
   }
 
   void trace(String where, Object event) {
-    trace.add(new Happened(clock.nowMicros(), where, event));
+    trace.add(new TraceEntry(clock.nowMicros(), where, event));
     if (trace.size() > TRACE_LINES_MAX) {
       trace.removeFirst();
     }
@@ -227,6 +227,6 @@ final class SimCluster {
 
   /** Returns the most recent events, one per line. */
   String trace() {
-    return trace.stream().map(Happened::toString).collect(Collectors.joining("\n"));
+    return trace.stream().map(TraceEntry::toString).collect(Collectors.joining("\n"));
   }
 }

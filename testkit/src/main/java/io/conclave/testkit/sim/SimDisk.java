@@ -83,10 +83,10 @@ final class SimDisk {
    * @param powerLost whether power was lost too, which may also roll back the note
    */
   void crash(boolean powerLost, RandomGenerator random) {
-    int written = journal.onTheWay();
+    int written = journal.unsynced();
     int survivors = powerLost && random.nextBoolean() ? 0 : random.nextInt(written + 1);
     if (survivors < written) {
-      tally.count(Happening.TORN_TAIL);
+      tally.count(CountedEvent.TORN_TAIL);
     }
     journal.crash(survivors);
     snapshots.crash(random);

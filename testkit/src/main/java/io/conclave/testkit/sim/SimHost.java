@@ -1,8 +1,8 @@
 package io.conclave.testkit.sim;
 
 import io.conclave.raft.codec.EntryCodec;
+import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.Bytes;
-import io.conclave.raft.core.FirstEntry;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -37,7 +37,7 @@ final class SimHost {
   private SimDisk beforeBoot;
   private SimDisk beforeBootBefore;
   private SimMember member;
-  private Life life;
+  private ProcessScheduler life;
   private Standing standing = Standing.GOOD;
   private boolean diskHasSpace = true;
   private boolean damageExpected;
@@ -60,9 +60,9 @@ final class SimHost {
   }
 
   /** Writes the first entry, as every initial member does into its empty journal. */
-  void found(Membership initial) {
+  void writeBootstrapEntry(Membership initial) {
     disk.journal.begin();
-    disk.journal.write(1, EntryCodec.encode(FirstEntry.event(initial.members().values())));
+    disk.journal.write(1, EntryCodec.encode(BootstrapEntry.event(initial.members().values())));
     disk.journal.sync();
   }
 
@@ -117,12 +117,12 @@ final class SimHost {
     spent = !refusalsExpected.isEmpty();
     beforeBootBefore = beforeBoot;
     beforeBoot = disk.copy();
-    life = new Life(cluster.clock);
+    life = new ProcessScheduler(cluster.clock);
     try {
       member = new SimMember(this, cluster, life);
     } catch (JournalDamage damage) {
       SafetyChecker.check(damageExpected, "%s can't start: %s", id, damage.getMessage());
-      count(Happening.DAMAGE_FOUND);
+      count(CountedEvent.DAMAGE_FOUND);
       trace("finds damage: " + damage.getMessage());
       end(Standing.DAMAGED);
       return;
@@ -168,7 +168,7 @@ final class SimHost {
   void removed() {
     if (standing == Standing.GOOD) {
       trace("stops, it is removed");
-      count(Happening.REMOVED_STOPPED);
+      count(CountedEvent.REMOVED_STOPPED);
       end(Standing.REMOVED);
     }
   }
@@ -176,17 +176,17 @@ final class SimHost {
   /** Ends the process because a peer refused it, and checks that the reason was expected. */
   void refused(IdentityRefusal why, String text) {
     if (why == IdentityRefusal.REMOVED) {
-      count(Happening.REMOVAL_TOLD);
+      count(CountedEvent.REMOVAL_TOLD);
       end(Standing.REMOVED);
       return;
     }
     SafetyChecker.check(
         refusalsExpected.contains(why), "%s is refused as %s: %s", address, why, text);
     switch (why) {
-      case OTHER_DATA_DIR -> count(Happening.DATA_DIR_REFUSED);
-      case OLD_COPY -> count(Happening.OLD_COPY_REFUSED);
-      case CLONE -> count(Happening.CLONE_REFUSED);
-      case LOST_WRITES -> count(Happening.LOST_WRITES_REFUSED);
+      case OTHER_DATA_DIR -> count(CountedEvent.DATA_DIR_REFUSED);
+      case OLD_COPY -> count(CountedEvent.OLD_COPY_REFUSED);
+      case CLONE -> count(CountedEvent.CLONE_REFUSED);
+      case LOST_WRITES -> count(CountedEvent.LOST_WRITES_REFUSED);
       case OTHER_CLUSTER, OTHER_FIRST_ENTRY, REMOVED, TOO_MANY_MEMBERS ->
           throw new SafetyViolation(address + " ends because of " + why);
     }
@@ -219,7 +219,7 @@ final class SimHost {
   }
 
   /** Fills the disk completely, including the reserve. */
-  void fillDiskUp() {
+  void fillDiskCompletely() {
     fillDisk();
     quality.full = true;
   }
@@ -245,7 +245,7 @@ final class SimHost {
     return cluster.random;
   }
 
-  void count(Happening happening) {
+  void count(CountedEvent happening) {
     cluster.tally.count(happening);
   }
 

@@ -48,7 +48,7 @@ final class SimJournal {
 
   private final SimDisk disk;
   private final Quality quality;
-  private final Life life;
+  private final ProcessScheduler life;
   private final RandomGenerator random;
   private final Tally tally;
   private final Deque<Waiting> waiting = new ArrayDeque<>();
@@ -56,7 +56,8 @@ final class SimJournal {
   private JournalFold fold;
   private long nextSeq;
 
-  SimJournal(SimDisk disk, Quality quality, Life life, RandomGenerator random, Tally tally) {
+  SimJournal(
+      SimDisk disk, Quality quality, ProcessScheduler life, RandomGenerator random, Tally tally) {
     this.disk = disk;
     this.quality = quality;
     this.life = life;
@@ -89,7 +90,7 @@ final class SimJournal {
     RecoveredState state = fold.recovered(note.commit());
     nextSeq = fold.lastSeq() + 1;
     if (!state.snapshot().equals(meta)) {
-      tally.count(Happening.SNAPSHOT_ADOPTED_LATE);
+      tally.count(CountedEvent.SNAPSHOT_ADOPTED_LATE);
       meta = state.snapshot();
       file = Optional.of(adopt(meta.orElseThrow()));
     }
@@ -106,7 +107,7 @@ final class SimJournal {
       write(next);
       return;
     }
-    tally.count(Happening.WRITE_WAITED);
+    tally.count(CountedEvent.WRITE_WAITED);
     waiting.add(next);
     if (waiting.size() == 1) {
       life.after(RETRY_MICROS, this::retry);
@@ -130,7 +131,7 @@ final class SimJournal {
 
   private void synced(SimMember owner) {
     if (random.nextDouble() < quality.syncFailureRate) {
-      tally.count(Happening.SYNC_FAILED);
+      tally.count(CountedEvent.SYNC_FAILED);
       owner.diskFailed();
       return;
     }
@@ -139,9 +140,9 @@ final class SimJournal {
     fold.add(done.seq(), done.event());
     if (done.event() instanceof JournalEvent.Restored restored) {
       adopt(restored.snapshot());
-      tally.count(Happening.SNAPSHOT_INSTALLED);
+      tally.count(CountedEvent.SNAPSHOT_INSTALLED);
     }
-    owner.tell(loop -> loop.persisted(done.seq()));
+    owner.deliver(loop -> loop.persisted(done.seq()));
   }
 
   private SimSnapshotFiles.File adopt(SnapshotMeta meta) {
@@ -156,18 +157,18 @@ final class SimJournal {
         random.nextLong(10 * quality.delayMicrosMax),
         () -> {
           if (random.nextDouble() < quality.saveFailureRate || quality.full) {
-            tally.count(Happening.SNAPSHOT_FAILED);
-            owner.tell(MemberLoop::notSaved);
+            tally.count(CountedEvent.SNAPSHOT_FAILED);
+            owner.deliver(MemberLoop::snapshotFailed);
             return;
           }
           Bytes part = SimSnapshotFiles.encode(meta, snapshot.tree());
           disk.snapshots.save(meta, part, kept);
           long needless = fold.snapshotSaved(meta, kept.cut());
           for (int i = disk.journal.deleteNeedless(needless); i > 0; i--) {
-            tally.count(Happening.SEGMENT_DELETED);
+            tally.count(CountedEvent.SEGMENT_DELETED);
           }
-          tally.count(Happening.SNAPSHOT_SAVED);
-          owner.tell(loop -> loop.saved(part.length()));
+          tally.count(CountedEvent.SNAPSHOT_SAVED);
+          owner.deliver(loop -> loop.snapshotSaved(part.length()));
         });
   }
 

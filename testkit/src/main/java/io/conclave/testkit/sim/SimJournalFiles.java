@@ -22,7 +22,7 @@ final class SimJournalFiles {
 
   private final int segmentEventsMax;
   private final List<Segment> segments = new ArrayList<>();
-  private final Deque<Stored> onTheWay = new ArrayDeque<>();
+  private final Deque<Stored> unsynced = new ArrayDeque<>();
   private long nextNumber = 1;
 
   /**
@@ -47,20 +47,20 @@ final class SimJournalFiles {
   }
 
   void write(long seq, Bytes event) {
-    onTheWay.add(new Stored(seq, event));
+    unsynced.add(new Stored(seq, event));
   }
 
   /** Makes the oldest unsynced event durable. */
   void sync() {
-    Stored stored = onTheWay.remove();
+    Stored stored = unsynced.remove();
     if (segments.getLast().events().size() >= segmentEventsMax) {
       begin();
     }
     segments.getLast().events().add(stored);
   }
 
-  int onTheWay() {
-    return onTheWay.size();
+  int unsynced() {
+    return unsynced.size();
   }
 
   /** Simulates a crash that keeps the first {@code survivors} unsynced events. */
@@ -68,7 +68,7 @@ final class SimJournalFiles {
     for (int i = 0; i < survivors; i++) {
       sync();
     }
-    onTheWay.clear();
+    unsynced.clear();
   }
 
   /** Durable events, oldest first. */
@@ -93,7 +93,7 @@ final class SimJournalFiles {
     segments.removeIf(
         segment ->
             segment != segments.getLast()
-                && JournalFold.isNeedless(segment.last(), olderVerifiedCut, newest));
+                && JournalFold.isObsolete(segment.last(), olderVerifiedCut, newest));
     return before - segments.size();
   }
 

@@ -16,20 +16,20 @@ final class SimKeySpace {
     long delayMicrosMax = 300;
   }
 
-  private static final int ANSWER_MICROS_MAX = 200;
+  private static final int NOTIFY_MICROS_MAX = 200;
 
   private final SimClock clock;
-  private final Life life;
+  private final ProcessScheduler life;
   private final RandomGenerator random;
   private final Pace pace;
   private final AppliedTree applied;
   private final SimMember member;
   private long busyUntilMicros;
-  private long answeredMicros;
+  private long notifiedMicros;
 
   SimKeySpace(
       SimClock clock,
-      Life life,
+      ProcessScheduler life,
       RandomGenerator random,
       Pace pace,
       AppliedTree recovered,
@@ -57,11 +57,11 @@ final class SimKeySpace {
     KeySpace tree = applied.tree();
     LogPosition position = applied.position();
     member.published(tree);
-    answeredMicros =
-        Math.max(answeredMicros, clock.nowMicros() + random.nextInt(ANSWER_MICROS_MAX));
+    notifiedMicros =
+        Math.max(notifiedMicros, clock.nowMicros() + random.nextInt(NOTIFY_MICROS_MAX));
     life.after(
-        answeredMicros - clock.nowMicros(),
-        () -> member.tell(loop -> loop.applied(tree, position)));
+        notifiedMicros - clock.nowMicros(),
+        () -> member.deliver(loop -> loop.applied(tree, position)));
   }
 
   /** The published tree. */

@@ -47,7 +47,7 @@ final class SimMember implements MemberPort {
 
   private final SimHost host;
   private final SimCluster cluster;
-  private final Life life;
+  private final ProcessScheduler life;
   private final SimJournal journal;
   private final SimKeySpace keySpace;
   private final SimWatches watches;
@@ -65,7 +65,7 @@ final class SimMember implements MemberPort {
   private long reportedCommit;
   private int readsWaiting;
   private int readsAwaited;
-  private int readQuestions;
+  private int readIndexRequests;
   private boolean flushQueued;
 
   /**
@@ -73,7 +73,7 @@ final class SimMember implements MemberPort {
    *
    * @throws io.conclave.raft.core.JournalDamage if the disk has lost data
    */
-  SimMember(SimHost host, SimCluster cluster, Life life) {
+  SimMember(SimHost host, SimCluster cluster, ProcessScheduler life) {
     this.host = host;
     this.cluster = cluster;
     this.life = life;
@@ -84,7 +84,8 @@ final class SimMember implements MemberPort {
     Boot boot = new Boot(host.disk().begin(), random.nextLong());
     this.keySpace =
         new SimKeySpace(cluster.clock, life, random, host.applying, recovered.tree(), this);
-    this.watches = new SimWatches(life, cluster.watching.split(), keySpace.tree(), cluster.changes);
+    this.watches =
+        new SimWatches(life, cluster.watchRandom.split(), keySpace.tree(), cluster.changes);
     this.directory =
         new PeerDirectory(
             new Origin(SimCluster.ID, host.id, host.disk().incarnation, boot, recovered.lastSeq()));
@@ -108,7 +109,7 @@ final class SimMember implements MemberPort {
         cluster.plan.options(),
         PROPOSAL_BYTES_MAX,
         cluster.plan.history(),
-        new MemberLoop.Pace(
+        new MemberLoop.Intervals(
             pace.tickMicros() * 1000,
             pace.greetingMicros() * 1000,
             pace.noteMicros() * 1000,
@@ -117,14 +118,14 @@ final class SimMember implements MemberPort {
 
   private void count(RecoveredState state) {
     if (state.snapshot().isPresent()) {
-      host.count(Happening.RECOVERED_SNAPSHOT);
+      host.count(CountedEvent.RECOVERED_SNAPSHOT);
       long covered = state.snapshot().get().position().index();
       boolean changes =
           state.entries().stream()
               .filter(entry -> entry.index() > covered)
               .anyMatch(entry -> entry.payload() instanceof Payload.Reconfigure);
       if (changes) {
-        host.count(Happening.RECOVERED_CHANGE);
+        host.count(CountedEvent.RECOVERED_CHANGE);
       }
     }
   }
@@ -152,26 +153,26 @@ final class SimMember implements MemberPort {
 
   private void onTick() {
     if (++ticks % cluster.plan.options().timing().heartbeatTicks() == 0) {
-      checkReadQuestions();
+      checkReadIndexRequests();
     }
-    tell(MemberLoop::tick);
-    tell(MemberLoop::expire);
+    deliver(MemberLoop::tick);
+    deliver(MemberLoop::expire);
   }
 
-  private void checkReadQuestions() {
+  private void checkReadIndexRequests() {
     SafetyChecker.check(
-        readQuestions <= 2 * readsAwaited + 2,
+        readIndexRequests <= 2 * readsAwaited + 2,
         "%s asks %d times for an index, but only %d reads wait",
         host.id,
-        readQuestions,
+        readIndexRequests,
         readsAwaited);
-    readQuestions = 0;
+    readIndexRequests = 0;
     readsAwaited = readsWaiting;
   }
 
   /** Passes an input to the loop and schedules a flush. */
-  void tell(Consumer<MemberLoop> news) {
-    news.accept(loop);
+  void deliver(Consumer<MemberLoop> input) {
+    input.accept(loop);
     flushSoon();
   }
 
@@ -200,14 +201,14 @@ final class SimMember implements MemberPort {
   }
 
   /** Submits a request to the member. */
-  void take(Request request) {
-    tell(member -> member.take(request instanceof Request.Read read ? counted(read) : request));
+  void submit(Request request) {
+    deliver(member -> member.take(request instanceof Request.Read read ? counted(read) : request));
   }
 
   /** Submits a request, or drops it if the process is paused. */
-  void takeUnlessPaused(Request request) {
+  void submitUnlessPaused(Request request) {
     if (!life.isPaused()) {
-      take(request);
+      submit(request);
     }
   }
 
@@ -219,7 +220,7 @@ final class SimMember implements MemberPort {
           @Override
           public void applied(KeySpace tree, LogPosition position) {
             readsWaiting--;
-            host.count(Happening.READ_SERVED);
+            host.count(CountedEvent.READ_SERVED);
             read.reader().applied(tree, position);
           }
 
@@ -285,8 +286,8 @@ final class SimMember implements MemberPort {
   }
 
   @Override
-  public KeySpace arrived(SnapshotMeta meta) {
-    return host.disk().snapshots.arrived(meta);
+  public KeySpace receivedTree(SnapshotMeta meta) {
+    return host.disk().snapshots.receivedTree(meta);
   }
 
   @Override
@@ -296,18 +297,18 @@ final class SimMember implements MemberPort {
 
   /** Looks up a snapshot file. Sometimes this outlasts the offer's timeout, as on a slow disk. */
   @Override
-  public void find(SnapshotMeta saved, MemberId to) {
+  public void findSnapshot(SnapshotMeta saved, MemberId to) {
     boolean slow = cluster.random.nextInt(20) == 0;
     life.after(
         cluster.random.nextLong((slow ? 20 : 1) * FIND_MICROS_MAX),
         () -> {
           Optional<SnapshotOffer> offer = host.disk().snapshots.offer(saved);
-          tell(member -> member.found(offer, to));
+          deliver(member -> member.snapshotFound(offer, to));
         });
   }
 
   @Override
-  public void note(long commit) {
+  public void noteCommit(long commit) {
     journal.note(commit);
   }
 
@@ -334,7 +335,7 @@ final class SimMember implements MemberPort {
   @Override
   public void send(MemberId to, RaftMessage message) {
     if (message instanceof RaftMessage.ReadIndexRequest) {
-      readQuestions++;
+      readIndexRequests++;
     }
     directory.send(to, message);
   }
@@ -352,16 +353,16 @@ final class SimMember implements MemberPort {
       case Input.Propose(long _, Proposal(var _, Proposal.Command(Bytes command)))
           when cluster.checker.isUnique(command) -> {
         if (!attempted.add(command)) {
-          host.count(Happening.PROPOSAL_REPEATED);
+          host.count(CountedEvent.PROPOSAL_REPEATED);
         }
       }
-      case Input.SnapshotGone _ -> host.count(Happening.SNAPSHOT_GONE);
+      case Input.SnapshotGone _ -> host.count(CountedEvent.SNAPSHOT_GONE);
       default -> {}
     }
-    tellAppended(core);
+    reportAppended(core);
   }
 
-  private void tellAppended(RaftCore core) {
+  private void reportAppended(RaftCore core) {
     if (core.role() == Role.LEADER && core.lastPosition().term() == core.term()) {
       cluster.checker.appends(core.lastPosition(), cluster.clock.nowMillis());
     }
@@ -369,7 +370,7 @@ final class SimMember implements MemberPort {
 
   @Override
   public void drained(List<Effect> effects, RaftCore core) {
-    tellAppended(core);
+    reportAppended(core);
     for (Effect effect : effects) {
       host.trace(effect);
       switch (effect) {
@@ -379,11 +380,11 @@ final class SimMember implements MemberPort {
           cluster.promises.overwrites(
               host.id, Math.max(hardState.term(), meta.position().term()), lastWritten);
         }
-        case Effect.DropSnapshot _ -> host.count(Happening.SNAPSHOT_STALE);
+        case Effect.DropSnapshot _ -> host.count(CountedEvent.SNAPSHOT_STALE);
         case Effect.RoleChanged change when change.role() == Role.LEADER -> leads(change.term());
         default -> {}
       }
-      cluster.ambush.witnessed(host, effect);
+      cluster.targetedFaults.onEffect(host, effect);
     }
   }
 
@@ -391,8 +392,8 @@ final class SimMember implements MemberPort {
     cluster.checker.writes(host.id, appended);
     long last = appended.entries().getLast().index();
     if (appended.before().index() < lastWritten) {
-      host.count(Happening.TAIL_OVERWRITTEN);
-      cluster.ambush.overwrites(host);
+      host.count(CountedEvent.TAIL_OVERWRITTEN);
+      cluster.targetedFaults.overwrites(host);
       cluster.promises.overwrites(host.id, appended.hardState().term(), last);
     }
     lastWritten = last;
@@ -401,9 +402,9 @@ final class SimMember implements MemberPort {
   private void leads(long term) {
     cluster.checker.leads(host.id, term);
     cluster.leaseRules.ifPresent(rules -> rules.elected(term));
-    host.count(Happening.LEADER_ELECTED);
-    if (cluster.promises.wasAsked(host.id, term)) {
-      host.count(Happening.LEADERSHIP_HANDED_OVER);
+    host.count(CountedEvent.LEADER_ELECTED);
+    if (cluster.promises.wasTransferredTo(host.id, term)) {
+      host.count(CountedEvent.LEADERSHIP_HANDED_OVER);
     }
   }
 }

@@ -42,7 +42,7 @@ final class SimNetwork {
 
   /** Receives the envelopes for one address. */
   @FunctionalInterface
-  interface Door {
+  interface Receiver {
     void arrive(Channel channel, Bytes envelope);
   }
 
@@ -66,12 +66,12 @@ final class SimNetwork {
   private final SimClock clock;
   private final RandomGenerator random;
   private final Tally tally;
-  private final Map<String, Door> doors = new HashMap<>();
+  private final Map<String, Receiver> receivers = new HashMap<>();
   private final Set<Link> cut = new HashSet<>();
   private final Map<Stream, Long> arrivals = new HashMap<>();
   private final Map<Stream, Long> busyUntil = new HashMap<>();
   private final Map<String, Long> slowReceivers = new HashMap<>();
-  private final Map<Lane, Long> onTheirWay = new HashMap<>();
+  private final Map<Lane, Long> bytesInFlight = new HashMap<>();
   private final long laneBytesMax;
   private long messages;
   double dropRate;
@@ -89,9 +89,9 @@ final class SimNetwork {
     this.tally = tally;
   }
 
-  /** Delivers all further envelopes for {@code address} to {@code door}. */
-  void attach(String address, Door door) {
-    doors.put(address, door);
+  /** Delivers all further envelopes for {@code address} to {@code receiver}. */
+  void attach(String address, Receiver receiver) {
+    receivers.put(address, receiver);
   }
 
   void cut(String from, String to) {
@@ -108,7 +108,7 @@ final class SimNetwork {
 
   /** Large messages to {@code receiver} queue behind each other at this speed. */
   void slowDown(String receiver, long bytesPerSecond) {
-    tally.count(Happening.LINK_SLOW);
+    tally.count(CountedEvent.LINK_SLOW);
     slowReceivers.put(receiver, bytesPerSecond);
   }
 
@@ -129,7 +129,7 @@ final class SimNetwork {
     Bytes bytes = PeerEnvelopeCodec.encode(envelope);
     Lane lane = new Lane(envelope.origin().boot(), from, to);
     if (random.nextDouble() < dropRate) {
-      tally.count(Happening.MESSAGE_DROPPED);
+      tally.count(CountedEvent.MESSAGE_DROPPED);
       return;
     }
     Stream stream = new Stream(from, to, channel.isLarge());
@@ -143,7 +143,7 @@ final class SimNetwork {
     clock.after(
         delay,
         () -> {
-          onTheirWay.merge(lane, -counted, Long::sum);
+          bytesInFlight.merge(lane, -counted, Long::sum);
           deliver(from, to, channel, bytes);
         });
   }
@@ -154,7 +154,7 @@ final class SimNetwork {
   }
 
   private void enter(Lane lane, long bytes) {
-    long before = onTheirWay.getOrDefault(lane, 0L);
+    long before = bytesInFlight.getOrDefault(lane, 0L);
     SafetyChecker.check(
         bytes == 0 || before == 0 || before + bytes <= laneBytesMax + FRAMES_BYTES_MAX,
         "%s sends %d bytes to %s, where %d are on their way already",
@@ -162,7 +162,7 @@ final class SimNetwork {
         bytes,
         lane.to(),
         before);
-    onTheirWay.put(lane, before + bytes);
+    bytesInFlight.put(lane, before + bytes);
   }
 
   /**
@@ -197,11 +197,11 @@ final class SimNetwork {
   }
 
   private void deliver(String from, String to, Channel channel, Bytes bytes) {
-    Door door = doors.get(to);
-    if (door == null || cut.contains(new Link(from, to))) {
-      tally.count(Happening.MESSAGE_DROPPED);
+    Receiver receiver = receivers.get(to);
+    if (receiver == null || cut.contains(new Link(from, to))) {
+      tally.count(CountedEvent.MESSAGE_DROPPED);
       return;
     }
-    door.arrive(channel, bytes);
+    receiver.arrive(channel, bytes);
   }
 }

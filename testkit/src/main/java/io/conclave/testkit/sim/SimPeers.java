@@ -3,12 +3,12 @@ package io.conclave.testkit.sim;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftMessage;
-import io.conclave.raft.peer.Acquaintances;
 import io.conclave.raft.peer.Boot;
 import io.conclave.raft.peer.IdentityRefusal;
 import io.conclave.raft.peer.PeerDirectory;
 import io.conclave.raft.peer.PeerEnvelope;
 import io.conclave.raft.peer.PeerEnvelopeCodec;
+import io.conclave.raft.peer.PeerHandshakes;
 import io.conclave.raft.peer.PeerLane;
 import io.conclave.raft.peer.PeerMessage;
 import io.conclave.raft.peer.Pins;
@@ -22,14 +22,14 @@ import java.util.function.BiConsumer;
  * Connects one boot of a member to the {@link SimNetwork}, for handshakes, Raft messages and
  * snapshot transfers. All decisions are made by the production code.
  */
-final class SimPeers implements Acquaintances.Effects {
+final class SimPeers implements PeerHandshakes.Effects {
   private final SimHost host;
-  private final Life life;
+  private final ProcessScheduler life;
   private final PeerDirectory directory;
   private final SimMember member;
   private final SnapshotTransfer snapshots;
 
-  SimPeers(SimHost host, Life life, PeerDirectory directory, SimMember member) {
+  SimPeers(SimHost host, ProcessScheduler life, PeerDirectory directory, SimMember member) {
     this.host = host;
     this.life = life;
     this.directory = directory;
@@ -38,8 +38,8 @@ final class SimPeers implements Acquaintances.Effects {
         new SnapshotTransfer(
             directory,
             host.disk().snapshots,
-            offer -> member.tell(loop -> loop.snapshotReceived(offer)),
-            peer -> member.tell(loop -> loop.fetched(peer)));
+            offer -> member.deliver(loop -> loop.snapshotReceived(offer)),
+            peer -> member.deliver(loop -> loop.snapshotChunkFetched(peer)));
   }
 
   /** Decodes a received envelope and dispatches it by its channel. */
@@ -47,7 +47,7 @@ final class SimPeers implements Acquaintances.Effects {
     PeerEnvelope envelope = PeerEnvelopeCodec.decode(bytes);
     MemberId from = envelope.origin().member();
     switch (channel) {
-      case GREETINGS, MEMBER -> member.tell(loop -> loop.received(envelope));
+      case GREETINGS, MEMBER -> member.deliver(loop -> loop.received(envelope));
       case BULK -> member.receivedBulk(envelope);
       case SNAPSHOT_SENDER, SNAPSHOT_RECEIVER -> {
         if (directory.accept(PeerLane.SNAPSHOT_RECEIVER, envelope)) {
@@ -84,13 +84,13 @@ final class SimPeers implements Acquaintances.Effects {
           if (durable) {
             host.disk().save(pins);
           }
-          member.tell(loop -> loop.pinsSaved(durable));
+          member.deliver(loop -> loop.pinsSaved(durable));
         });
   }
 
   @Override
   public BiConsumer<PeerLane, PeerEnvelope> connect(MemberId peer, Boot boot, String address) {
-    host.count(Happening.MEETING);
+    host.count(CountedEvent.MEETING);
     SafetyChecker.check(
         host.disk().pins().of(peer).filter(pin -> pin.boot().equals(boot)).isPresent(),
         "%s believes a boot of %s that is not on its disk",
@@ -98,10 +98,10 @@ final class SimPeers implements Acquaintances.Effects {
         peer);
     return (lane, envelope) -> {
       switch (envelope.message()) {
-        case PeerMessage.Piece _ -> host.count(Happening.MESSAGE_IN_PIECES);
+        case PeerMessage.Piece _ -> host.count(CountedEvent.MESSAGE_IN_PIECES);
         case PeerMessage.LeaseRequest request when request.renews() ->
-            host.count(Happening.RENEWAL_BYPASSED_LOG);
-        case PeerMessage.SnapshotGone _ -> host.count(Happening.SNAPSHOT_GONE);
+            host.count(CountedEvent.RENEWAL_BYPASSED_LOG);
+        case PeerMessage.SnapshotGone _ -> host.count(CountedEvent.SNAPSHOT_GONE);
         default -> {}
       }
       boolean entries = lane == PeerLane.BULK && host.leads() && holdsEntries(envelope);

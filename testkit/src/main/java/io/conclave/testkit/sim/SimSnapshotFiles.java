@@ -137,7 +137,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
       if (file.owner().installed()) {
         throw new JournalDamage("snapshot %s was installed and is damaged", file.meta().position());
       }
-      tally.count(Happening.RECOVERED_OLDER_SNAPSHOT);
+      tally.count(CountedEvent.RECOVERED_OLDER_SNAPSHOT);
     }
     return Optional.empty();
   }
@@ -199,7 +199,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
   public Incoming open(SnapshotOffer offer) {
     boolean goesOn = arriving.filter(a -> a.offer.equals(offer)).isPresent();
     if (goesOn && arriving.get().bytes.length() > 0) {
-      tally.count(Happening.SNAPSHOT_RESUMED);
+      tally.count(CountedEvent.SNAPSHOT_RESUMED);
     }
     Arriving file = goesOn ? arriving.get() : new Arriving(offer);
     arriving = Optional.of(file);
@@ -235,7 +235,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
   }
 
   @Override
-  public KeySpace arrived(SnapshotMeta meta) {
+  public KeySpace receivedTree(SnapshotMeta meta) {
     SafetyChecker.check(arrived.isPresent(), "there is no tree of %s to install", meta.position());
     return arrived.get();
   }

@@ -14,9 +14,9 @@ import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.keyspace.tree.Outcome;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.member.Request;
-import io.conclave.watch.range.Told;
+import io.conclave.watch.range.WatchResponse;
+import io.conclave.watch.range.WatchSpec;
 import io.conclave.watch.range.WatchStream;
-import io.conclave.watch.range.Wish;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
  * in order, whatever happens to the members. After a disconnect it resumes at a random member.
  */
 final class SimWatcher {
-  private static final long TURN_MICROS = 30_000;
+  private static final long STEP_MICROS = 30_000;
   private static final int COMPACTIONS = 200;
   private static final List<KeyRange> RANGES =
       List.of(
@@ -72,7 +72,7 @@ final class SimWatcher {
   }
 
   void begin() {
-    cluster.clock.after(1 + random.nextLong(2 * TURN_MICROS), this::turn);
+    cluster.clock.after(1 + random.nextLong(2 * STEP_MICROS), this::step);
   }
 
   /** Whether the client has received everything up to the newest revision. */
@@ -80,7 +80,7 @@ final class SimWatcher {
     return next > cluster.changes.newest();
   }
 
-  private void turn() {
+  private void step() {
     begin();
     if (member.isEmpty() || !member.get().isRunning() || random.nextInt(50) == 0) {
       connect();
@@ -105,15 +105,15 @@ final class SimWatcher {
       readAll(host.member().watches().newest());
     }
     stream = host.member().watches().open(() -> woken = true);
-    stream.create(new Wish(0, keys, true, true, true, random.nextBoolean(), false), next);
+    stream.create(new WatchSpec(0, keys, true, true, true, random.nextBoolean(), false), next);
     woken = true;
-    cluster.tally.count(Happening.WATCH_BEGUN);
+    cluster.tally.count(CountedEvent.WATCH_BEGUN);
     if (compacts && random.nextInt(COMPACTIONS) < 10) {
       int behind = random.nextInt(100);
       long revision = Math.max(1, cluster.changes.newest() - (behind % 2 == 0 ? 0 : behind));
       Bytes command = CommandCodec.encode(new Command.Compact(revision));
       long deadline = cluster.clock.nowMicros() + cluster.plan.electionMicros();
-      host.member().take(new Request.Propose(command, deadline * 1000, Operator.IGNORED));
+      host.member().submit(new Request.Propose(command, deadline * 1000, Operator.IGNORED));
     }
   }
 
@@ -132,40 +132,46 @@ final class SimWatcher {
   /** Reads a random number of responses. */
   private void read() {
     if (random.nextInt(5) == 0) {
-      stream.askForProgress();
+      stream.requestProgress();
       woken = true;
     }
     for (int left = 1 + random.nextInt(20); woken && left > 0 && member.isPresent(); left--) {
-      Optional<Told> told = stream.next();
-      told.ifPresent(this::hear);
-      woken = told.isPresent() || stream.isBehind();
+      Optional<WatchResponse> response = stream.next();
+      response.ifPresent(this::receive);
+      woken = response.isPresent() || stream.isBehind();
       synced |= !woken;
     }
   }
 
-  private void hear(Told told) {
-    switch (told) {
-      case Told.Created(long id, long revision) -> next = next == 0 ? revision + 1 : next;
-      case Told.Changes(long id, long revision, var changes, boolean old, boolean more) -> {
+  private void receive(WatchResponse response) {
+    switch (response) {
+      case WatchResponse.Created(long id, long revision) -> next = next == 0 ? revision + 1 : next;
+      case WatchResponse.Changes(
+              long id,
+              long revision,
+              var changes,
+              boolean old,
+              boolean more) -> {
         parts.addAll(changes);
         if (!more) {
-          hear(parts, revision);
+          receive(parts, revision);
           parts.clear();
         }
       }
-      case Told.Progress(long id, long revision) -> {
-        cluster.tally.count(Happening.WATCH_PROGRESS);
-        hear(List.of(), revision);
+      case WatchResponse.Progress(long id, long revision) -> {
+        cluster.tally.count(CountedEvent.WATCH_PROGRESS);
+        receive(List.of(), revision);
       }
-      case Told.Canceled(long id, long revision, long compacted, String reason) -> {
+      case WatchResponse.Canceled(long id, long revision, long compacted, String reason) -> {
         check(compacted > next, "a watch from %d is told that %d is known", next, compacted);
         checkMissedSomething(compacted);
-        cluster.tally.count(Happening.WATCH_COMPACTED);
+        cluster.tally.count(CountedEvent.WATCH_COMPACTED);
         next = compacted;
         copy = Optional.empty();
         member = Optional.empty();
       }
-      case Told.Refused refused -> throw new SafetyViolation("a watch is refused: " + refused);
+      case WatchResponse.Refused refused ->
+          throw new SafetyViolation("a watch is refused: " + refused);
     }
   }
 
@@ -187,7 +193,7 @@ final class SimWatcher {
   }
 
   /** Checks and applies a response that covers all changes up to {@code revision}. */
-  private void hear(List<KeyChange> changes, long revision) {
+  private void receive(List<KeyChange> changes, long revision) {
     check(
         changes.stream().allMatch(change -> change.revision() <= revision),
         "a watch is told of %s, and to be at %d only",

@@ -10,7 +10,7 @@ final class SimWatches {
   private static final int WAKE_MICROS_MAX = 2_000;
 
   private final RangeWatches watches = new RangeWatches();
-  private final Life life;
+  private final ProcessScheduler life;
   private final RandomGenerator random;
   private KeySpace published;
   private boolean woken;
@@ -27,7 +27,8 @@ final class SimWatches {
   /**
    * @param random a separate generator, so that watching does not alter the rest of the run
    */
-  SimWatches(Life life, RandomGenerator random, KeySpace recovered, KnownChanges known) {
+  SimWatches(
+      ProcessScheduler life, RandomGenerator random, KeySpace recovered, KnownChanges known) {
     this.known = known;
     this.advancedRevision = recovered.revision();
     this.life = life;

@@ -43,7 +43,7 @@ public final class Simulation {
   private final SplittableRandom random;
   private final List<SimClient> clients = new ArrayList<>();
   private final List<SimWatcher> watchers = new ArrayList<>();
-  private final Set<MemberId> asked = new HashSet<>();
+  private final Set<MemberId> writeStarted = new HashSet<>();
   private final Set<MemberId> progressed = new HashSet<>();
   private long events;
 
@@ -51,7 +51,7 @@ public final class Simulation {
     this.random = new SplittableRandom(seed);
     this.cluster =
         new SimCluster(RunPlan.draw(random), random.split(), new SplittableRandom(~seed));
-    this.faults = new FaultPlan(cluster, cluster.mishaps, random.split());
+    this.faults = new FaultPlan(cluster, cluster.faults, random.split());
     this.operator = new Operator(cluster, random.split());
   }
 
@@ -95,10 +95,10 @@ public final class Simulation {
     clients.forEach(SimClient::begin);
     boolean compacts = cluster.plan.kind() == RunPlan.Kind.MIXED;
     for (int i = 0; i < WATCHERS; i++) {
-      watchers.add(new SimWatcher(cluster, cluster.watching.split(), i, compacts));
+      watchers.add(new SimWatcher(cluster, cluster.watchRandom.split(), i, compacts));
     }
     watchers.forEach(SimWatcher::begin);
-    every(pace.faultEveryMicros(), pace.faultsMicros(), faults::strike);
+    every(pace.faultEveryMicros(), pace.faultsMicros(), faults::inject);
     every(pace.changeEveryMicros(), pace.faultsMicros(), operator::act);
     events += cluster.clock.runUntil(pace.faultsMicros());
     faults.heal();
@@ -107,7 +107,7 @@ public final class Simulation {
     trial.ifPresent(LeaseTrial::finish);
     expectQuiet(cluster.clock.nowMicros() + pace.recoveryMicros());
     leases.expectEnd(members().getFirst().member().keySpace().tree());
-    expectAllTold(cluster.clock.nowMicros() + pace.recoveryMicros());
+    expectWatchersUpToDate(cluster.clock.nowMicros() + pace.recoveryMicros());
     if (random.nextInt(ENDS_WITHOUT_SPACE) == 0) {
       expectReadsWithoutSpace(cluster.clock.nowMicros() + pace.recoveryMicros());
     }
@@ -151,10 +151,10 @@ public final class Simulation {
     every(REPAIR_MICROS, deadline, operator::repair);
     runUntil(deadline, () -> operator.lost().isEmpty());
     SafetyChecker.check(operator.lost().isEmpty(), "lost members stay in %s", cluster.applied());
-    runUntil(deadline, () -> members().stream().allMatch(host -> isWell(host, deadline)));
+    runUntil(deadline, () -> members().stream().allMatch(host -> isRecovered(host, deadline)));
     for (SimHost host : members()) {
       SafetyChecker.check(
-          isWell(host, deadline),
+          isRecovered(host, deadline),
           "%s is not well after all faults ended: runs %s, took a write %s, applied %s of %d",
           host.id,
           host.isUp(),
@@ -163,10 +163,12 @@ public final class Simulation {
           cluster.checker.lastApplied());
       expectEqual(host);
     }
-    BooleanSupplier allAnswered =
-        () -> clients.stream().allMatch(SimClient::isAnswered) && cluster.mishaps.isAnswered();
-    runUntil(deadline, allAnswered);
-    SafetyChecker.check(allAnswered.getAsBoolean(), "some requests are never answered");
+    BooleanSupplier allResponded =
+        () ->
+            clients.stream().allMatch(SimClient::hasAllResponses)
+                && cluster.faults.areTransfersDone();
+    runUntil(deadline, allResponded);
+    SafetyChecker.check(allResponded.getAsBoolean(), "some requests are never answered");
   }
 
   /**
@@ -198,16 +200,16 @@ public final class Simulation {
     long entries = cluster.checker.lastApplied();
     long messages = cluster.network.messages();
     events += cluster.clock.runUntil(cluster.clock.nowMicros() + QUIET_BEATS * beat);
-    long pairs = (long) cluster.homes().size() * cluster.up().size();
+    long pairs = (long) cluster.memberHosts().size() * cluster.up().size();
     return entries == cluster.checker.lastApplied()
         && cluster.network.messages() - messages <= 2 * QUIET_BEATS * pairs;
   }
 
   /** Checks that all watchers catch up with the idle cluster. */
-  private void expectAllTold(long deadline) {
-    BooleanSupplier allTold = () -> watchers.stream().allMatch(SimWatcher::isUpToDate);
-    runUntil(deadline, allTold);
-    SafetyChecker.check(allTold.getAsBoolean(), "watchers are not told how far they are");
+  private void expectWatchersUpToDate(long deadline) {
+    BooleanSupplier allUpToDate = () -> watchers.stream().allMatch(SimWatcher::isUpToDate);
+    runUntil(deadline, allUpToDate);
+    SafetyChecker.check(allUpToDate.getAsBoolean(), "watchers are not told how far they are");
   }
 
   /**
@@ -215,18 +217,20 @@ public final class Simulation {
    * reads, even after the leader crashes.
    */
   private void expectReadsWithoutSpace(long deadline) {
-    cluster.tally.count(Happening.ALL_DISKS_FULL);
+    cluster.tally.count(CountedEvent.ALL_DISKS_FULL);
     List<SimHost> readers = members().stream().filter(this::hasAll).toList();
-    cluster.homes().forEach(SimHost::fillDisk);
+    cluster.memberHosts().forEach(SimHost::fillDisk);
     cluster.clock.runUntil(cluster.clock.nowMicros() + cluster.plan.electionMicros());
     int commands = cluster.checker.commands();
-    cluster.up().forEach(host -> host.member().take(attempt(host, cluster.plan.electionMicros())));
+    cluster
+        .up()
+        .forEach(host -> host.member().submit(attempt(host, cluster.plan.electionMicros())));
     cluster.clock.runUntil(cluster.clock.nowMicros() + cluster.plan.electionMicros());
     SafetyChecker.check(
         commands == cluster.checker.commands(), "commands fill the disks up to the last byte");
     cluster.up().stream()
         .filter(SimHost::leads)
-        .forEach(leader -> cluster.mishaps.fell(leader, false, cluster.plan.electionMicros()));
+        .forEach(leader -> cluster.faults.crash(leader, false, cluster.plan.electionMicros()));
     cluster.clock.runUntil(cluster.clock.nowMicros() + 2 * cluster.plan.electionMicros());
     Set<MemberId> served = new HashSet<>();
     readers.forEach(host -> read(host, served, deadline));
@@ -264,7 +268,7 @@ public final class Simulation {
       if (host.isUp()) {
         long patience = 2 * cluster.plan.electionMicros();
         long until = cluster.clock.nowMicros() + patience;
-        host.member().take(new Request.Read(until * 1000, reader));
+        host.member().submit(new Request.Read(until * 1000, reader));
       } else {
         reader.failed(new Failure.Stopped());
       }
@@ -288,14 +292,14 @@ public final class Simulation {
   }
 
   private List<SimHost> members() {
-    return cluster.applied().members().keySet().stream().map(cluster::home).toList();
+    return cluster.applied().members().keySet().stream().map(cluster::memberHost).toList();
   }
 
   /**
    * Whether a host runs and has applied its test write and all else. Starts that write if needed.
    */
-  private boolean isWell(SimHost host, long deadline) {
-    if (host.isUp() && asked.add(host.id)) {
+  private boolean isRecovered(SimHost host, long deadline) {
+    if (host.isUp() && writeStarted.add(host.id)) {
       write(host, deadline);
     }
     return hasAll(host) && progressed.contains(host.id);
@@ -325,11 +329,12 @@ public final class Simulation {
           }
         };
     if (!host.isUp()) {
-      asked.remove(host.id);
+      writeStarted.remove(host.id);
     } else if (cluster.clock.nowMicros() < deadline) {
       long patience = 2 * cluster.plan.electionMicros();
       long until = Math.min(deadline, cluster.clock.nowMicros() + patience);
-      host.member().take(new Request.Propose(CommandCodec.encode(command), until * 1000, proposer));
+      host.member()
+          .submit(new Request.Propose(CommandCodec.encode(command), until * 1000, proposer));
     }
   }
 

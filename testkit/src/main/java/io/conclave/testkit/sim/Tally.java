@@ -3,11 +3,11 @@ package io.conclave.testkit.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Counts how often each {@link Happening} occurred. Not thread-safe. */
+/** Counts how often each {@link CountedEvent} occurred. Not thread-safe. */
 public final class Tally {
-  private final long[] counts = new long[Happening.values().length];
+  private final long[] counts = new long[CountedEvent.values().length];
 
-  void count(Happening happening) {
+  void count(CountedEvent happening) {
     counts[happening.ordinal()]++;
   }
 
@@ -17,14 +17,14 @@ public final class Tally {
     }
   }
 
-  public long of(Happening happening) {
+  public long of(CountedEvent happening) {
     return counts[happening.ordinal()];
   }
 
   /** Returns the events that never occurred. */
-  public List<Happening> missing() {
-    List<Happening> missing = new ArrayList<>();
-    for (Happening happening : Happening.values()) {
+  public List<CountedEvent> missing() {
+    List<CountedEvent> missing = new ArrayList<>();
+    for (CountedEvent happening : CountedEvent.values()) {
       if (of(happening) == 0) {
         missing.add(happening);
       }
@@ -36,7 +36,7 @@ public final class Tally {
   @Override
   public String toString() {
     StringBuilder lines = new StringBuilder();
-    for (Happening happening : Happening.values()) {
+    for (CountedEvent happening : CountedEvent.values()) {
       lines.append("%12d  %s%n".formatted(of(happening), happening));
     }
     return lines.toString();

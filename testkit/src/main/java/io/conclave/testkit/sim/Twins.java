@@ -31,7 +31,7 @@ final class Twins {
   private Twins() {}
 
   /** Whether a value is written through v3, which is the case for even-numbered values. */
-  static boolean wrote(String value) {
+  static boolean isWrittenByV3(String value) {
     return number(value) % 2 == 0;
   }
 
@@ -115,7 +115,7 @@ final class Twins {
         value,
         key,
         found);
-    if (hasTwins && value.filter(Twins::wrote).isPresent()) {
+    if (hasTwins && value.filter(Twins::isWrittenByV3).isPresent()) {
       List<KeyValue> twins = find(twin(key), tree);
       SafetyChecker.check(
           twins.size() == 1

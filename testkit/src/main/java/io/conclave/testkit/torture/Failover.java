@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  */
 final class Failover {
   private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
   private static final int BETWEEN_ATTEMPTS_MILLIS = 20;
   private static final int SETTLE_MILLIS = 1_500;
 
@@ -82,7 +82,7 @@ final class Failover {
   private static void attempt(URI survivor, CompletableFuture<Long> written) {
     try {
       WireRequest put = WireRequest.form("PUT", "/v2/keys/torture-failover", "value=1");
-      if (Answer.of(WireConnection.exchange(survivor, put, ANSWER_TIMEOUT)).isDone()) {
+      if (JsonResponse.of(WireConnection.exchange(survivor, put, RESPONSE_TIMEOUT)).isDone()) {
         written.complete(System.nanoTime());
       }
     } catch (IOException notYet) {

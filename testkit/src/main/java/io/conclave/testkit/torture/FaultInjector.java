@@ -33,15 +33,15 @@ final class FaultInjector {
   String inject(Fault fault) throws IOException, InterruptedException, TimeoutException {
     counts.merge(fault, 1, Integer::sum);
     return switch (fault) {
-      case KILL -> kill(fault, List.of(anybody()));
+      case KILL -> kill(fault, List.of(randomMember()));
       case LEADER_KILL -> kill(fault, List.of(leader()));
       case KILL_ALL -> kill(fault, shuffled());
-      case STOP -> stop(anybody());
-      case PAUSE -> pause(fault, anybody());
+      case STOP -> stop(randomMember());
+      case PAUSE -> pause(fault, randomMember());
       case LEADER_PAUSE -> pause(fault, leader());
       case PARTITION -> divide(fault, minority(), Link.CUT);
       case LEADER_PARTITION -> divide(fault, List.of(leader()), Link.CUT);
-      case ONE_WAY -> silence(anybody());
+      case ONE_WAY -> silence(randomMember());
       case STALL -> divide(fault, minority(), Link.STALLED);
       case FORGET -> divide(fault, minority(), Link.FORGOTTEN);
       case REPLACE, LEADER_REPLACE, PARTITION_REPLACE -> replace(fault);
@@ -65,7 +65,7 @@ final class FaultInjector {
         cluster.kill(member);
       }
     }
-    return tell(fault, victims);
+    return describe(fault, victims);
   }
 
   private String stop(int member) throws InterruptedException {
@@ -75,14 +75,14 @@ final class FaultInjector {
         throw new IllegalStateException(TortureCluster.name(member) + " stopped with " + exit);
       }
     }
-    return tell(Fault.STOP, List.of(member));
+    return describe(Fault.STOP, List.of(member));
   }
 
   private String pause(Fault fault, int member) throws IOException, InterruptedException {
     if (cluster.isRunning(member)) {
       cluster.pause(member);
     }
-    return tell(fault, List.of(member));
+    return describe(fault, List.of(member));
   }
 
   private String divide(Fault fault, List<Integer> some, Link link) throws IOException {
@@ -94,18 +94,18 @@ final class FaultInjector {
         }
       }
     }
-    return tell(fault, some);
+    return describe(fault, some);
   }
 
   private String replace(Fault fault) throws IOException, InterruptedException, TimeoutException {
-    int member = fault == Fault.LEADER_REPLACE ? leader() : anybody();
+    int member = fault == Fault.LEADER_REPLACE ? leader() : randomMember();
     cluster.planReplacement(member);
     String partition =
         fault == Fault.PARTITION_REPLACE
             ? " during " + divide(Fault.PARTITION, minority(), Link.CUT)
             : "";
-    boolean acknowledged = cluster.tryRemove(member, anybody());
-    return tell(fault, List.of(member))
+    boolean acknowledged = cluster.tryRemove(member, randomMember());
+    return describe(fault, List.of(member))
         + partition
         + (acknowledged ? ", removal acknowledged" : ", removal not acknowledged");
   }
@@ -117,15 +117,15 @@ final class FaultInjector {
     for (int other : some) {
       cluster.link(member, other, Link.CUT);
     }
-    return tell(Fault.ONE_WAY, List.of(member)) + " to" + names(some);
+    return describe(Fault.ONE_WAY, List.of(member)) + " to" + names(some);
   }
 
-  private int anybody() {
+  private int randomMember() {
     return random.nextInt(cluster.size());
   }
 
   private int leader() {
-    return cluster.leader().orElseGet(this::anybody);
+    return cluster.leader().orElseGet(this::randomMember);
   }
 
   private List<Integer> minority() {
@@ -140,7 +140,7 @@ final class FaultInjector {
     return all;
   }
 
-  private static String tell(Fault fault, List<Integer> members) {
+  private static String describe(Fault fault, List<Integer> members) {
     return fault.word() + names(members);
   }
 

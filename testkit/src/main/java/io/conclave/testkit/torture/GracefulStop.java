@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  */
 final class GracefulStop {
   private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
   private static final int CLIENTS_EACH = 2;
   private static final int BETWEEN_WRITES_MILLIS = 1;
   private static final int SETTLE_MILLIS = 2_000;
@@ -124,7 +124,7 @@ final class GracefulStop {
       throws InterruptedException {
     List<Write> writes = new ArrayList<>();
     WireRequest put = WireRequest.form("PUT", key, "value=1");
-    try (var connection = new MemberConnections(member, ANSWER_TIMEOUT)) {
+    try (var connection = new MemberConnections(member, RESPONSE_TIMEOUT)) {
       while (!ended.get()) {
         long begun = System.nanoTime();
         boolean acknowledged;

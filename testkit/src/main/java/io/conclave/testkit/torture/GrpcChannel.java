@@ -91,16 +91,16 @@ final class GrpcChannel implements AutoCloseable {
   }
 
   /** Makes a call that has one response. */
-  Answer exchange(WireRequest request) throws IOException {
+  JsonResponse exchange(WireRequest request) throws IOException {
     Call call = start(request, true);
     JsonNode result = MissingNode.getInstance();
     for (var line = call.next(); line.isPresent(); line = call.next()) {
       if (line.get().has("error")) {
-        return new Answer(500, 0, line.get().path("error"));
+        return new JsonResponse(500, 0, line.get().path("error"));
       }
       result = line.get().path("result");
     }
-    return new Answer(200, 0, result);
+    return new JsonResponse(200, 0, result);
   }
 
   /**
@@ -215,7 +215,7 @@ final class GrpcChannel implements AutoCloseable {
         JsonBytes json = new JsonBytes(256).raw("{\"result\":");
         MessageJsonWriter.write(
             json, Protobuf.decode(method.response(), Bytes.adopt(ByteBufUtil.getBytes(message))));
-        lines.add(Answer.parse(json.raw('}').toByteString().utf8String()));
+        lines.add(JsonResponse.parse(json.raw('}').toByteString().utf8String()));
       }
       received.discardReadBytes();
     }

@@ -96,7 +96,7 @@ final class InOrderSets implements Workload {
   }
 
   @Override
-  public void keep(Path directory) throws IOException {
+  public void saveHistory(Path directory) throws IOException {
     Files.write(
         directory.resolve("sets.txt"),
         additions.stream()
@@ -121,10 +121,10 @@ final class InOrderSets implements Workload {
     String key = "";
     try {
       WireRequest post = WireRequest.form("POST", "/v2/keys" + directory, "value=" + value);
-      Answer answer = connections.exchange(member, post);
-      if (answer.isDone()) {
+      JsonResponse response = connections.exchange(member, post);
+      if (response.isDone()) {
         outcome = Outcome.DONE;
-        key = answer.key();
+        key = response.key();
         acknowledged.incrementAndGet();
       }
     } catch (NotSent e) {
@@ -140,11 +140,11 @@ final class InOrderSets implements Workload {
     Map<String, List<String>> stored = new TreeMap<>();
     WireRequest get = WireRequest.get("/v2/keys" + directory + "?quorum=true&sorted=true");
     try (var connections = new MemberConnections(members, timeout)) {
-      Answer answer = connections.insist(_ -> get);
-      if (!answer.isDone() && !answer.isError(Answer.KEY_NOT_FOUND)) {
-        throw new IOException(answer.toString());
+      JsonResponse response = connections.exchangeWithRetries(_ -> get);
+      if (!response.isDone() && !response.isError(JsonResponse.KEY_NOT_FOUND)) {
+        throw new IOException(response.toString());
       }
-      for (JsonNode node : answer.body().path("node").path("nodes")) {
+      for (JsonNode node : response.body().path("node").path("nodes")) {
         stored
             .computeIfAbsent(node.path("key").asText(), _ -> new ArrayList<>())
             .add(node.path("value").asText());

@@ -34,7 +34,7 @@ final class JsonLines implements JsonStream {
       text.append(piece.get().utf8());
     }
     int end = text.indexOf("\n");
-    JsonNode document = Answer.parse(text.substring(0, end));
+    JsonNode document = JsonResponse.parse(text.substring(0, end));
     text.delete(0, end + 1);
     return Optional.of(document);
   }

@@ -87,7 +87,7 @@ final class Leases implements Workload {
   }
 
   @Override
-  public void keep(Path directory) throws IOException {
+  public void saveHistory(Path directory) throws IOException {
     Files.write(
         directory.resolve("v3-leases.txt"),
         granted.stream().flatMap(lease -> lease.lines().stream()).toList());

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
  */
 final class MemberChanges {
   private static final String PATH = "/v2/members";
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration RETRY = Duration.ofMillis(100);
   private static final Duration LIMIT = Duration.ofSeconds(120);
 
@@ -111,7 +111,7 @@ final class MemberChanges {
         "the cluster does not %s after %d s without faults".formatted(what, LIMIT.toSeconds()));
   }
 
-  private static Answer send(URI member, WireRequest request) throws IOException {
-    return Answer.of(WireConnection.exchange(member, request, ANSWER_TIMEOUT));
+  private static JsonResponse send(URI member, WireRequest request) throws IOException {
+    return JsonResponse.of(WireConnection.exchange(member, request, RESPONSE_TIMEOUT));
   }
 }

@@ -35,14 +35,14 @@ final class MemberConnections implements AutoCloseable {
    * @throws NotSent if the member certainly did not receive the request
    * @throws IOException if it may have received it
    */
-  Answer exchange(int member, WireRequest request) throws IOException {
+  JsonResponse exchange(int member, WireRequest request) throws IOException {
     WireConnection connection = connection(member);
     try {
       var response = connection.exchange(request);
       if (response.head().header("Connection").orElse("").equalsIgnoreCase("close")) {
         drop(member);
       }
-      return Answer.of(response);
+      return JsonResponse.of(response);
     } catch (IOException e) {
       drop(member);
       throw e;
@@ -55,11 +55,13 @@ final class MemberConnections implements AutoCloseable {
    *
    * @param request builds the request for each attempt; any attempt may have taken effect
    */
-  Answer insist(IntFunction<WireRequest> request) throws IOException {
+  JsonResponse exchangeWithRetries(IntFunction<WireRequest> request) throws IOException {
     for (int attempt = 0; ; attempt++) {
       try {
-        Answer answer = exchange(attempt % size(), request.apply(attempt));
-        if (answer.isDone() || answer.isError(Answer.KEY_NOT_FOUND) || attempt == ATTEMPTS_MAX) {
+        JsonResponse answer = exchange(attempt % size(), request.apply(attempt));
+        if (answer.isDone()
+            || answer.isError(JsonResponse.KEY_NOT_FOUND)
+            || attempt == ATTEMPTS_MAX) {
           return answer;
         }
       } catch (IOException late) {

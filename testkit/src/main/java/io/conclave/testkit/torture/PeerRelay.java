@@ -38,7 +38,7 @@ final class PeerRelay implements AutoCloseable {
   private final String scheme;
   private final InetSocketAddress target;
   private final Link[] links;
-  private final List<Passage> passages = new ArrayList<>();
+  private final List<RelayedConnection> connections = new ArrayList<>();
 
   /** The state of the link from one member to another. */
   enum Link {
@@ -65,7 +65,7 @@ final class PeerRelay implements AutoCloseable {
   }
 
   /** A relayed connection: two sockets whose bytes are forwarded until {@code forgotten} is set. */
-  private record Passage(
+  private record RelayedConnection(
       int from,
       Socket sender,
       Socket receiver,
@@ -123,11 +123,11 @@ final class PeerRelay implements AutoCloseable {
   /** Sets the state of the link from member {@code from}. */
   synchronized void set(int from, Link link) throws IOException {
     links[from] = link;
-    for (Passage passage : List.copyOf(passages)) {
-      if (passage.from() == from && link == Link.CUT) {
-        passage.close();
-      } else if (passage.from() == from && link == Link.FORGOTTEN) {
-        passage.forgotten().set(true);
+    for (RelayedConnection connection : List.copyOf(connections)) {
+      if (connection.from() == from && link == Link.CUT) {
+        connection.close();
+      } else if (connection.from() == from && link == Link.FORGOTTEN) {
+        connection.forgotten().set(true);
       }
     }
     notifyAll();
@@ -136,9 +136,9 @@ final class PeerRelay implements AutoCloseable {
   /** Applies {@link Link#FORGOTTEN} to one stream. Returns false if it has no live connection. */
   synchronized boolean forget(int from, Stream stream) {
     boolean found = false;
-    for (Passage passage : passages) {
-      if (passage.from() == from && passage.stream().get() == stream) {
-        found |= passage.forgotten().compareAndSet(false, true);
+    for (RelayedConnection connection : connections) {
+      if (connection.from() == from && connection.stream().get() == stream) {
+        found |= connection.forgotten().compareAndSet(false, true);
       }
     }
     return found;
@@ -167,26 +167,26 @@ final class PeerRelay implements AutoCloseable {
     try (sender;
         Socket receiver = new Socket()) {
       int from = sender.getInetAddress().getAddress()[3] - FIRST_ADDRESS;
-      Passage passage =
-          new Passage(
+      RelayedConnection connection =
+          new RelayedConnection(
               from,
               sender,
               receiver,
               ByteBuffer.allocate(LANE_AT + 1),
               new AtomicReference<>(),
               new AtomicBoolean());
-      if (!admit(passage)) {
+      if (!admit(connection)) {
         return;
       }
       try {
         receiver.connect(target);
         receiver.setTcpNoDelay(true);
         sender.setTcpNoDelay(true);
-        Thread back = Thread.ofVirtual().start(() -> pass(receiver, sender, passage));
-        pass(sender, receiver, passage);
+        Thread back = Thread.ofVirtual().start(() -> pass(receiver, sender, connection));
+        pass(sender, receiver, connection);
         back.join();
       } finally {
-        remove(passage);
+        remove(connection);
       }
     } catch (IOException refused) {
       return;
@@ -196,18 +196,18 @@ final class PeerRelay implements AutoCloseable {
   }
 
   /** Copies bytes until either socket ends, then closes both. */
-  private void pass(Socket source, Socket sink, Passage passage) {
+  private void pass(Socket source, Socket sink, RelayedConnection connection) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try (source;
         sink) {
       InputStream in = source.getInputStream();
       OutputStream out = sink.getOutputStream();
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-        if (source == passage.sender()) {
-          passage.note(buffer, read);
+        if (source == connection.sender()) {
+          connection.note(buffer, read);
         }
-        awaitNotStalled(passage.from());
-        if (!passage.forgotten().get()) {
+        awaitNotStalled(connection.from());
+        if (!connection.forgotten().get()) {
           out.write(buffer, 0, read);
         }
       }
@@ -218,16 +218,16 @@ final class PeerRelay implements AutoCloseable {
     }
   }
 
-  private synchronized boolean admit(Passage passage) {
-    boolean admitted = !isMember(passage.from()) || links[passage.from()] != Link.CUT;
+  private synchronized boolean admit(RelayedConnection connection) {
+    boolean admitted = !isMember(connection.from()) || links[connection.from()] != Link.CUT;
     if (admitted) {
-      passages.add(passage);
+      connections.add(connection);
     }
     return admitted;
   }
 
-  private synchronized void remove(Passage passage) {
-    passages.remove(passage);
+  private synchronized void remove(RelayedConnection connection) {
+    connections.remove(connection);
   }
 
   private synchronized void awaitNotStalled(int from) throws InterruptedException {

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
 
 /** Waits until every member of a healed cluster serves writes and reads, and records the time. */
 final class Recovery {
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
   private static final int POLL_MILLIS = 20;
 
   private final TortureCluster cluster;
@@ -56,11 +56,12 @@ final class Recovery {
     while (true) {
       cluster.requireAlive();
       try {
-        Answer answer = Answer.of(WireConnection.exchange(url, request, ANSWER_TIMEOUT));
-        if (answer.isDone()) {
+        JsonResponse response =
+            JsonResponse.of(WireConnection.exchange(url, request, RESPONSE_TIMEOUT));
+        if (response.isDone()) {
           return;
         }
-        last = answer.toString();
+        last = response.toString();
       } catch (IOException e) {
         last = e.toString();
       }

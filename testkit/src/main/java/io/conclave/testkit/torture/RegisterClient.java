@@ -82,10 +82,10 @@ final class RegisterClient implements Runnable {
     boolean isRead = action instanceof Action.Read;
     var pending = registers.history().invoke(number, key, action);
     try {
-      Answer answer = connections.exchange(member, request);
-      Result result = result(answer, isRead);
+      JsonResponse response = connections.exchange(member, request);
+      Result result = result(response, isRead);
       pending.returned(result);
-      learn(key, action, answer, result);
+      learn(key, action, response, result);
     } catch (NotSent e) {
       pending.returned(new Result.Failed());
     } catch (IOException e) {
@@ -93,27 +93,27 @@ final class RegisterClient implements Runnable {
     }
   }
 
-  private static Result result(Answer answer, boolean isRead) {
-    if (answer.isDone()) {
-      return isRead ? new Result.Value(answer.value()) : new Result.Done();
+  private static Result result(JsonResponse response, boolean isRead) {
+    if (response.isDone()) {
+      return isRead ? new Result.Value(response.value()) : new Result.Done();
     }
-    return switch (answer.errorCode()) {
-      case Answer.KEY_NOT_FOUND -> new Result.Absent();
-      case Answer.COMPARE_FAILED -> new Result.Mismatch();
+    return switch (response.errorCode()) {
+      case JsonResponse.KEY_NOT_FOUND -> new Result.Absent();
+      case JsonResponse.COMPARE_FAILED -> new Result.Mismatch();
       default -> isRead ? new Result.Failed() : new Result.Unknown();
     };
   }
 
-  private void learn(String key, Action action, Answer answer, Result result) {
-    if (!answer.isDone() && !answer.isInDoubt() && result instanceof Result.Unknown) {
-      registers.violate(action + " on " + key + " got " + answer);
+  private void learn(String key, Action action, JsonResponse response, Result result) {
+    if (!response.isDone() && !response.isInDoubt() && result instanceof Result.Unknown) {
+      registers.violate(action + " on " + key + " got " + response);
     }
     if (result instanceof Result.Failed || result instanceof Result.Unknown) {
       return;
     }
     registers.acknowledge();
-    if (answer.isDone() && !(action instanceof Action.Delete)) {
-      known = new Known(key, answer.value(), answer.modifiedIndex());
+    if (response.isDone() && !(action instanceof Action.Delete)) {
+      known = new Known(key, response.value(), response.modifiedIndex());
       registers.sawIndex(known.value(), known.index());
     }
   }

@@ -103,7 +103,7 @@ final class Registers implements Workload {
   }
 
   @Override
-  public void keep(Path directory) throws IOException {
+  public void saveHistory(Path directory) throws IOException {
     Files.write(
         directory.resolve(name.replace(' ', '-') + ".txt"),
         history.operations().stream().map(Operation::toString).toList());

@@ -11,7 +11,7 @@ final class ThreadDumps {
   private ThreadDumps() {}
 
   /** Writes one file for each running member. */
-  static void keep(TortureCluster cluster, Path directory)
+  static void save(TortureCluster cluster, Path directory)
       throws IOException, InterruptedException {
     for (int member = 0; member < cluster.size(); member++) {
       if (cluster.isRunning(member)) {

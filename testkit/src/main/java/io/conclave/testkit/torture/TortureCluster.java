@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  * PeerRelay}s in this process. Not thread-safe.
  */
 final class TortureCluster implements AutoCloseable {
-  private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration STATS_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration JOIN_LIMIT = Duration.ofSeconds(120);
   private static final int POLL_MILLIS = 50;
 
@@ -58,7 +58,7 @@ final class TortureCluster implements AutoCloseable {
     int size = plan.members();
     Optional<Certificates> certificates = Optional.empty();
     if (plan.tls()) {
-      certificates = Optional.of(Certificates.make(home.resolve("certificates")));
+      certificates = Optional.of(Certificates.generate(home.resolve("certificates")));
       certificates.get().use();
     }
     List<MemberProcess> members = new ArrayList<>();
@@ -145,9 +145,9 @@ final class TortureCluster implements AutoCloseable {
     leaving.put(member, changes.id(relays.get(member).url()));
   }
 
-  /** Requests a planned removal at the member {@code asked}; true if it is acknowledged. */
-  boolean tryRemove(int member, int asked) {
-    return changes.tryRemove(leaving.get(member), clientUrls().get(asked));
+  /** Requests a planned removal at the member {@code via}; true if it is acknowledged. */
+  boolean tryRemove(int member, int via) {
+    return changes.tryRemove(leaving.get(member), clientUrls().get(via));
   }
 
   /**
@@ -207,8 +207,7 @@ final class TortureCluster implements AutoCloseable {
     long deadline = System.nanoTime() + JOIN_LIMIT.toNanos();
     while (countLogLines(member, identified) == before) {
       if (System.nanoTime() - deadline > 0) {
-        throw new TimeoutException(
-            name(member) + " does not join" + members.get(member).lastWords());
+        throw new TimeoutException(name(member) + " does not join" + members.get(member).logTail());
       }
       if (!members.get(member).isAlive()) {
         start(member);
@@ -240,8 +239,8 @@ final class TortureCluster implements AutoCloseable {
 
   static boolean saysItLeads(URI member) {
     try {
-      WireRequest question = WireRequest.get("/v2/stats/self");
-      return WireConnection.exchange(member, question, QUESTION_TIMEOUT)
+      WireRequest request = WireRequest.get("/v2/stats/self");
+      return WireConnection.exchange(member, request, STATS_TIMEOUT)
           .body()
           .utf8()
           .contains("\"StateLeader\"");

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * another, and collects the violations.
  */
 final class TortureRun {
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
   /**
    * Time limit for recovery. It allows for slow starts on a busy machine; a stuck cluster never
@@ -101,13 +101,14 @@ final class TortureRun {
     V3Ledger ledger = new V3Ledger();
     List<Workload> workloads =
         List.of(
-            Registers.v2(urls, ANSWER_TIMEOUT, pace, plan.seed()),
-            new InOrderSets(urls, ANSWER_TIMEOUT, pace, plan.seed()),
-            new Watches(urls, ANSWER_TIMEOUT, pace, plan.seed()),
-            Registers.v3(urls, ANSWER_TIMEOUT, pace, plan.seed(), ledger),
-            new Leases(urls, ANSWER_TIMEOUT, pace, plan.seed(), ledger, () -> elapsed().toMillis()),
+            Registers.v2(urls, RESPONSE_TIMEOUT, pace, plan.seed()),
+            new InOrderSets(urls, RESPONSE_TIMEOUT, pace, plan.seed()),
+            new Watches(urls, RESPONSE_TIMEOUT, pace, plan.seed()),
+            Registers.v3(urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger),
+            new Leases(
+                urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger, () -> elapsed().toMillis()),
             new V3Watches(
-                urls, ANSWER_TIMEOUT, pace, plan.seed(), ledger, cluster::snapshotsInstalled));
+                urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger, cluster::snapshotsInstalled));
     FaultInjector injector = new FaultInjector(cluster, plan.seed());
     Recovery recovery = new Recovery(cluster, RECOVERY_LIMIT);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -133,7 +134,7 @@ final class TortureRun {
     expect(injector.count(), plan.faultsMin(), "faults");
     expect(acknowledged(workloads), plan.acknowledgedMin(), "acknowledged operations");
     if (!violations.isEmpty()) {
-      keep(workloads);
+      saveHistories(workloads);
     }
     return outcome(injector, recovery, workloads);
   }
@@ -147,37 +148,37 @@ final class TortureRun {
       while (elapsed().compareTo(plan.length()) < 0 || injector.count() < plan.faultsMin()) {
         rest(200, 800);
         boolean any = recovered || random.nextInt(100) < START_AGAIN_PERCENT;
-        starting |= happen(any ? faults.next() : gentle.next(), "", injector);
+        starting |= inject(any ? faults.next() : gentle.next(), "", injector);
         if (random.nextInt(100) < SECOND_FAULT_PERCENT) {
-          happen(gentle.next(), "with ", injector);
+          inject(gentle.next(), "with ", injector);
         }
         cluster.heal();
         int percent = starting ? UNRECOVERED_WHILE_STARTING_PERCENT : UNRECOVERED_PERCENT;
         recovered = random.nextInt(100) >= percent;
         if (recovered) {
-          tell("serves " + recovery.await().toMillis() + " ms after healing");
+          report("serves " + recovery.await().toMillis() + " ms after healing");
           starting = false;
         } else {
-          tell("healed");
+          report("healed");
         }
       }
       recovery.await();
       return true;
     } catch (TimeoutException | IllegalStateException e) {
-      tell("wedged or ended");
+      report("wedged or ended");
       violations.add(e.getMessage());
-      ThreadDumps.keep(cluster, home);
+      ThreadDumps.save(cluster, home);
       return false;
     }
   }
 
   /** Injects the fault, if any, and lets it last a while. Returns whether a member must restart. */
-  private boolean happen(Optional<Fault> fault, String before, FaultInjector injector)
+  private boolean inject(Optional<Fault> fault, String before, FaultInjector injector)
       throws IOException, InterruptedException, TimeoutException {
     if (fault.isEmpty()) {
       return false;
     }
-    tell(before + injector.inject(fault.get()));
+    report(before + injector.inject(fault.get()));
     rest(200, 2_000);
     return fault.get().endsProcesses();
   }
@@ -220,11 +221,11 @@ final class TortureRun {
     }
   }
 
-  private void keep(List<Workload> workloads) throws IOException {
+  private void saveHistories(List<Workload> workloads) throws IOException {
     Files.write(home.resolve("timeline.txt"), timeline);
     Files.write(home.resolve("violations.txt"), violations);
     for (Workload workload : workloads) {
-      workload.keep(home);
+      workload.saveHistory(home);
     }
   }
 
@@ -236,7 +237,7 @@ final class TortureRun {
     return Duration.ofNanos(System.nanoTime() - begunNanos);
   }
 
-  private void tell(String what) {
+  private void report(String what) {
     String line = "%7.1f s  %s".formatted(elapsed().toMillis() / 1e3, what);
     timeline.add(line);
     progress.accept(line);

@@ -19,7 +19,7 @@ final class TreeAgreement {
       WireRequest.get("/v2/keys/torture?quorum=true&recursive=true&sorted=true");
   private static final WireRequest EVERYTHING_V3 =
       V3Requests.post("kv/range", "{%s}", V3Requests.below("/torture"));
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
   private static final int POLL_MILLIS = 100;
 
   private final List<URI> members;
@@ -42,14 +42,14 @@ final class TreeAgreement {
   Optional<String> check(Path home) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
     while (true) {
-      List<String> answers = answers();
-      if (new HashSet<>(answers).size() == 1 && answers.getFirst().startsWith("200 ")) {
+      List<String> listings = listings();
+      if (new HashSet<>(listings).size() == 1 && listings.getFirst().startsWith("200 ")) {
         return Optional.empty();
       }
       if (System.nanoTime() - deadline > 0) {
-        for (int member = 0; member < answers.size(); member++) {
+        for (int member = 0; member < listings.size(); member++) {
           String name = "tree-" + TortureCluster.name(member) + ".json";
-          Files.writeString(home.resolve(name), answers.get(member));
+          Files.writeString(home.resolve(name), listings.get(member));
         }
         return Optional.of("members hold different keys, as the files tree-* tell");
       }
@@ -58,19 +58,20 @@ final class TreeAgreement {
   }
 
   /** The index and the keys of each member, as both APIs list them. */
-  private List<String> answers() {
-    List<String> answers = new ArrayList<>();
+  private List<String> listings() {
+    List<String> listings = new ArrayList<>();
     for (URI member : members) {
       try {
-        WireResponse answer = WireConnection.exchange(member, EVERYTHING, ANSWER_TIMEOUT);
-        String index = answer.head().header("X-Etcd-Index").orElse("no index");
-        Answer v3 = Answer.of(WireConnection.exchange(member, EVERYTHING_V3, ANSWER_TIMEOUT));
-        int status = v3.isDone() ? answer.head().status() : v3.status();
-        answers.add(status + " " + index + "\n" + answer.body().utf8() + v3.body().path("kvs"));
+        WireResponse response = WireConnection.exchange(member, EVERYTHING, RESPONSE_TIMEOUT);
+        String index = response.head().header("X-Etcd-Index").orElse("no index");
+        JsonResponse v3 =
+            JsonResponse.of(WireConnection.exchange(member, EVERYTHING_V3, RESPONSE_TIMEOUT));
+        int status = v3.isDone() ? response.head().status() : v3.status();
+        listings.add(status + " " + index + "\n" + response.body().utf8() + v3.body().path("kvs"));
       } catch (IOException unreachable) {
-        answers.add(member + " " + unreachable);
+        listings.add(member + " " + unreachable);
       }
     }
-    return answers;
+    return listings;
   }
 }

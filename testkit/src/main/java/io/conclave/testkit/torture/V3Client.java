@@ -52,7 +52,7 @@ final class V3Client implements AutoCloseable {
     channels.values().forEach(GrpcChannel::close);
   }
 
-  private Answer overGrpc(int member, WireRequest request) throws IOException {
+  private JsonResponse overGrpc(int member, WireRequest request) throws IOException {
     if (!channels.containsKey(member)) {
       channels.put(member, new GrpcChannel(members.get(member), timeout));
     }

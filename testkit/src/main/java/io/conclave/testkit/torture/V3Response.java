@@ -32,9 +32,9 @@ record V3Response(Outcome outcome, JsonNode body) {
     UNKNOWN
   }
 
-  static V3Response of(Answer answer) {
-    JsonNode body = answer.body();
-    if (answer.isDone()) {
+  static V3Response of(JsonResponse response) {
+    JsonNode body = response.body();
+    if (response.isDone()) {
       // A streamed call reports its errors behind status 200.
       JsonNode result = body.has("result") ? body.path("result") : body;
       return new V3Response(result.has("header") ? Outcome.OK : Outcome.UNKNOWN, result);

@@ -87,11 +87,12 @@ final class V3Watches implements Workload {
       String problem = "";
       for (int i = 0; i < LAST_WRITES_MAX; i++) {
         String prefix = "last-" + i + "-";
-        V3Response write = V3Response.of(connections.insist(n -> group.put(prefix + n, 0)));
+        V3Response write =
+            V3Response.of(connections.exchangeWithRetries(n -> group.put(prefix + n, 0)));
         if (!write.isOk()) {
           return Optional.of("the last v3 write failed: " + write);
         }
-        V3Response read = V3Response.of(connections.insist(_ -> group.range("")));
+        V3Response read = V3Response.of(connections.exchangeWithRetries(_ -> group.range("")));
         if (read.revision() == write.revision()) {
           KeyGroup.Entry.ofRange(read.body()).stream()
               .findFirst()
@@ -128,11 +129,11 @@ final class V3Watches implements Workload {
   }
 
   @Override
-  public void keep(Path directory) throws IOException {
+  public void saveHistory(Path directory) throws IOException {
     Files.write(
         directory.resolve("v3-writes.txt"),
         ledger.acknowledged().stream().map(KeyEvent::toString).toList());
-    WatchLog.keep(logs, directory, "v3-watch-");
+    WatchLog.save(logs, directory, "v3-watch-");
   }
 
   /** Mostly compacts at an older revision, so that most watches can resume after a fault. */

@@ -58,7 +58,7 @@ final class WatchClient implements Runnable {
     for (int count = 0; count < limit && !log.hasEnded(); count++) {
       WireResponse response = connection.exchange(request());
       String body = response.body().utf8();
-      if (!body.isBlank() && !take(Answer.parse(body))) {
+      if (!body.isBlank() && !take(JsonResponse.parse(body))) {
         return;
       }
     }
@@ -83,7 +83,7 @@ final class WatchClient implements Runnable {
 
   /** Records an event. Returns false if the body is not an event. */
   private boolean take(JsonNode body) {
-    if (body.path("errorCode").asInt() == Answer.EVENT_INDEX_CLEARED) {
+    if (body.path("errorCode").asInt() == JsonResponse.EVENT_INDEX_CLEARED) {
       log.beginRun(body.path("index").asLong() + 1);
       return false;
     }

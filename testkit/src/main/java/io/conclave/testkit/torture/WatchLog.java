@@ -60,7 +60,7 @@ final class WatchLog {
   }
 
   /** Writes one file for each log, named by {@code prefix} and a number. */
-  static void keep(List<WatchLog> logs, Path directory, String prefix) throws IOException {
+  static void save(List<WatchLog> logs, Path directory, String prefix) throws IOException {
     for (int number = 0; number < logs.size(); number++) {
       List<String> lines = new ArrayList<>();
       for (Run run : logs.get(number).runs()) {

@@ -72,12 +72,13 @@ final class Watches implements Workload {
   @Override
   public Optional<String> settle() throws IOException, InterruptedException {
     try (var connections = new MemberConnections(members, timeout)) {
-      Answer answer = connections.insist(attempt -> put("last", "last-" + attempt));
-      if (!answer.isDone()) {
-        return Optional.of("the last event can't be written: " + answer);
+      JsonResponse response =
+          connections.exchangeWithRetries(attempt -> put("last", "last-" + attempt));
+      if (!response.isDone()) {
+        return Optional.of("the last event can't be written: " + response);
       }
-      acknowledged.add(KeyEvent.of(answer.body()));
-      return WatchLog.awaitAll(logs, answer.modifiedIndex());
+      acknowledged.add(KeyEvent.of(response.body()));
+      return WatchLog.awaitAll(logs, response.modifiedIndex());
     } finally {
       logs.forEach(WatchLog::end);
     }
@@ -89,11 +90,11 @@ final class Watches implements Workload {
   }
 
   @Override
-  public void keep(Path directory) throws IOException {
+  public void saveHistory(Path directory) throws IOException {
     Files.write(
         directory.resolve("watched-writes.txt"),
         acknowledged.stream().map(KeyEvent::toString).toList());
-    WatchLog.keep(logs, directory, "watch-");
+    WatchLog.save(logs, directory, "watch-");
   }
 
   private void write(int client) {
@@ -106,9 +107,9 @@ final class Watches implements Workload {
                 ? new WireRequest("DELETE", path(key), List.of(), Optional.empty())
                 : put(key, "w" + client + "-" + number);
         try {
-          Answer answer = connections.exchange(random.nextInt(members.size()), request);
-          if (answer.isDone()) {
-            acknowledged.add(KeyEvent.of(answer.body()));
+          JsonResponse response = connections.exchange(random.nextInt(members.size()), request);
+          if (response.isDone()) {
+            acknowledged.add(KeyEvent.of(response.body()));
           }
         } catch (IOException notKnown) {
           continue;

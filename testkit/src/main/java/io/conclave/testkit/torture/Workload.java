@@ -40,5 +40,5 @@ interface Workload {
   List<String> violations() throws IOException;
 
   /** Saves the clients' histories as files in {@code directory}. */
-  void keep(Path directory) throws IOException;
+  void saveHistory(Path directory) throws IOException;
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
  * reports whether auth is on, and its X-Etcd-Index has stopped changing. Sends only reads.
  */
 public final class Readiness {
-  private static final List<String> QUESTIONS =
+  private static final List<String> PROBE_PATHS =
       List.of("/version", "/v2/members/leader", "/v2/auth/enable");
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
   private static final int POLL_MILLIS = 20;
@@ -37,13 +37,13 @@ public final class Readiness {
   public static long await(URI base, Duration settle, Duration timeout, Runnable alive)
       throws TimeoutException, InterruptedException {
     Readiness readiness = new Readiness(base, timeout, alive);
-    for (String question : QUESTIONS) {
-      readiness.awaitAnswer(question);
+    for (String path : PROBE_PATHS) {
+      readiness.awaitSuccess(path);
     }
     return readiness.awaitIndex(settle);
   }
 
-  private void awaitAnswer(String path) throws TimeoutException, InterruptedException {
+  private void awaitSuccess(String path) throws TimeoutException, InterruptedException {
     String last = "no connection";
     while (true) {
       try {

@@ -79,7 +79,7 @@ public final class WireConnection implements AutoCloseable {
       socket.setTcpNoDelay(true);
       String authority = base.getHost() + ":" + base.getPort();
       WireConnection connection = new WireConnection(secured(socket, base), authority);
-      connection.limit(timeout);
+      connection.setReadTimeout(timeout);
       return connection;
     } catch (IOException e) {
       socket.close();
@@ -118,7 +118,7 @@ public final class WireConnection implements AutoCloseable {
   }
 
   /** Sets how long later reads wait for the next byte. */
-  public void limit(Duration timeout) throws IOException {
+  public void setReadTimeout(Duration timeout) throws IOException {
     socket.setSoTimeout(Math.toIntExact(Math.max(1, timeout.toMillis())));
   }
 
@@ -163,7 +163,7 @@ public final class WireConnection implements AutoCloseable {
   }
 
   /** Whether response bytes can be read without blocking. */
-  public boolean hasAnswer() throws IOException {
+  public boolean hasResponse() throws IOException {
     return start < end || socket.getInputStream().available() > 0;
   }
 

@@ -40,14 +40,14 @@ class GrpcCallsTest {
 
   @Test
   void eachCallIsAStreamOfItsOwnAndNamesItsMethod() throws Exception {
-    ByteBuffer first = calls.ask(ByteBuffer.wrap(new byte[] {7}));
+    ByteBuffer first = calls.beginRequest(ByteBuffer.wrap(new byte[] {7}));
     first.position(PREFACE_BYTES);
     assertEquals("SETTINGS 0 0:", frame(first));
     assertEquals("HEADERS 4 1: /etcdserverpb.KV/Txn", frame(first));
     assertEquals("DATA 1 1: 07", frame(first));
     assertFalse(first.hasRemaining());
     assertTrue(calls.feed(ByteBuffer.wrap(answer("0"))));
-    ByteBuffer second = calls.ask(ByteBuffer.wrap(new byte[] {8}));
+    ByteBuffer second = calls.beginRequest(ByteBuffer.wrap(new byte[] {8}));
     assertEquals("HEADERS 4 3: /etcdserverpb.KV/Txn", frame(second));
     assertEquals("DATA 1 3: 08", frame(second));
   }
@@ -58,7 +58,7 @@ class GrpcCallsTest {
         new GrpcCalls(
             Target.parse("http://127.0.0.1:1", "", false)
                 .calling(Workload.V3_KEEP_ALIVE.grpcPath()));
-    ByteBuffer first = renewals.ask(ByteBuffer.wrap(new byte[] {7}));
+    ByteBuffer first = renewals.beginRequest(ByteBuffer.wrap(new byte[] {7}));
     first.position(PREFACE_BYTES);
     assertEquals("SETTINGS 0 0:", frame(first));
     assertEquals("HEADERS 4 1: /etcdserverpb.Lease/LeaseKeepAlive", frame(first));
@@ -67,19 +67,19 @@ class GrpcCallsTest {
     assertFalse(renewals.feed(frame(HEADERS, END_HEADERS, 1, head)));
     assertTrue(renewals.feed(frame(DATA, 0, 1, new byte[20])));
     assertEquals(Optional.empty(), renewals.failure());
-    assertEquals("DATA 0 1: 08", frame(renewals.ask(ByteBuffer.wrap(new byte[] {8}))));
+    assertEquals("DATA 0 1: 08", frame(renewals.beginRequest(ByteBuffer.wrap(new byte[] {8}))));
 
     byte[] trailers = encode(new DefaultHttp2Headers().set("grpc-status", "14"));
     assertTrue(renewals.feed(frame(HEADERS, END_HEADERS | END_STREAM, 1, trailers)));
     assertEquals(Optional.of(Failure.GRPC_STATUS), renewals.failure());
-    ByteBuffer anew = renewals.ask(ByteBuffer.wrap(new byte[] {9}));
+    ByteBuffer anew = renewals.beginRequest(ByteBuffer.wrap(new byte[] {9}));
     assertEquals("HEADERS 4 3: /etcdserverpb.Lease/LeaseKeepAlive", frame(anew));
   }
 
   @Test
   void anAnswerMayComeInAnyPieces() throws Exception {
     for (int call = 0; call < 3; call++) {
-      calls.ask(ByteBuffer.allocate(0));
+      calls.beginRequest(ByteBuffer.allocate(0));
       byte[] answer = answer("0");
       for (int i = 0; i < answer.length; i++) {
         boolean last = i == answer.length - 1;
@@ -91,25 +91,25 @@ class GrpcCallsTest {
 
   @Test
   void anotherStatusThanOkIsAFailure() throws Exception {
-    calls.ask(ByteBuffer.allocate(0));
+    calls.beginRequest(ByteBuffer.allocate(0));
     assertTrue(calls.feed(ByteBuffer.wrap(answer("14"))));
     assertEquals(Optional.of(Failure.GRPC_STATUS), calls.failure());
   }
 
   @Test
   void questionsOfTheServerAreAnsweredWithTheNextRequest() throws Exception {
-    calls.ask(ByteBuffer.allocate(0));
+    calls.beginRequest(ByteBuffer.allocate(0));
     assertFalse(calls.feed(frame(SETTINGS, 0, 0, new byte[0])));
     assertTrue(calls.feed(ByteBuffer.wrap(answer("0"))));
     calls.feed(frame(PING, 0, 0, new byte[] {1, 2, 3, 4, 5, 6, 7, 8}));
-    ByteBuffer next = calls.ask(ByteBuffer.allocate(0));
+    ByteBuffer next = calls.beginRequest(ByteBuffer.allocate(0));
     assertEquals("SETTINGS 1 0:", frame(next));
     assertEquals("PING 1 0: 0102030405060708", frame(next));
   }
 
   @Test
   void aServerWithoutHttp2IsNoticed() {
-    calls.ask(ByteBuffer.allocate(0));
+    calls.beginRequest(ByteBuffer.allocate(0));
     byte[] text = "HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     assertThrows(MalformedResponse.class, () -> calls.feed(ByteBuffer.wrap(text)));
   }
@@ -117,7 +117,7 @@ class GrpcCallsTest {
   /** Else a transaction that writes nothing would be measured. */
   @Test
   void transactionsPutTheKeyThatTheyCompare() throws Exception {
-    ByteBuffer framed = new CallBook(101, 8).all(Workload.V3_TXN).getLast();
+    ByteBuffer framed = new V3Messages(101, 8).all(Workload.V3_TXN).getLast();
     assertEquals(0, framed.get());
     assertEquals(framed.getInt(), framed.remaining());
     Message txn = Protobuf.decode(EtcdApi.type("TxnRequest"), Bytes.copyOf(framed));

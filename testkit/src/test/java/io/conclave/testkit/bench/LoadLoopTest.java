@@ -88,7 +88,7 @@ class LoadLoopTest {
           return ok(out, true);
         };
     try (ScriptedServer server = new ScriptedServer(counting)) {
-      RequestBook book = RequestBook.of(server.target(), 250, 8, true);
+      V2Requests book = V2Requests.of(server.target(), 250, 8, true);
       LoadShape shape = new LoadShape(4, true, Duration.ofMinutes(1), Duration.ofSeconds(10));
       LoadResult result = new LoadLoop(server.target(), book.fill(), shape).call();
       assertEquals(Map.of(), result.failures());
@@ -110,7 +110,7 @@ class LoadLoopTest {
 
   private static LoadResult load(
       Target target, Workload workload, boolean keepAlive, Duration timeout) throws IOException {
-    RequestBook book = RequestBook.of(target, 10, 8, keepAlive);
+    V2Requests book = V2Requests.of(target, 10, 8, keepAlive);
     LoadShape shape = new LoadShape(4, keepAlive, SHORT, timeout);
     return new LoadLoop(target, book.endless(workload, 50, 1), shape).call();
   }

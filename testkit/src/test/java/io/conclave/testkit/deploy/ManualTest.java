@@ -186,7 +186,7 @@ final class ManualTest {
     Map<String, String> variables =
         Map.of("PATH", programs + "bin:" + System.getenv("PATH"), "ETCDCTL_ENDPOINTS", url);
     ShellScript.Outcome outcome = ShellScript.run(List.of(script.toString()), home, variables);
-    assertEquals(0, outcome.exitCode(), () -> here + outcome.output() + member.lastWords());
+    assertEquals(0, outcome.exitCode(), () -> here + outcome.output() + member.logTail());
   }
 
   private static String page(String name) throws IOException {

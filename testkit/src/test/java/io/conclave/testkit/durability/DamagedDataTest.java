@@ -129,14 +129,14 @@ class DamagedDataTest {
   private void assertRefused(int exitCode, String finding) throws Exception {
     try (MemberProcess member = MemberProcess.prepare(COMMAND, "sound", home)) {
       member.start(SMALL_SNAPSHOTS);
-      assertEquals(OptionalInt.of(exitCode), member.awaitExit(PATIENCE), member::lastWords);
+      assertEquals(OptionalInt.of(exitCode), member.awaitExit(PATIENCE), member::logTail);
       List<String> complaints =
           member.log().lines().filter(line -> line.contains(" E | ")).toList();
-      assertEquals(1, complaints.size(), member::lastWords);
-      assertTrue(complaints.getFirst().contains(finding), member::lastWords);
+      assertEquals(1, complaints.size(), member::logTail);
+      assertTrue(complaints.getFirst().contains(finding), member::logTail);
       assertTrue(
           complaints.getFirst().contains("restore") && complaints.getFirst().contains("empty"),
-          member::lastWords);
+          member::logTail);
     }
   }
 
@@ -145,7 +145,7 @@ class DamagedDataTest {
       member.start(SMALL_SNAPSHOTS);
       member.awaitReady();
       assertEquals(written.nodes(), StoredTree.read(member.clientUrl(), "/kept").nodes());
-      assertTrue(member.log().contains(logged), member::lastWords);
+      assertTrue(member.log().contains(logged), member::logTail);
     }
   }
 

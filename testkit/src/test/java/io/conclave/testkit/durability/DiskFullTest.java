@@ -88,8 +88,8 @@ class DiskFullTest {
     assertEquals(143, member.terminate());
     disk.fill(BELOW_THE_RESERVE);
     member.start(List.of());
-    assertEquals(OptionalInt.of(1), member.awaitExit(EXIT), member::lastWords);
-    assertTrue(member.log().contains("The journal can't be opened: No space"), member::lastWords);
+    assertEquals(OptionalInt.of(1), member.awaitExit(EXIT), member::logTail);
+    assertTrue(member.log().contains("The journal can't be opened: No space"), member::logTail);
     disk.free();
     member.start(List.of());
     member.awaitReady();
@@ -111,12 +111,12 @@ class DiskFullTest {
     CountDownLatch acknowledged = new CountDownLatch(ACKNOWLEDGED_MIN);
     Future<IOException> end =
         threads.submit(() -> client.writeUntilFailure(member.clientUrl(), acknowledged));
-    assertTrue(acknowledged.await(3, TimeUnit.MINUTES), member::lastWords);
+    assertTrue(acknowledged.await(3, TimeUnit.MINUTES), member::logTail);
 
     disk.fail();
-    assertEquals(OptionalInt.of(JOURNAL_FAILED), member.awaitExit(EXIT), member::lastWords);
+    assertEquals(OptionalInt.of(JOURNAL_FAILED), member.awaitExit(EXIT), member::logTail);
     // a sync on its way is told "Input/output error", a later write "Read-only file system"
-    assertTrue(member.log().contains("IO error: "), member::lastWords);
+    assertTrue(member.log().contains("IO error: "), member::logTail);
     end.get();
 
     disk.unmount();
@@ -126,7 +126,7 @@ class DiskFullTest {
     member.awaitReady();
     List<String> problems = new ArrayList<>();
     client.check(StoredTree.read(member.clientUrl(), ROOT), problems);
-    assertEquals(List.of(), problems, member::lastWords);
+    assertEquals(List.of(), problems, member::logTail);
   }
 
   /**
@@ -162,10 +162,10 @@ class DiskFullTest {
       tree.checkIndexes(problems);
       small.forEach(client -> client.check(tree, problems));
       large.check(tree, problems);
-      assertEquals(List.of(), problems, member::lastWords);
+      assertEquals(List.of(), problems, member::logTail);
       member.kill();
     }
-    assertTrue(wasKilledBySigbus(), () -> "no SIGBUS" + member.lastWords());
+    assertTrue(wasKilledBySigbus(), () -> "no SIGBUS" + member.logTail());
   }
 
   private void fillWithinAWrite(List<WritingClient> small, LargeValueClient large)
@@ -175,7 +175,7 @@ class DiskFullTest {
     for (WritingClient client : small) {
       ends.add(threads.submit(() -> client.writeUntilFailure(member.clientUrl(), acknowledged)));
     }
-    assertTrue(acknowledged.await(3, TimeUnit.MINUTES), member::lastWords);
+    assertTrue(acknowledged.await(3, TimeUnit.MINUTES), member::logTail);
     List<Path> logs = logs();
     ends.add(threads.submit(() -> large.writeUntilFailure(member.clientUrl(), acknowledged)));
     pauseWithinAWrite(logs);
@@ -196,7 +196,7 @@ class DiskFullTest {
     long enough = bytes(logs) + INSIDE_A_WRITE_BYTES;
     long deadline = System.nanoTime() + ANSWER.toNanos();
     while (bytes(logs) < enough) {
-      assertTrue(System.nanoTime() < deadline, member::lastWords);
+      assertTrue(System.nanoTime() < deadline, member::logTail);
       Thread.onSpinWait();
     }
     pauser.outputWriter().append("go\n").close();
@@ -238,7 +238,7 @@ class DiskFullTest {
   private void awaitStatus(int status) throws IOException {
     long deadline = System.nanoTime() + REACTION.toNanos();
     for (int i = 0; put("try-" + status + "-" + i).head().status() != status; i++) {
-      assertTrue(System.nanoTime() < deadline, member::lastWords);
+      assertTrue(System.nanoTime() < deadline, member::logTail);
     }
   }
 

@@ -91,7 +91,7 @@ class DurabilityTest {
       List<String> problems = new ArrayList<>();
       tree.checkIndexes(problems);
       clients.forEach(client -> client.check(tree, problems));
-      assertEquals(List.of(), problems, () -> place + member.lastWords());
+      assertEquals(List.of(), problems, () -> place + member.logTail());
       index = tree.index();
     }
   }
@@ -100,7 +100,7 @@ class DurabilityTest {
   private void assertLogWasCut() {
     if (System.getProperty("conclave.command", "").isEmpty()) {
       Path first = member.dataDirectory().resolve("member/journal/0000000001");
-      assertFalse(Files.exists(first), "the first segment is still there" + member.lastWords());
+      assertFalse(Files.exists(first), "the first segment is still there" + member.logTail());
     }
   }
 
@@ -115,7 +115,6 @@ class DurabilityTest {
     for (Future<IOException> end : ends) {
       end.get();
     }
-    assertTrue(
-        enough, () -> acknowledged.getCount() + " more writes expected" + member.lastWords());
+    assertTrue(enough, () -> acknowledged.getCount() + " more writes expected" + member.logTail());
   }
 }

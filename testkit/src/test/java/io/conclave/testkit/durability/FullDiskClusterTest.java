@@ -104,7 +104,7 @@ class FullDiskClusterTest {
         "another leader", () -> cluster.leader().filter(leader -> leader != full).isPresent());
     leader().kill();
     cluster.awaitFact("a second wait", () -> count(full.log(), WAITS) > 1);
-    assertEquals(STOPPED, full.terminate(), full::lastWords);
+    assertEquals(STOPPED, full.terminate(), full::logTail);
   }
 
   private static boolean hasMetSecondBoot(String log) {
@@ -119,7 +119,7 @@ class FullDiskClusterTest {
     for (MemberProcess member : cluster.members()) {
       cluster.awaitFact(
           key + " at " + member.name(), () -> get(member, key).head().status() == 200);
-      assertEquals(200, get(member, key + "?quorum=true").head().status(), member::lastWords);
+      assertEquals(200, get(member, key + "?quorum=true").head().status(), member::logTail);
     }
     String tree = get(full, "?recursive=true&sorted=true").body().utf8();
     for (MemberProcess other : cluster.others(full)) {
@@ -129,7 +129,7 @@ class FullDiskClusterTest {
 
   private void put(MemberProcess member, String key) {
     WireResponse response = tryPut(member, key);
-    assertEquals(201, response.head().status(), () -> response.body().utf8() + member.lastWords());
+    assertEquals(201, response.head().status(), () -> response.body().utf8() + member.logTail());
   }
 
   private static WireResponse tryPut(MemberProcess member, String key) {
@@ -144,7 +144,7 @@ class FullDiskClusterTest {
     try {
       return WireConnection.exchange(member.clientUrl(), request, ProcessCluster.PATIENCE);
     } catch (IOException e) {
-      throw new AssertionError(request + member.lastWords(), e);
+      throw new AssertionError(request + member.logTail(), e);
     }
   }
 

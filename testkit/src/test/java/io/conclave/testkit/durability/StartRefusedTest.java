@@ -105,7 +105,7 @@ class StartRefusedTest {
     String patient = "-Dconclave.http.stop-grace=60s";
     member = MemberProcess.prepare(LaunchCommand.member(List.of(patient)), "refused", home);
     member.start(List.of("--listen-client-urls", member.peerUrl().toString()));
-    assertEquals(OptionalInt.of(REFUSED), member.awaitExit(PATIENCE), member::lastWords);
+    assertEquals(OptionalInt.of(REFUSED), member.awaitExit(PATIENCE), member::logTail);
     String address = "127.0.0.1:" + member.peerUrl().getPort();
     assertSaidOnce("listen tcp " + address + ": bind: address already in use");
     assertSaidOnce("stopping");
@@ -114,14 +114,14 @@ class StartRefusedTest {
 
   private void assertSaidOnce(String sentence) {
     long times = member.log().lines().filter(line -> line.endsWith(": " + sentence)).count();
-    assertEquals(1, times, member::lastWords);
+    assertEquals(1, times, member::logTail);
   }
 
   private void assertRefused(List<String> arguments, String sentence) throws Exception {
     member.start(arguments);
-    assertEquals(OptionalInt.of(REFUSED), member.awaitExit(PATIENCE), member::lastWords);
+    assertEquals(OptionalInt.of(REFUSED), member.awaitExit(PATIENCE), member::logTail);
     List<String> said = member.log().lines().toList();
-    assertEquals(1, said.size(), member::lastWords);
-    assertTrue(said.getFirst().endsWith(" E | node: " + sentence), member::lastWords);
+    assertEquals(1, said.size(), member::logTail);
+    assertTrue(said.getFirst().endsWith(" E | node: " + sentence), member::logTail);
   }
 }

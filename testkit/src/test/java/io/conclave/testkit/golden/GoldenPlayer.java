@@ -187,7 +187,7 @@ final class GoldenPlayer implements AutoCloseable {
     WireConnection connection = WireConnection.open(base(step.request()), TIMEOUT);
     open.put(step.connection(), new OpenBody(connection, step.request(), false));
     connection.send(wire(step.request()));
-    while (watchers() == before && !connection.hasAnswer() && System.nanoTime() < deadline) {
+    while (watchers() == before && !connection.hasResponse() && System.nanoTime() < deadline) {
       Thread.sleep(POLL_MILLIS);
     }
   }

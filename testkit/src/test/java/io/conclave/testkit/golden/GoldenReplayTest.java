@@ -67,7 +67,7 @@ class GoldenReplayTest {
   /** TLS changes nothing of what is said. */
   @Test
   void overTlsTheSame(@TempDir Path home) throws Exception {
-    Certificates certificates = Certificates.make(home);
+    Certificates certificates = Certificates.generate(home);
     certificates.use();
     try (ServerUnderTest server = new InProcessServer().secured(certificates)) {
       GoldenFile file = GoldenFile.read(RECORDINGS.resolve("e09-all-codes.jsonl"));

@@ -42,7 +42,7 @@ final class OpenBody implements AutoCloseable {
    * @throws SocketTimeoutException when none comes in that time
    */
   Line readLine(Duration wait, boolean endExpected) throws IOException {
-    connection.limit(wait);
+    connection.setReadTimeout(wait);
     while (lineEnd() < 0) {
       if (!readSome()) {
         return new Line(take(pending.size()), true);
@@ -58,7 +58,7 @@ final class OpenBody implements AutoCloseable {
 
   /** The whole answer, of which nothing has been read yet. */
   WireResponse readWhole(Duration wait) throws IOException {
-    connection.limit(wait);
+    connection.setReadTimeout(wait);
     WireHead head = connection.readHead();
     hasHead = true;
     return new WireResponse(head, connection.readBody());
@@ -68,12 +68,12 @@ final class OpenBody implements AutoCloseable {
   boolean isSilent(Duration time) throws IOException, InterruptedException {
     if (!hasHead) {
       Thread.sleep(time);
-      return !connection.hasAnswer();
+      return !connection.hasResponse();
     }
     if (pending.size() > 0) {
       return false;
     }
-    connection.limit(time);
+    connection.setReadTimeout(time);
     try {
       readSome();
       return false;
@@ -90,7 +90,7 @@ final class OpenBody implements AutoCloseable {
   }
 
   private boolean endsWithin(Duration wait) throws IOException {
-    connection.limit(wait);
+    connection.setReadTimeout(wait);
     try {
       return !readSome();
     } catch (SocketTimeoutException | ProtocolException e) {

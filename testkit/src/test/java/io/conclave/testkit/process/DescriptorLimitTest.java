@@ -65,29 +65,29 @@ class DescriptorLimitTest {
     for (WireConnection watch : watches) {
       watching += isWatching(watch) ? 1 : 0;
     }
-    assertTrue(watching >= WATCHES_MIN, "only " + watching + member.lastWords());
+    assertTrue(watching >= WATCHES_MIN, "only " + watching + member.logTail());
     for (int i = 1; i <= WRITES; i++) {
       write(writer, i);
     }
     member.requireAlive();
     String log = member.log();
-    assertTrue(log.contains("file descriptors limit the connections"), member::lastWords);
-    assertTrue(log.contains("descriptors=" + DESCRIPTORS + " "), member::lastWords);
-    assertFalse(log.contains("Too many open files"), member::lastWords);
+    assertTrue(log.contains("file descriptors limit the connections"), member::logTail);
+    assertTrue(log.contains("descriptors=" + DESCRIPTORS + " "), member::logTail);
+    assertFalse(log.contains("Too many open files"), member::logTail);
   }
 
   @Test
   void fewerThanTheMemberNeedsItselfAreRefused() throws Exception {
     start(149);
-    assertEquals(OptionalInt.of(1), member.awaitExit(ProcessCluster.PATIENCE), member::lastWords);
+    assertEquals(OptionalInt.of(1), member.awaitExit(ProcessCluster.PATIENCE), member::logTail);
     List<String> said = member.log().lines().toList();
-    assertEquals(1, said.size(), member::lastWords);
+    assertEquals(1, said.size(), member::logTail);
     assertTrue(
         said.getFirst()
             .endsWith(
                 " E | node: only 149 file descriptors are allowed, a member needs 150: raise"
                     + " ulimit -n, or LimitNOFILE of systemd"),
-        member::lastWords);
+        member::logTail);
   }
 
   /** The fewest that it starts with are enough to serve. */
@@ -127,12 +127,12 @@ class DescriptorLimitTest {
     WireRequest put = WireRequest.form("PUT", "/v2/keys/k" + number % 10, "value=" + VALUE);
     WireResponse response = writer.exchange(put);
     int status = response.head().status();
-    assertTrue(status == 200 || status == 201, () -> status + member.lastWords());
+    assertTrue(status == 200 || status == 201, () -> status + member.logTail());
   }
 
   /** The others are told that they are too many, or just closed. */
   private static boolean isWatching(WireConnection connection) throws IOException {
-    connection.limit(Duration.ofMinutes(1));
+    connection.setReadTimeout(Duration.ofMinutes(1));
     try {
       int status = connection.readHead().status();
       assertTrue(status == 200 || status == 503, "" + status);

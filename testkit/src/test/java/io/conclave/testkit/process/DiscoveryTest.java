@@ -254,7 +254,8 @@ final class DiscoveryTest {
   private String found(String token, int number, String name) throws Exception {
     List<MemberUrl> urls = MemberUrl.parseList("http://127.0.0.1:" + number);
     Path note = home.resolve("note-" + name);
-    return Discovery.at(token, "", told::add).found(new MemberId(number), name, urls, note);
+    return Discovery.at(token, "", told::add)
+        .registerAndAwait(new MemberId(number), name, urls, note);
   }
 
   private String refused(String token, String name) {

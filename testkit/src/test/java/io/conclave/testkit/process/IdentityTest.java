@@ -144,8 +144,8 @@ class IdentityTest {
     victim.kill();
     Files.move(victim.dataDirectory(), aside());
     cluster.start(victim, "--initial-cluster-token", "another");
-    assertEquals(OptionalInt.of(1), victim.awaitExit(ProcessCluster.PATIENCE), victim::lastWords);
-    assertTrue(victim.log().contains("another cluster runs already"), victim::lastWords);
+    assertEquals(OptionalInt.of(1), victim.awaitExit(ProcessCluster.PATIENCE), victim::logTail);
+    assertTrue(victim.log().contains("another cluster runs already"), victim::logTail);
 
     for (MemberProcess other : cluster.others(victim)) {
       other.kill();
@@ -153,7 +153,7 @@ class IdentityTest {
     startFirst(victim, "--initial-cluster-token", "another");
     cluster.awaitFact("the mismatch", () -> victim.log().contains("cluster ID mismatch"));
     assertTheOthersServe();
-    assertTrue(victim.isAlive(), victim::lastWords);
+    assertTrue(victim.isAlive(), victim::logTail);
     assertTrue(!Keys.of(victim).holds("acknowledged", "1"), "it got the other cluster's data");
   }
 
@@ -202,8 +202,8 @@ class IdentityTest {
 
   private void assertRefused(MemberProcess member, String words) throws InterruptedException {
     assertEquals(
-        OptionalInt.of(REFUSED), member.awaitExit(ProcessCluster.PATIENCE), member::lastWords);
-    assertTrue(member.log().contains(words), member::lastWords);
+        OptionalInt.of(REFUSED), member.awaitExit(ProcessCluster.PATIENCE), member::logTail);
+    assertTrue(member.log().contains(words), member::logTail);
   }
 
   private void assertTheOthersServe() throws Exception {

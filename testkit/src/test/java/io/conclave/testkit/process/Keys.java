@@ -26,7 +26,7 @@ record Keys(MemberProcess member, Duration timeout) {
     WireResponse response = trySet(key, value);
     int status = response.head().status();
     if (status != 200 && status != 201) {
-      throw new AssertionError(status + " " + response.body().utf8() + member.lastWords());
+      throw new AssertionError(status + " " + response.body().utf8() + member.logTail());
     }
   }
 

@@ -263,6 +263,6 @@ final class KubernetesTest {
   }
 
   private String logs() {
-    return member.lastWords() + apiServer.lastWords();
+    return member.logTail() + apiServer.logTail();
   }
 }

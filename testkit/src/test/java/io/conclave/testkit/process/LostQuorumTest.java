@@ -125,7 +125,7 @@ class LostQuorumTest {
     // One that was given up and comes back hears that it was removed.
     MemberProcess second = lost.member(2);
     lost.start(second);
-    assertEquals(OptionalInt.of(0), second.awaitExit(ProcessCluster.PATIENCE), second::lastWords);
+    assertEquals(OptionalInt.of(0), second.awaitExit(ProcessCluster.PATIENCE), second::logTail);
   }
 
   /**

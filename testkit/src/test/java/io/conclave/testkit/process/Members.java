@@ -70,7 +70,7 @@ record Members(MemberProcess asked) {
   private void expect(int status, WireResponse response) {
     if (response.head().status() != status) {
       throw new AssertionError(
-          response.head().status() + " " + response.body().utf8() + asked.lastWords());
+          response.head().status() + " " + response.body().utf8() + asked.logTail());
     }
   }
 }

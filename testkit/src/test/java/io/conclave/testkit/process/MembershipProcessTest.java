@@ -66,12 +66,12 @@ class MembershipProcessTest {
     MemberProcess leader = cluster.awaitLeader();
     String id = id("/v2/stats/self", leader);
     Members.of(leader).remove(leader);
-    assertEquals(OptionalInt.of(0), leader.awaitExit(ProcessCluster.PATIENCE), leader::lastWords);
+    assertEquals(OptionalInt.of(0), leader.awaitExit(ProcessCluster.PATIENCE), leader::logTail);
     List<MemberProcess> left = new ArrayList<>(cluster.others(leader));
     cluster.awaitFact("the others to elect", () -> writes(left.getFirst()));
     assertEquals(410, Members.of(left.getFirst()).tryRemove(id).head().status());
     cluster.start(leader);
-    assertEquals(OptionalInt.of(0), leader.awaitExit(ProcessCluster.PATIENCE), leader::lastWords);
+    assertEquals(OptionalInt.of(0), leader.awaitExit(ProcessCluster.PATIENCE), leader::logTail);
 
     // Three voters are left if one that was added has become one; then two of them go on.
     left.stream().filter(member -> member != fourth).findFirst().orElseThrow().kill();
@@ -101,7 +101,7 @@ class MembershipProcessTest {
     Keys.of(again).set("acknowledged", "1");
     MemberProcess other = cluster.others(again).getFirst();
     Members.of(other).remove(again);
-    assertEquals(OptionalInt.of(0), again.awaitExit(ProcessCluster.PATIENCE), again::lastWords);
+    assertEquals(OptionalInt.of(0), again.awaitExit(ProcessCluster.PATIENCE), again::logTail);
     DurableFiles.deleteTree(again.dataDirectory());
     Members.of(other).add(again);
     cluster.join(again, cluster.others(again));
@@ -136,7 +136,7 @@ class MembershipProcessTest {
       assertTrue(++attempts < 100, "the other one is heard");
     }
     Members.of(leader).remove(other);
-    assertEquals(OptionalInt.of(0), other.awaitExit(ProcessCluster.PATIENCE), other::lastWords);
+    assertEquals(OptionalInt.of(0), other.awaitExit(ProcessCluster.PATIENCE), other::logTail);
     String last = Members.of(leader).id(leader);
     assertRefused(
         "without " + last + " the cluster has 0 members, whose quorum is 1, and 0 started",

@@ -47,7 +47,7 @@ final class MetricsUrlsTest {
     FreePorts ports = FreePorts.take();
     String http = ports.clientUrl().toString();
     String https = ports.peerUrl().toString().replace("http:", "https:");
-    List<String> flags = new ArrayList<>(Certificates.make(home).flags());
+    List<String> flags = new ArrayList<>(Certificates.generate(home).flags());
     flags.add("--listen-metrics-urls=" + http + "," + https);
     try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home);
         HttpClient anonymous = client("", "");

@@ -149,7 +149,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** The ends of all logs, for messages about failures. */
   public String lastWords() {
-    return members.stream().map(MemberProcess::lastWords).collect(Collectors.joining());
+    return members.stream().map(MemberProcess::logTail).collect(Collectors.joining());
   }
 
   /** Kills all that run; their files stay. */

@@ -119,7 +119,7 @@ final class ProxyTest {
       cluster.awaitLeader();
       assertEquals(200, get(proxy, "/v2/keys").head().status());
       Keys.of(proxy).set("after-a-death", "1");
-      assertTrue(!first(ProcessCluster.ask(proxy, ENDPOINTS), asked), proxy::lastWords);
+      assertTrue(!first(ProcessCluster.ask(proxy, ENDPOINTS), asked), proxy::logTail);
     } finally {
       cluster.start(asked);
       asked.awaitReady();
@@ -308,7 +308,7 @@ final class ProxyTest {
 
   private static boolean isCut(WireConnection quiet) {
     try {
-      quiet.limit(Duration.ofMillis(1));
+      quiet.setReadTimeout(Duration.ofMillis(1));
       return quiet.readSome().isEmpty();
     } catch (SocketTimeoutException open) {
       return false;
@@ -348,7 +348,7 @@ final class ProxyTest {
       cluster.join(next, cluster.others(next).stream().filter(MemberProcess::isAlive).toList());
       next.awaitReady();
       Members.of(other).remove(old);
-      assertEquals(OptionalInt.of(0), old.awaitExit(ProcessCluster.PATIENCE), old::lastWords);
+      assertEquals(OptionalInt.of(0), old.awaitExit(ProcessCluster.PATIENCE), old::logTail);
     }
     Thread.sleep(1_000);
     done.set(true);
@@ -366,7 +366,7 @@ final class ProxyTest {
     for (int number = 0; number < count; number++) {
       assertTrue(all.contains("\"/replaced/" + number + "\""), "lost: " + number);
     }
-    assertTrue(count > 100, proxy::lastWords);
+    assertTrue(count > 100, proxy::logTail);
   }
 
   /** One key after the other, each again until it is acknowledged. */

@@ -51,7 +51,7 @@ class ReconfigurationTest {
       cluster.awaitFact("the quorum to be lost", () -> cluster.leader().isEmpty());
       assertEquals(500, members.tryRemove(id).head().status());
       cluster.start(dead);
-      assertEquals(OptionalInt.of(0), dead.awaitExit(ProcessCluster.PATIENCE), dead::lastWords);
+      assertEquals(OptionalInt.of(0), dead.awaitExit(ProcessCluster.PATIENCE), dead::logTail);
       cluster.awaitFact("the other one to be alone", () -> isGone(members, id));
     }
   }

@@ -71,7 +71,7 @@ public final class ReplayedMember implements ServerUnderTest {
 
   @Override
   public String lastWords() {
-    return member.lastWords();
+    return member.logTail();
   }
 
   @Override

@@ -59,17 +59,17 @@ class StopUnderLoadTest {
       String stream = "/v2/keys/load?wait=true&recursive=true&stream=true";
       watches.add(threads.submit(() -> watch(stream, watching)));
     }
-    assertTrue(watching.await(1, TimeUnit.MINUTES), member::lastWords);
+    assertTrue(watching.await(1, TimeUnit.MINUTES), member::logTail);
     CountDownLatch acknowledged = new CountDownLatch(ACKNOWLEDGED_MIN);
     List<Future<Integer>> writers = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {
       int writer = i;
       writers.add(threads.submit(() -> write(writer, acknowledged)));
     }
-    assertTrue(acknowledged.await(2, TimeUnit.MINUTES), member::lastWords);
+    assertTrue(acknowledged.await(2, TimeUnit.MINUTES), member::logTail);
 
     assertEquals(STOPPED, member.terminate());
-    assertTrue(member.log().contains("node: stopped"), member::lastWords);
+    assertTrue(member.log().contains("node: stopped"), member::logTail);
     for (int i = 0; i < watches.size(); i++) {
       String body = watches.get(i).get();
       assertEquals(i % 2 == 0, body.isEmpty(), () -> "a watch got " + body);

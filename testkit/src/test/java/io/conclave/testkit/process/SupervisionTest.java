@@ -40,7 +40,7 @@ final class SupervisionTest {
       assertEquals("etcd", Path.of(command).getFileName().toString());
       assertTrue(server.destroy());
       member.awaitExit(Duration.ofMinutes(2));
-      assertTrue(member.log().contains("Terminated"), member::lastWords);
+      assertTrue(member.log().contains("Terminated"), member::logTail);
     }
   }
 
@@ -55,7 +55,7 @@ final class SupervisionTest {
         member.requireAlive();
         Thread.sleep(100);
       }
-      assertFalse(member.log().contains("ready to serve"), member::lastWords);
+      assertFalse(member.log().contains("ready to serve"), member::logTail);
     }
   }
 }

@@ -43,7 +43,7 @@ final class TlsProcessTest {
   /** From http to https between members, as docs/tls.md has it, while a client writes. */
   @Test
   void noWriteIsLostOnTheWay() throws Exception {
-    Certificates certificates = Certificates.make(home.resolve("certificates"));
+    Certificates certificates = Certificates.generate(home.resolve("certificates"));
     List<String> peerFlags =
         certificates.flags().stream().filter(flag -> flag.matches("--peer-.*-file=.*")).toList();
     assertEquals(3, peerFlags.size());
@@ -79,7 +79,7 @@ final class TlsProcessTest {
   /** They end in time, and others are served meanwhile. */
   @Test
   void handshakesThatNeverEndDisturbNobody() throws Exception {
-    Certificates certificates = Certificates.make(home.resolve("certificates"));
+    Certificates certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();
     LaunchCommand command = LaunchCommand.member().secured(certificates);
     List<SocketChannel> begun = new ArrayList<>();
@@ -110,7 +110,7 @@ final class TlsProcessTest {
   /** The command, as a person calls it; each request with a new connection is a handshake. */
   @Test
   void theBenchmarkSpeaksTls() throws Exception {
-    Certificates certificates = Certificates.make(home.resolve("certificates"));
+    Certificates certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();
     LaunchCommand command = LaunchCommand.member().secured(certificates);
     try (MemberProcess member = MemberProcess.prepare(command, "secured", home)) {
@@ -144,7 +144,7 @@ final class TlsProcessTest {
   /** Also the port behind that for peers, which any process of the machine can reach. */
   @Test
   void noPortOfASecuredMemberTakesPlainText() throws Exception {
-    Certificates certificates = Certificates.make(home.resolve("certificates"));
+    Certificates certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();
     LaunchCommand command = LaunchCommand.member().secured(certificates);
     try (MemberProcess member = MemberProcess.prepare(command, "secured", home)) {

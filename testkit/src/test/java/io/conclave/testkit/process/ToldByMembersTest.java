@@ -67,8 +67,8 @@ final class ToldByMembersTest {
       for (long end = System.nanoTime() + 2_500_000_000L; System.nanoTime() < end; ) {
         put(member, "confidential");
       }
-      assertEquals(told, member.log().length(), member::lastWords);
-      assertFalse(member.log().contains("confidential"), member::lastWords);
+      assertEquals(told, member.log().length(), member::logTail);
+      assertFalse(member.log().contains("confidential"), member::logTail);
     }
   }
 
@@ -81,7 +81,7 @@ final class ToldByMembersTest {
       member.start(List.of());
       member.awaitReady();
       member.terminate();
-      assertFalse(member.log().contains("under another name"), member::lastWords);
+      assertFalse(member.log().contains("under another name"), member::logTail);
       member.start(List.of("--name", "two"));
       member.awaitReady();
       while (!get(member, "/v2/members").contains("\"name\":\"two\"")) {
@@ -92,7 +92,7 @@ final class ToldByMembersTest {
               .log()
               .contains(
                   " W | node: this member comes back under another name, which counts from now on"),
-          member::lastWords);
+          member::logTail);
     }
   }
 

@@ -1,8 +1,8 @@
 package io.conclave.testkit.scenario;
 
+import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.Effect;
-import io.conclave.raft.core.FirstEntry;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -46,7 +46,7 @@ final class CoreMember {
     this.id = id;
     this.cluster = cluster;
     if (!initial.isEmpty()) {
-      journal.add(FirstEntry.event(initial));
+      journal.add(BootstrapEntry.event(initial));
     }
     start();
   }

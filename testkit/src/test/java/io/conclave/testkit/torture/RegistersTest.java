@@ -40,7 +40,7 @@ final class RegistersTest {
     begin("/a", new Action.Read()).returned(new Result.Value("1"));
     begin("/b", new Action.Set("1")).returned(DONE);
     assertProblem("/a is not linearizable: after 2 of 3 operations");
-    registers.keep(home);
+    registers.saveHistory(home);
     assertEquals(4, Files.readAllLines(home.resolve("registers.txt")).size());
   }
 

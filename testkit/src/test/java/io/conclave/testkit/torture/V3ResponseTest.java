@@ -28,7 +28,7 @@ final class V3ResponseTest {
           """)
   void onlyARefusalIsAFailure(int status, String body, Outcome outcome, boolean rejected) {
     String json = body == null ? "" : body.replace('\'', '"');
-    V3Response response = V3Response.of(new Answer(status, 0, Answer.parse(json)));
+    V3Response response = V3Response.of(new JsonResponse(status, 0, JsonResponse.parse(json)));
     assertEquals(outcome, response.outcome());
     assertEquals(rejected, response.isRejected());
   }

@@ -130,7 +130,7 @@ final class V3WatchesTest {
   }
 
   private static JsonNode line(String fields) {
-    return Answer.parse(("{'result':{" + fields + "}}").replace('\'', '"'));
+    return JsonResponse.parse(("{'result':{" + fields + "}}").replace('\'', '"'));
   }
 
   private static V3Response refusal() {

@@ -75,9 +75,9 @@ class WireConnectionTest {
     answer("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nA: b\r\n\r\n2\r\nab");
     assertEquals(Optional.of("b"), connection.readHead().header("a"));
     assertEquals(Optional.of(Bytes.utf8("ab")), connection.readSome());
-    connection.limit(Duration.ofMillis(20));
+    connection.setReadTimeout(Duration.ofMillis(20));
     assertThrows(SocketTimeoutException.class, connection::readSome);
-    connection.limit(PATIENT);
+    connection.setReadTimeout(PATIENT);
     answer("\r\n3\r\ncde\r\n0\r\n\r\n");
     assertEquals(Optional.of(Bytes.utf8("cde")), connection.readSome());
     assertEquals(Optional.empty(), connection.readSome());

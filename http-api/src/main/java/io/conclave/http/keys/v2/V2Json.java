@@ -28,7 +28,7 @@ public final class V2Json {
    * Digits that follow the milliseconds of an expiration. It is reported one nanosecond late, so
    * that it has nine fractional digits as in etcd: clients cut the microseconds out of them.
    */
-  private static final String BEHIND_MILLIS = "000001";
+  private static final String SUB_MILLI_DIGITS = "000001";
 
   private static final Bytes EXPIRATION = Bytes.utf8("\"expiration\":\"");
   private static final Bytes TTL = Bytes.utf8("\"ttl\":");
@@ -201,7 +201,9 @@ public final class V2Json {
     json.raw('"');
   }
 
-  /** Writes a time as RFC 3339 in UTC, with nine fractional digits (see {@link #BEHIND_MILLIS}). */
+  /**
+   * Writes a time as RFC 3339 in UTC, with nine fractional digits (see {@link #SUB_MILLI_DIGITS}).
+   */
   static void timestamp(long unixMillis, JsonBytes json) {
     LocalDate day = LocalDate.ofEpochDay(Math.floorDiv(unixMillis, MILLIS_A_DAY));
     int millis = Math.floorMod(unixMillis, (int) MILLIS_A_DAY);
@@ -209,7 +211,7 @@ public final class V2Json {
     json.raw('-').padded(day.getDayOfMonth(), 2).raw('T');
     json.padded(millis / 3_600_000, 2).raw(':');
     json.padded(millis / 60_000 % 60, 2).raw(':').padded(millis / 1000 % 60, 2);
-    json.raw('.').padded(millis % 1000, 3).raw(BEHIND_MILLIS).raw("Z");
+    json.raw('.').padded(millis % 1000, 3).raw(SUB_MILLI_DIGITS).raw("Z");
   }
 
   /** Puts commas between the fields of an object. */

@@ -22,7 +22,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The {@code Election} service. Candidates wait in a {@link Line}, and the first one is the leader.
+ * The {@code Election} service. Candidates wait in a {@link LockQueue}, and the first one is the
+ * leader.
  */
 public final class ElectionCalls implements Calls {
   private final KeyGateway keys;
@@ -53,58 +54,58 @@ public final class ElectionCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     if (call.name().equals("Leader")) {
       return leader(request.bytes("name"), from);
     }
-    Line line = new Line(keys, limits, watches, access, from);
+    LockQueue queue = new LockQueue(keys, limits, watches, access, from);
     return LongReply.of(
         () ->
             switch (call.name()) {
-              case "Campaign" -> campaign(line, request);
-              case "Proclaim" -> proclaim(line, request);
-              default -> resign(line, request);
+              case "Campaign" -> campaign(queue, request);
+              case "Proclaim" -> proclaim(queue, request);
+              default -> resign(queue, request);
             });
   }
 
-  private Message campaign(Line line, Message request) throws Refused, InterruptedException {
+  private Message campaign(LockQueue queue, Message request) throws Refused, InterruptedException {
     Bytes name = request.bytes("name");
-    Line.Place place = line.join(name, request.number("lease"), request.bytes("value"));
-    line.awaitTurn(name, place);
+    LockQueue.Entry entry = queue.join(name, request.number("lease"), request.bytes("value"));
+    queue.awaitFirst(name, entry);
     return Message.of("CampaignResponse")
         .set("header", header.current())
         .set(
             "leader",
             Message.of("LeaderKey")
                 .set("name", name)
-                .set("key", place.key())
-                .set("rev", place.revision())
-                .set("lease", place.lease()));
+                .set("key", entry.key())
+                .set("rev", entry.revision())
+                .set("lease", entry.lease()));
   }
 
   private static Message leaderOf(Message request) throws Refused {
     return request
         .message("leader")
-        .orElseThrow(() -> Line.refused("\"leader\" field must be provided"));
+        .orElseThrow(() -> LockQueue.refused("\"leader\" field must be provided"));
   }
 
-  private Message proclaim(Line line, Message request) throws Refused {
+  private Message proclaim(LockQueue queue, Message request) throws Refused {
     Message leader = leaderOf(request);
     Outcome.Operated done =
-        line.putIf(
+        queue.putIf(
             leader.bytes("key"),
             leader.number("rev"),
             request.bytes("value"),
             leader.number("lease"));
     if (!((KeyResult.Decided) done.result()).succeeded()) {
-      throw Line.refused("election: not leader");
+      throw LockQueue.refused("election: not leader");
     }
     return Message.of("ProclaimResponse").set("header", header.at(done.revision()));
   }
 
-  private Message resign(Line line, Message request) throws Refused {
+  private Message resign(LockQueue queue, Message request) throws Refused {
     Message leader = leaderOf(request);
-    long revision = line.leave(leader.bytes("key"), leader.number("rev")).revision();
+    long revision = queue.leave(leader.bytes("key"), leader.number("rev")).revision();
     return Message.of("ResignResponse").set("header", header.at(revision));
   }
 
@@ -112,16 +113,16 @@ public final class ElectionCalls implements Calls {
   private CompletionStage<Reply> leader(Bytes name, Credentials from) {
     return reads.linearizable(
         from,
-        Reads.Permission.toRead(Line.all(name)),
+        Reads.Permission.toRead(LockQueue.all(name)),
         tree ->
             LongReply.of(
                 () ->
                     leader(tree, name, header)
-                        .orElseThrow(() -> Line.refused("election: no leader"))));
+                        .orElseThrow(() -> LockQueue.refused("election: no leader"))));
   }
 
   static Optional<Message> leader(KeySpace tree, Bytes name, ReplyHeader header) {
-    Optional<KeyValue> first = Line.first(tree, name);
+    Optional<KeyValue> first = LockQueue.first(tree, name);
     return first.map(
         one ->
             Message.of("LeaderResponse")

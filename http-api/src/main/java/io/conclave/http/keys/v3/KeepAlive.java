@@ -19,12 +19,12 @@ final class KeepAlive implements StreamedCall {
   private final Runnable wakeUp;
 
   /** The responses waiting to be sent. This field and all below are guarded by {@code this}. */
-  private final Deque<Renewed> answers = new ArrayDeque<>();
+  private final Deque<Renewed> responses = new ArrayDeque<>();
 
   private Renewed last;
 
   /** Number of requested renewals whose responses have not been sent yet. */
-  private int open;
+  private int outstanding;
 
   private boolean woken;
   private boolean clientHasEnded;
@@ -46,11 +46,11 @@ final class KeepAlive implements StreamedCall {
       if (failure.isPresent()) {
         return;
       }
-      before = open;
+      before = outstanding;
     }
     if (renewals.renew(request.number("ID"), before, this)) {
       synchronized (this) {
-        open++;
+        outstanding++;
       }
     } else {
       failed(Status.TOO_MANY_REQUESTS);
@@ -61,10 +61,10 @@ final class KeepAlive implements StreamedCall {
   void renewed(long lease, long seconds, long revision) {
     synchronized (this) {
       if (closed) {
-        renewals.leave(1);
+        renewals.release(1);
         return;
       }
-      answers.add(new Renewed(lease, seconds, revision));
+      responses.add(new Renewed(lease, seconds, revision));
     }
     wake();
   }
@@ -97,13 +97,13 @@ final class KeepAlive implements StreamedCall {
   @Override
   public synchronized Optional<Message> next() {
     woken = false;
-    Renewed next = answers.poll();
+    Renewed next = responses.poll();
     if (next == null) {
       return Optional.empty();
     }
     last = next;
-    open--;
-    renewals.leave(1);
+    outstanding--;
+    renewals.release(1);
     return Optional.of(
         Message.of("LeaseKeepAliveResponse")
             .set("header", header.at(next.revision))
@@ -113,14 +113,14 @@ final class KeepAlive implements StreamedCall {
 
   @Override
   public synchronized void takeBack() {
-    answers.addFirst(last);
-    open++;
-    renewals.leave(-1);
+    responses.addFirst(last);
+    outstanding++;
+    renewals.release(-1);
   }
 
   @Override
   public synchronized Optional<Status> end() {
-    return failure.isEmpty() && clientHasEnded && open == 0
+    return failure.isEmpty() && clientHasEnded && outstanding == 0
         ? Optional.of(new Status(Code.OK, ""))
         : failure;
   }
@@ -128,7 +128,7 @@ final class KeepAlive implements StreamedCall {
   @Override
   public synchronized void close() {
     closed = true;
-    renewals.leave(answers.size());
-    answers.clear();
+    renewals.release(responses.size());
+    responses.clear();
   }
 }

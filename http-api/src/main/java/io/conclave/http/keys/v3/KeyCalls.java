@@ -1,6 +1,6 @@
 package io.conclave.http.keys.v3;
 
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Calls;
 import io.conclave.http.grpc.Credentials;
@@ -34,7 +34,7 @@ import java.util.function.UnaryOperator;
 public final class KeyCalls implements Calls {
   private final KeyGateway keys;
   private final KeyLimits limits;
-  private final AnswerRoom room;
+  private final ResponseBudget budget;
   private final Reads reads;
   private final ReplyHeader header;
   private final Writes writes;
@@ -45,11 +45,11 @@ public final class KeyCalls implements Calls {
       KeyGateway keys,
       KeyLimits limits,
       AccessControl access,
-      AnswerRoom room,
+      ResponseBudget budget,
       ReplyHeader header) {
     this.keys = keys;
     this.limits = limits;
-    this.room = room;
+    this.budget = budget;
     this.reads = new Reads(keys, access);
     this.header = header;
     this.writes = new Writes(keys, access);
@@ -61,7 +61,7 @@ public final class KeyCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     if (call.name().equals("Compact")) {
       return writes.write(
           from,
@@ -97,11 +97,11 @@ public final class KeyCalls implements Calls {
   private CompletionStage<Reply> run(
       Credentials from, KeySpace tree, Message request, KeyOperation operation, boolean confirmed) {
     CompletionStage<Reply> first = run(from, tree, operation, confirmed);
-    if (!operation.isRead() || request.encodedBytes() > AnswerRoom.SMALL_BYTES) {
+    if (!operation.isRead() || request.encodedBytes() > ResponseBudget.SMALL_BYTES) {
       return first;
     }
     long index = tree.index();
-    return waiting.answer(
+    return waiting.retryIfOverBudget(
         first,
         () ->
             reads.serializable(
@@ -109,7 +109,7 @@ public final class KeyCalls implements Calls {
                 Permission.toRun(operation),
                 now ->
                     now.index() < index
-                        ? Reply.now(WaitingReads.NO_ROOM)
+                        ? Reply.now(WaitingReads.OVER_BUDGET)
                         : run(from, now, operation, false)));
   }
 
@@ -137,14 +137,14 @@ public final class KeyCalls implements Calls {
           why -> new Reply.Failed(Writes.unavailable(why.cause())));
     }
     if (past.last() > tree.revision()) {
-      return Reply.now(refused(Outcome.Unfit.FUTURE_REVISION));
+      return Reply.now(refused(Outcome.Rejected.FUTURE_REVISION));
     }
     // Building an old tree may take a second, so it does not happen on an event loop.
     return CompletableFuture.supplyAsync(
             () ->
                 old.at(tree, past)
                     .map(trees -> runWithPast(from, tree, operation, trees))
-                    .orElseGet(() -> Reply.now(refused(Outcome.Unfit.COMPACTED))),
+                    .orElseGet(() -> Reply.now(refused(Outcome.Rejected.COMPACTED))),
             Thread::startVirtualThread)
         .thenCompose(reply -> reply);
   }
@@ -182,19 +182,19 @@ public final class KeyCalls implements Calls {
    */
   private Reply readReply(Outcome outcome, LongSupplier lazyBytes) {
     if (!(outcome instanceof Outcome.Operated operated)) {
-      return refused((Outcome.Unfit) outcome);
+      return refused((Outcome.Rejected) outcome);
     }
     KeyResult result = operated.result();
     Message message = KeyMessages.of(operated, header.at(operated.revision()));
-    if (result.bytes() <= AnswerRoom.SMALL_BYTES) {
+    if (result.bytes() <= ResponseBudget.SMALL_BYTES) {
       return Reply.of(message);
     }
     long bytes =
         result.copiedBytes()
             + LongResponses.SEND_BYTES_MIN
             + (message.isLazy() ? lazyBytes.getAsLong() : 0);
-    Optional<AnswerRoom.Place> place = room.take(bytes);
-    return place.isPresent() ? new Reply.Done(message, place) : noRoom(bytes);
+    Optional<ResponseBudget.Reservation> reservation = budget.reserve(bytes);
+    return reservation.isPresent() ? new Reply.Done(message, reservation) : overBudget(bytes);
   }
 
   /**
@@ -210,9 +210,10 @@ public final class KeyCalls implements Calls {
       long resultBytes,
       UnaryOperator<KeyResult> complete) {
     long bytes = resultBytes + LongResponses.SEND_BYTES_MIN;
-    Optional<AnswerRoom.Place> place = resultBytes == 0 ? Optional.empty() : room.take(bytes);
-    if (resultBytes > 0 && place.isEmpty()) {
-      return Reply.now(noRoom(bytes));
+    Optional<ResponseBudget.Reservation> reservation =
+        resultBytes == 0 ? Optional.empty() : budget.reserve(bytes);
+    if (resultBytes > 0 && reservation.isEmpty()) {
+      return Reply.now(overBudget(bytes));
     }
     CompletionStage<Reply> reply =
         writes.write(
@@ -222,26 +223,26 @@ public final class KeyCalls implements Calls {
               Outcome.Operated done = (Outcome.Operated) outcome;
               KeyResult result = complete.apply(done.result().resolved());
               Message message = KeyMessages.of(done.withResult(result), header.at(done.revision()));
-              return new Reply.Done(message, place);
+              return new Reply.Done(message, reservation);
             });
-    return place.isEmpty()
+    return reservation.isEmpty()
         ? reply
         : reply.whenComplete(
             (given, bug) -> {
               if (!(given instanceof Reply.Done)) {
-                place.get().leave();
+                reservation.get().release();
               }
             });
   }
 
-  private Reply noRoom(long bytes) {
-    return room.isEverRoomFor(bytes)
-        ? WaitingReads.NO_ROOM
-        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + room.cause(bytes));
+  private Reply overBudget(long bytes) {
+    return budget.canEverFit(bytes)
+        ? WaitingReads.OVER_BUDGET
+        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
   }
 
   /** Converts a rejected operation to etcd's error code and message. */
-  public static Reply refused(Outcome.Unfit why) {
+  public static Reply refused(Outcome.Rejected why) {
     return switch (why) {
       case KEY_NOT_FOUND -> Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: key not found");
       case TOO_LARGE ->

@@ -121,8 +121,8 @@ final class KeyRequests {
     return new Range(
         keys(request),
         Math.max(0, request.number("limit")),
-        one(request, "sort_order", Order.values()),
-        one(request, "sort_target", SortTarget.values()),
+        enumField(request, "sort_order", Order.values()),
+        enumField(request, "sort_target", SortTarget.values()),
         request.flag("keys_only"),
         request.flag("count_only"),
         bounds(request, "mod"),
@@ -185,7 +185,7 @@ final class KeyRequests {
 
   private Compare compare(Message request) throws Refused {
     KeyRange keys = keys(request);
-    Target target = one(request, "target", Target.values());
+    Target target = enumField(request, "target", Target.values());
     long number =
         switch (target) {
           case VERSION -> request.number("version");
@@ -194,7 +194,7 @@ final class KeyRequests {
           case LEASE -> request.number("lease");
           case VALUE -> 0;
         };
-    Relation relation = one(request, "result", Relation.values());
+    Relation relation = enumField(request, "result", Relation.values());
     return new Compare(keys, target, relation, number, request.bytes("value"));
   }
 
@@ -225,7 +225,8 @@ final class KeyRequests {
   }
 
   /** Reads an enum field. The constants in {@code all} must be in the order of etcd's numbers. */
-  private static <T extends Enum<T>> T one(Message request, String name, T[] all) throws Refused {
+  private static <T extends Enum<T>> T enumField(Message request, String name, T[] all)
+      throws Refused {
     long number = request.number(name);
     if (number < 0 || number >= all.length) {
       MessageType type = request.type();

@@ -76,7 +76,7 @@ public final class LeaseCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     return switch (call.name()) {
       case "LeaseGrant" -> grant(request, from);
       case "LeaseRevoke" ->
@@ -133,18 +133,18 @@ public final class LeaseCalls implements Calls {
 
   private Message timeToLive(KeySpace tree, Message request) {
     long id = request.number("ID");
-    Message answer = Message.of("LeaseTimeToLiveResponse").set("ID", id);
+    Message message = Message.of("LeaseTimeToLiveResponse").set("ID", id);
     Optional<Lease> found = tree.lease(id);
     if (found.isEmpty()) {
-      return answer.set("TTL", -1);
+      return message.set("TTL", -1);
     }
     Lease lease = found.get();
-    answer
+    message
         .set("TTL", Math.max(0, tree.leaseClock().deadline(lease) - keys.clusterTime()) / 1000)
         .set("grantedTTL", lease.seconds());
     return request.flag("keys")
-        ? answer.setAllBytes("keys", lease.isLarge() ? lease.lazyKeys() : lease.keys())
-        : answer;
+        ? message.setAllBytes("keys", lease.isLarge() ? lease.lazyKeys() : lease.keys())
+        : message;
   }
 
   /**
@@ -157,15 +157,15 @@ public final class LeaseCalls implements Calls {
         || gateways.commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION) {
       return Reply.now(local);
     }
-    Message answer = done.message();
+    Message message = done.message();
     return gateways
         .member()
-        .timeToLive(answer.number("ID"), gateways.deadlineNanos())
+        .timeToLive(message.number("ID"), gateways.deadlineNanos())
         .thenApply(
             reply ->
                 switch (reply) {
                   case MemberReply.Done(LeaseResponse response, LogPosition _) ->
-                      Reply.of(answer.set("TTL", response.seconds().getFirst()));
+                      Reply.of(message.set("TTL", response.seconds().getFirst()));
                   case MemberReply.Failed(Failure why) ->
                       new Reply.Failed(Writes.unavailable(why.cause()));
                 });

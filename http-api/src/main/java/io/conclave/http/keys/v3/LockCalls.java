@@ -14,7 +14,9 @@ import io.conclave.http.keys.KeyLimits;
 import io.conclave.raft.core.Bytes;
 import java.util.concurrent.CompletionStage;
 
-/** The {@code Lock} service. Clients wait in a {@link Line}, and the first one holds the lock. */
+/**
+ * The {@code Lock} service. Clients wait in a {@link LockQueue}, and the first one holds the lock.
+ */
 public final class LockCalls implements Calls {
   private final KeyGateway keys;
   private final KeyLimits limits;
@@ -36,21 +38,21 @@ public final class LockCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> answer(EtcdApi.Call call, Message request, Credentials from) {
-    Line line = new Line(keys, limits, watches, access, from);
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    LockQueue queue = new LockQueue(keys, limits, watches, access, from);
     return LongReply.of(
-        () -> call.name().equals("Lock") ? lock(line, request) : unlock(line, request));
+        () -> call.name().equals("Lock") ? lock(queue, request) : unlock(queue, request));
   }
 
-  private Message lock(Line line, Message request) throws Refused, InterruptedException {
+  private Message lock(LockQueue queue, Message request) throws Refused, InterruptedException {
     Bytes name = request.bytes("name");
-    Line.Place place = line.join(name, request.number("lease"), Bytes.EMPTY);
-    line.awaitTurn(name, place);
-    return Message.of("LockResponse").set("header", header.current()).set("key", place.key());
+    LockQueue.Entry entry = queue.join(name, request.number("lease"), Bytes.EMPTY);
+    queue.awaitFirst(name, entry);
+    return Message.of("LockResponse").set("header", header.current()).set("key", entry.key());
   }
 
-  private Message unlock(Line line, Message request) throws Refused {
-    long revision = line.operate(line.deletion(request.bytes("key"))).revision();
+  private Message unlock(LockQueue queue, Message request) throws Refused {
+    long revision = queue.operate(queue.deletion(request.bytes("key"))).revision();
     return Message.of("UnlockResponse").set("header", header.at(revision));
   }
 }

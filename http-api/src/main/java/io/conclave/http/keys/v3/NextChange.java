@@ -29,15 +29,15 @@ final class NextChange extends CompletableFuture<Optional<Status>> {
   }
 
   private void begin(WatchCalls watches, Caller caller, List<Bytes> keys, long from) {
-    watch = watches.open(caller, this::look);
+    watch = watches.open(caller, this::poll);
     for (Bytes key : keys) {
-      Message wish = Message.of("WatchCreateRequest").set("key", key).set("start_revision", from);
-      watch.receive(Message.of("WatchRequest").set("create_request", wish));
+      Message create = Message.of("WatchCreateRequest").set("key", key).set("start_revision", from);
+      watch.receive(Message.of("WatchRequest").set("create_request", create));
     }
-    look();
+    poll();
   }
 
-  private void look() {
+  private void poll() {
     Optional<Message> next = watch.next();
     while (!isDone() && next.isPresent()) {
       if (next.get().flag("canceled") || !next.get().messages("events").isEmpty()) {

@@ -46,7 +46,7 @@ final class Observation implements StreamedCall {
   }
 
   private void createWatch() {
-    KeyRange all = Line.all(name.orElseThrow());
+    KeyRange all = LockQueue.all(name.orElseThrow());
     watch.receive(
         Message.of("WatchRequest")
             .set(
@@ -76,7 +76,7 @@ final class Observation implements StreamedCall {
 
   private Optional<Message> changedLeader(Bytes election) {
     try {
-      KeySpace tree = reads.newest(caller, Permission.toRead(Line.all(election)));
+      KeySpace tree = reads.newest(caller, Permission.toRead(LockQueue.all(election)));
       Optional<Message> leader =
           ElectionCalls.leader(tree, election, header)
               .filter(found -> revision(found) != sentRevision);

@@ -13,28 +13,29 @@ import java.util.Optional;
 final class OldTrees {
   private static final long KEPT_NANOS = 10_000_000_000L;
 
-  private record Made(long revision, KeySpace tree, long usedNanos) {}
+  private record Cached(long revision, KeySpace tree, long usedNanos) {}
 
-  private volatile Optional<Made> last = Optional.empty();
+  private volatile Optional<Cached> last = Optional.empty();
 
   /** Returns the tree at each revision, or empty if any of them is no longer in the history. */
   synchronized Optional<Map<Long, KeySpace>> at(KeySpace newest, NavigableSet<Long> revisions) {
     long oldest = revisions.first();
     Optional<Map<Long, KeySpace>> trees =
-        last.filter(made -> revisions.size() == 1 && made.revision == oldest)
-            .filter(made -> newest.knows(oldest))
-            .map(made -> Map.of(oldest, newest.withKeysOf(made.tree)))
+        last.filter(cached -> revisions.size() == 1 && cached.revision == oldest)
+            .filter(cached -> newest.canReadAt(oldest))
+            .map(cached -> Map.of(oldest, newest.withKeysOf(cached.tree)))
             .or(() -> newest.at(revisions));
     trees
-        .filter(made -> oldest < newest.revision())
+        .filter(cached -> oldest < newest.revision())
         .ifPresent(
-            made -> last = Optional.of(new Made(oldest, made.get(oldest), System.nanoTime())));
+            cached ->
+                last = Optional.of(new Cached(oldest, cached.get(oldest), System.nanoTime())));
     return trees;
   }
 
   /** Drops the cached tree if it has not been read recently. Called periodically. */
   void sweep() {
-    if (last.filter(made -> System.nanoTime() - made.usedNanos > KEPT_NANOS).isPresent()) {
+    if (last.filter(cached -> System.nanoTime() - cached.usedNanos > KEPT_NANOS).isPresent()) {
       last = Optional.empty();
     }
   }

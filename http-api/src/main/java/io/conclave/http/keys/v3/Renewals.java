@@ -29,17 +29,17 @@ final class Renewals {
    * Limit on the renewals, over all clients, whose responses have not been sent. Each takes about
    * 50 bytes.
    */
-  private static final int OPEN_MAX = 500_000;
+  private static final int OUTSTANDING_MAX = 500_000;
 
   private final MemberGateways gateways;
-  private final AtomicInteger open = new AtomicInteger();
+  private final AtomicInteger outstanding = new AtomicInteger();
 
   /** Renewals not yet proposed, in order of arrival. Guarded by {@code this}. */
   private List<Renewal> waiting = new ArrayList<>();
 
-  private boolean underWay;
+  private boolean inFlight;
 
-  private record Renewal(long lease, KeepAlive asker) {}
+  private record Renewal(long lease, KeepAlive stream) {}
 
   Renewals(MemberGateways gateways) {
     this.gateways = gateways;
@@ -49,16 +49,16 @@ final class Renewals {
    * Queues a renewal. A stream is refused once it has as many outstanding renewals as there are
    * free slots, so that some capacity always remains for other clients.
    *
-   * @param openBefore the number of outstanding renewals of the same stream
+   * @param streamOutstanding the number of outstanding renewals of the same stream
    * @return false if the renewal is refused
    */
-  boolean renew(long lease, int openBefore, KeepAlive asker) {
-    if (openBefore >= OPEN_MAX - open.get()) {
+  boolean renew(long lease, int streamOutstanding, KeepAlive stream) {
+    if (streamOutstanding >= OUTSTANDING_MAX - outstanding.get()) {
       return false;
     }
-    open.incrementAndGet();
+    outstanding.incrementAndGet();
     synchronized (this) {
-      waiting.add(new Renewal(lease, asker));
+      waiting.add(new Renewal(lease, stream));
     }
     propose();
     return true;
@@ -68,25 +68,25 @@ final class Renewals {
    * Releases the slots of renewals whose responses were sent or discarded. A negative count takes
    * slots back, for responses that could not be sent.
    */
-  void leave(int answers) {
-    open.addAndGet(-answers);
+  void release(int count) {
+    outstanding.addAndGet(-count);
   }
 
   private void propose() {
-    List<Renewal> together = takeWaiting();
-    if (together.isEmpty()) {
+    List<Renewal> batch = takeWaiting();
+    if (batch.isEmpty()) {
       return;
     }
     Executor thread =
-        together.size() <= QUICK_RESPONSES_MAX ? Runnable::run : Thread::startVirtualThread;
+        batch.size() <= QUICK_RESPONSES_MAX ? Runnable::run : Thread::startVirtualThread;
     gateways
         .member()
-        .renew(together.stream().map(Renewal::lease).toList(), gateways.deadlineNanos())
+        .renew(batch.stream().map(Renewal::lease).toList(), gateways.deadlineNanos())
         .thenAcceptAsync(
             reply -> {
-              answer(together, reply); // before the next batch starts, which could overtake it
+              respond(batch, reply); // before the next batch starts, which could overtake it
               synchronized (this) {
-                underWay = false;
+                inFlight = false;
               }
               propose();
             },
@@ -95,34 +95,34 @@ final class Renewals {
 
   /** Removes and returns the next batch, which is empty while another is in flight. */
   private synchronized List<Renewal> takeWaiting() {
-    if (underWay || waiting.isEmpty()) {
+    if (inFlight || waiting.isEmpty()) {
       return List.of();
     }
-    underWay = true;
+    inFlight = true;
     List<Renewal> all = waiting;
     int count = Math.min(Command.KeepAlive.LEASES_MAX, all.size());
     waiting = new ArrayList<>(all.subList(count, all.size()));
     return all.subList(0, count);
   }
 
-  private void answer(List<Renewal> together, MemberReply<LeaseResponse> reply) {
+  private void respond(List<Renewal> batch, MemberReply<LeaseResponse> reply) {
     switch (reply) {
       case MemberReply.Done(LeaseResponse response, LogPosition _) -> {
-        for (int i = 0; i < together.size(); i++) {
-          Renewal one = together.get(i);
+        for (int i = 0; i < batch.size(); i++) {
+          Renewal one = batch.get(i);
           long seconds = response.seconds().get(i);
           if (seconds == LeaseResponse.UNCONFIRMED) {
-            leave(1);
-            one.asker.failed(UNCONFIRMED);
+            release(1);
+            one.stream.failed(UNCONFIRMED);
           } else {
-            one.asker.renewed(one.lease, Math.max(0, seconds), response.revision());
+            one.stream.renewed(one.lease, Math.max(0, seconds), response.revision());
           }
         }
       }
       case MemberReply.Failed(Failure why) -> {
         Status status = Writes.unavailable(why.cause());
-        leave(together.size());
-        together.forEach(one -> one.asker.failed(status));
+        release(batch.size());
+        batch.forEach(one -> one.stream.failed(status));
       }
     }
   }

@@ -31,24 +31,25 @@ final class WaitingReads {
    * The reply of a read that could not reserve memory. Compared by identity: an overloaded member
    * returns the same status, and those reads must not be queued.
    */
-  static final Reply NO_ROOM = new Reply.Failed(Status.TOO_MANY_REQUESTS);
+  static final Reply OVER_BUDGET = new Reply.Failed(Status.TOO_MANY_REQUESTS);
 
-  private final Semaphore places = new Semaphore(WAITING_MAX);
+  private final Semaphore slots = new Semaphore(WAITING_MAX);
 
   /** The tail of the queue: completes when all reads queued so far have their reply. */
   private CompletionStage<Void> last = CompletableFuture.completedFuture(null);
 
   /**
-   * Returns the reply of the first attempt, or queues the read if that reply is {@link #NO_ROOM}.
+   * Returns the reply of the first attempt, or queues the read if that reply is {@link
+   * #OVER_BUDGET}.
    *
    * @param first the first attempt of the read
    * @param read retries the read; it must change nothing, retain little memory and not wait for
    *     another member
    */
-  CompletionStage<Reply> answer(
+  CompletionStage<Reply> retryIfOverBudget(
       CompletionStage<Reply> first, Supplier<CompletionStage<Reply>> read) {
     return first.thenCompose(
-        reply -> reply == NO_ROOM && places.tryAcquire() ? queue(read) : Reply.now(reply));
+        reply -> reply == OVER_BUDGET && slots.tryAcquire() ? queue(read) : Reply.now(reply));
   }
 
   private synchronized CompletionStage<Reply> queue(Supplier<CompletionStage<Reply>> read) {
@@ -57,7 +58,7 @@ final class WaitingReads {
     last =
         reply.handle(
             (_, _) -> {
-              places.release();
+              slots.release();
               return null;
             });
     return reply;
@@ -66,12 +67,12 @@ final class WaitingReads {
   private static CompletionStage<Reply> tryUntil(
       long endNanos, Supplier<CompletionStage<Reply>> read) {
     if (System.nanoTime() - endNanos > 0) {
-      return Reply.now(NO_ROOM);
+      return Reply.now(OVER_BUDGET);
     }
     return read.get()
         .thenCompose(
             reply ->
-                reply == NO_ROOM
+                reply == OVER_BUDGET
                     ? Reply.now(reply).thenComposeAsync(_ -> tryUntil(endNanos, read), AFTER_PAUSE)
                     : Reply.now(reply));
   }

@@ -2,7 +2,7 @@ package io.conclave.http.keys.v3;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Credentials;
 import io.conclave.http.grpc.Message;
@@ -20,9 +20,9 @@ import io.conclave.keyspace.tree.KeySpaceBatch;
 import io.conclave.keyspace.tree.LazyList;
 import io.conclave.raft.core.Bytes;
 import io.conclave.watch.range.RangeWatches;
-import io.conclave.watch.range.Told;
+import io.conclave.watch.range.WatchResponse;
+import io.conclave.watch.range.WatchSpec;
 import io.conclave.watch.range.WatchStream;
-import io.conclave.watch.range.Wish;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class WatchCalls {
   private final AccessControl access;
   private final Reads reads;
   private final ReplyHeader header;
-  private final ByteBudget room;
+  private final ByteBudget budget;
   private final List<Loop> loops;
 
   /**
@@ -78,7 +78,7 @@ public final class WatchCalls {
     this.access = access;
     this.reads = new Reads(keys, access);
     this.header = header;
-    this.room = new ByteBudget(bytesMax);
+    this.budget = new ByteBudget(bytesMax);
     this.loops = loops.stream().map(loop -> new Loop(loop, progressInterval)).toList();
     tree.onChange(() -> this.loops.forEach(Loop::treeChanged));
   }
@@ -87,7 +87,7 @@ public final class WatchCalls {
   private final class Loop {
     private final EventLoop thread;
     private final RangeWatches watches = new RangeWatches();
-    private final RecentAnswers recent = new RecentAnswers();
+    private final ResponseCache recent = new ResponseCache();
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean woken = new AtomicBoolean();
 
@@ -139,7 +139,7 @@ public final class WatchCalls {
   private StreamedCall open(Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
     if (tree.get().commandVersion() < KeySpaceBatch.LEASE_VERSION) {
       return StreamedCall.failed(
-          Code.UNAVAILABLE, tree.get().whyNotYet(KeySpaceBatch.LEASE_VERSION));
+          Code.UNAVAILABLE, tree.get().unsupportedVersionMessage(KeySpaceBatch.LEASE_VERSION));
     }
     return loops.stream()
         .filter(loop -> loop.thread.inEventLoop())
@@ -193,8 +193,8 @@ public final class WatchCalls {
       request
           .message("cancel_request")
           .ifPresent(cancel -> watches.cancel(cancel.number("watch_id")));
-      request.message("progress_request").ifPresent(progress -> watches.askForProgress());
-      if (watches.answers() > UNREAD_MAX || !holds(watches.bytes())) {
+      request.message("progress_request").ifPresent(progress -> watches.requestProgress());
+      if (watches.responses() > UNREAD_MAX || !resizeReservation(watches.bytes())) {
         fail(Status.TOO_MANY_REQUESTS);
       }
     }
@@ -204,11 +204,11 @@ public final class WatchCalls {
       end = Optional.of(why);
     }
 
-    private boolean holds(long wanted) {
-      if (wanted > bytes && !room.take(wanted - bytes)) {
+    private boolean resizeReservation(long wanted) {
+      if (wanted > bytes && !budget.reserve(wanted - bytes)) {
         return false;
       }
-      room.giveBack(Math.max(0, bytes - wanted));
+      budget.release(Math.max(0, bytes - wanted));
       bytes = wanted;
       return true;
     }
@@ -224,7 +224,7 @@ public final class WatchCalls {
       List<Long> filters = request.numbers("filters");
       long from = request.number("start_revision");
       watches.create(
-          new Wish(
+          new WatchSpec(
               request.number("watch_id"),
               keys,
               !filters.contains(NO_PUT),
@@ -240,7 +240,7 @@ public final class WatchCalls {
       if (!(caller instanceof Caller.Known)) {
         caller = callerBy.apply(rights); // this member may not have known the token before
       }
-      return reads.refusal(caller, rights, Reads.Permission.toRead(keys)).map(Status::inWords);
+      return reads.refusal(caller, rights, Reads.Permission.toRead(keys)).map(Status::toGoString);
     }
 
     @Override
@@ -274,17 +274,18 @@ public final class WatchCalls {
       watches.takeBack();
     }
 
-    private Message message(Told told) {
-      return switch (told) {
-        case Told.Created(long id, long revision) -> response(id, revision).set("created", true);
-        case Told.Refused(long id, long revision, String reason) ->
+    private Message message(WatchResponse response) {
+      return switch (response) {
+        case WatchResponse.Created(long id, long revision) ->
+            response(id, revision).set("created", true);
+        case WatchResponse.Refused(long id, long revision, String reason) ->
             response(id, revision)
                 .set("created", true)
                 .set("canceled", true)
                 .set("cancel_reason", reason);
-        case Told.Changes changes -> loop.recent.of(changes, header.term(), this::changes);
-        case Told.Progress(long id, long revision) -> response(id, revision);
-        case Told.Canceled(long id, long revision, long compacted, String reason) ->
+        case WatchResponse.Changes changes -> loop.recent.of(changes, header.term(), this::changes);
+        case WatchResponse.Progress(long id, long revision) -> response(id, revision);
+        case WatchResponse.Canceled(long id, long revision, long compacted, String reason) ->
             response(id, compacted > 0 ? 0 : revision)
                 .set("canceled", true)
                 .set("compact_revision", compacted)
@@ -292,10 +293,11 @@ public final class WatchCalls {
       };
     }
 
-    private Message changes(Told.Changes told) {
-      List<Message> events = LazyList.map(told.changes(), change -> event(change, told.previous()));
-      return response(told.id(), told.revision())
-          .set("fragment", told.more())
+    private Message changes(WatchResponse.Changes response) {
+      List<Message> events =
+          LazyList.map(response.changes(), change -> event(change, response.previous()));
+      return response(response.id(), response.revision())
+          .set("fragment", response.more())
           .setAll("events", events);
     }
 
@@ -317,7 +319,7 @@ public final class WatchCalls {
         loop.watches.release();
       }
       watches.close();
-      holds(0);
+      resizeReservation(0);
     }
   }
 
@@ -341,26 +343,28 @@ public final class WatchCalls {
    * A cache of encoded watch responses. Many clients receive the same response in succession, so it
    * is encoded once. Large responses are not cached, because they would hold memory until replaced.
    */
-  private static final class RecentAnswers {
-    private static final int PLACES = 64;
+  private static final class ResponseCache {
+    private static final int SLOTS = 64;
 
-    private record Made(Told.Changes told, long term, Message message) {}
+    private record Cached(WatchResponse.Changes response, long term, Message message) {}
 
-    private final Made[] recent = new Made[PLACES];
+    private final Cached[] recent = new Cached[SLOTS];
 
-    private Message of(Told.Changes told, long term, Function<Told.Changes, Message> make) {
-      if (told.changes() instanceof LazyList) {
-        return make.apply(told);
+    private Message of(
+        WatchResponse.Changes response, long term, Function<WatchResponse.Changes, Message> make) {
+      if (response.changes() instanceof LazyList) {
+        return make.apply(response);
       }
-      long place = told.id() + told.revision() + told.changes().getFirst().key().hashCode();
-      Made made = recent[(int) place & PLACES - 1];
-      if (made != null && made.term == term && made.told.equals(told)) {
-        return made.message;
+      long slot =
+          response.id() + response.revision() + response.changes().getFirst().key().hashCode();
+      Cached cached = recent[(int) slot & SLOTS - 1];
+      if (cached != null && cached.term == term && cached.response.equals(response)) {
+        return cached.message;
       }
-      Message message = make.apply(told);
-      if (message.encodedBytes() <= AnswerRoom.SMALL_BYTES) {
+      Message message = make.apply(response);
+      if (message.encodedBytes() <= ResponseBudget.SMALL_BYTES) {
         message.encode();
-        recent[(int) place & PLACES - 1] = new Made(told, term, message);
+        recent[(int) slot & SLOTS - 1] = new Cached(response, term, message);
       }
       return message;
     }

@@ -1,7 +1,7 @@
 package io.conclave.http.keys.v3;
 
 import io.conclave.auth.AccessRule.Caller;
-import io.conclave.http.AnswerRoom;
+import io.conclave.http.ResponseBudget;
 import io.conclave.http.auth.AccessControl;
 import io.conclave.http.grpc.Credentials;
 import io.conclave.http.grpc.Reply;
@@ -35,32 +35,33 @@ final class Writes {
    * Proposes a command if the client has permission. Before denying permission, it checks again
    * after a linearizable read, because this member's users and roles may be stale.
    *
-   * @param answer builds the reply from a successful outcome
+   * @param toReply builds the reply from a successful outcome
    */
-  CompletionStage<Reply> write(Credentials from, Command command, Function<Outcome, Reply> answer) {
+  CompletionStage<Reply> write(
+      Credentials from, Command command, Function<Outcome, Reply> toReply) {
     KeySpace newest = keys.newest();
     Caller caller = access.caller(from, newest);
     if (access.refusal(caller, newest, command).isPresent()) {
-      return writeByRightsOfNow(from, command, answer);
+      return writeWithFreshPermissions(from, command, toReply);
     }
-    return keys.write(access.asked(caller, command), from.hasGone())
+    return keys.write(access.withCaller(caller, command), from.hasGone())
         .thenCompose(
             reply ->
                 reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition entry)
-                    ? writeByRightsOfNow(from, command, answer)
-                    : Reply.now(reply(caller, reply, answer)));
+                    ? writeWithFreshPermissions(from, command, toReply)
+                    : Reply.now(reply(caller, reply, toReply)));
   }
 
   /** Returns the heap that the result of a write may take; 0 if it is always small. */
   long resultBytesMax(KeyOperation operation) {
     long copied = ResultSize.copiedBytesMax(operation);
-    return copied <= AnswerRoom.SMALL_BYTES && !ResultSize.returnsKeys(operation)
+    return copied <= ResponseBudget.SMALL_BYTES && !ResultSize.returnsKeys(operation)
         ? 0
         : copied + ResultSize.sortBytes(keys.newest(), operation);
   }
 
-  private CompletionStage<Reply> writeByRightsOfNow(
-      Credentials from, Command command, Function<Outcome, Reply> answer) {
+  private CompletionStage<Reply> writeWithFreshPermissions(
+      Credentials from, Command command, Function<Outcome, Reply> toReply) {
     return keys.linearizable()
         .thenCompose(
             reply ->
@@ -72,8 +73,8 @@ final class Writes {
                         .map(why -> Reply.now(new Reply.Failed(why)))
                         .orElseGet(
                             () ->
-                                keys.write(access.asked(now, command), from.hasGone())
-                                    .thenApply(done -> reply(now, done, answer)));
+                                keys.write(access.withCaller(now, command), from.hasGone())
+                                    .thenApply(done -> reply(now, done, toReply)));
                   }
                   case MemberReply.Failed(Failure why) ->
                       Reply.now(new Reply.Failed(unavailable(why.cause())));
@@ -81,12 +82,12 @@ final class Writes {
   }
 
   private static Reply reply(
-      Caller caller, MemberReply<Outcome> reply, Function<Outcome, Reply> answer) {
+      Caller caller, MemberReply<Outcome> reply, Function<Outcome, Reply> toReply) {
     return switch (reply) {
-      case MemberReply.Done(Outcome.Unfit why, LogPosition entry) -> KeyCalls.refused(why);
+      case MemberReply.Done(Outcome.Rejected why, LogPosition entry) -> KeyCalls.refused(why);
       case MemberReply.Done(Outcome.Forbidden why, LogPosition entry) ->
           new Reply.Failed(AccessControl.refusal(caller));
-      case MemberReply.Done(Outcome done, LogPosition entry) -> answer.apply(done);
+      case MemberReply.Done(Outcome done, LogPosition entry) -> toReply.apply(done);
       case MemberReply.Failed(Failure why) when isFull(why) ->
           Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
       case MemberReply.Failed(Failure why) -> new Reply.Failed(unavailable(why.cause()));

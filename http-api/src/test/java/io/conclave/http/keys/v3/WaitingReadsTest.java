@@ -15,7 +15,7 @@ final class WaitingReadsTest {
   private final WaitingReads waiting = new WaitingReads();
 
   private CompletableFuture<Reply> ask(Reply first, CompletableFuture<Reply> again) {
-    return waiting.answer(Reply.now(first), () -> again).toCompletableFuture();
+    return waiting.retryIfOverBudget(Reply.now(first), () -> again).toCompletableFuture();
   }
 
   @Test
@@ -23,12 +23,12 @@ final class WaitingReadsTest {
     var held = new CompletableFuture<Reply>();
     CompletableFuture<Reply> last = held;
     for (int i = 0; i < 1_000; i++) {
-      last = ask(WaitingReads.NO_ROOM, held);
+      last = ask(WaitingReads.OVER_BUDGET, held);
     }
-    assertSame(WaitingReads.NO_ROOM, ask(WaitingReads.NO_ROOM, held).getNow(FOUND));
+    assertSame(WaitingReads.OVER_BUDGET, ask(WaitingReads.OVER_BUDGET, held).getNow(FOUND));
     held.complete(FOUND);
     last.join();
-    assertFalse(ask(WaitingReads.NO_ROOM, new CompletableFuture<>()).isDone());
+    assertFalse(ask(WaitingReads.OVER_BUDGET, new CompletableFuture<>()).isDone());
   }
 
   @Test

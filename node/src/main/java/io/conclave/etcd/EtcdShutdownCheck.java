@@ -1,0 +1,97 @@
+package io.conclave.etcd;
+
+import io.conclave.etcd.EtcdData.Member;
+import io.conclave.http.MemberUrl;
+import io.conclave.persistence.Backup;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
+
+/**
+ * Checks whether an etcd cluster has stopped with the state in a data directory, so that a new
+ * cluster can continue at the same index. When in doubt, it is treated as not stopped. The indexes
+ * then jump, which clients detect and recover from.
+ */
+public final class EtcdShutdownCheck {
+  /**
+   * Maximum age of a shutdown, because an older one may already have been restored elsewhere. It
+   * also limits how far in the future the timestamp may be.
+   */
+  private static final Duration AGE_MAX = Duration.ofHours(1);
+
+  private static final Duration CONNECT_MAX = Duration.ofSeconds(1);
+
+  private EtcdShutdownCheck() {}
+
+  /**
+   * Returns the name and URL of a member that is still running, if there is one.
+   *
+   * @param isOfEtcd tests whether the process that listens at a peer URL is such a member
+   */
+  public static Optional<String> findRunningMember(
+      List<Member> members, Predicate<MemberUrl> isOfEtcd) {
+    List<Future<Optional<String>>> probes = new ArrayList<>();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Member member : members) {
+        if (MemberUrl.problemOf(member.peerUrls()).isEmpty()) {
+          for (MemberUrl url : MemberUrl.parse(member.peerUrls())) {
+            probes.add(
+                threads.submit(
+                    () ->
+                        isListening(url) && isOfEtcd.test(url)
+                            ? Optional.of(member.name() + " at " + url)
+                            : Optional.empty()));
+          }
+        }
+      }
+    }
+    for (Future<Optional<String>> probe : probes) {
+      if (probe.resultNow().isPresent()) {
+        return probe.resultNow();
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isListening(MemberUrl url) {
+    try (Socket socket = new Socket()) {
+      var address = new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
+      socket.connect(address, (int) CONNECT_MAX.toMillis());
+      return true;
+    } catch (IOException unreachable) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns whether a backup is the final state of a cluster, and recent enough to assume that no
+   * other cluster has continued from it.
+   */
+  public static boolean isRecent(Backup backup) {
+    long age = System.currentTimeMillis() - backup.tree().stamp().wallTime();
+    return backup.endedCluster().isPresent() && Math.abs(age) < AGE_MAX.toMillis();
+  }
+
+  /**
+   * Wraps etcd's data as a backup.
+   *
+   * @param ended whether all members of the etcd cluster have stopped
+   */
+  public static Backup backup(EtcdData data, boolean ended) {
+    String mark =
+        "%x-%x-%x".formatted(data.memberId(), data.position().term(), data.position().index());
+    return new Backup(
+        data.tree(),
+        data.position(),
+        mark,
+        ended ? Optional.of(data.clusterId()) : Optional.empty());
+  }
+}

@@ -1,0 +1,192 @@
+package io.conclave.node.bootstrap;
+
+import io.conclave.http.MemberUrl;
+import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.PeerUrls;
+import io.conclave.node.flags.NodeSettings;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.node.log.StartupLog;
+import io.conclave.raft.core.MemberId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Runs the startup checks of a member whose data directory already has an identity. It determines
+ * the address at which peers expect the member, and checks that no other process runs there. This
+ * must happen before the first peer message: after that, a peer's refusal would go to whichever
+ * process responds at that address.
+ */
+public final class RestartChecks {
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  private final NodeSettings settings;
+  private final DataDirectory directory;
+  private final Identity identity;
+  private final StartupLog log;
+
+  /** Client for the other members. It logs no warnings, because they need not be running yet. */
+  private final RemoteCluster.Client client;
+
+  private RestartChecks(NodeSettings settings, DataDirectory directory, StartupLog log) {
+    this.settings = settings;
+    this.log = log;
+    this.directory = directory;
+    this.identity = directory.identity().orElseThrow();
+    this.client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), ignored -> {});
+  }
+
+  /**
+   * Runs the checks, and returns the Artery address for this process.
+   *
+   * @throws StartRefused if the directory belongs to another member, or is a copy of one that is in
+   *     use
+   */
+  public static ArteryAddress address(
+      NodeSettings settings, DataDirectory directory, StartupLog log)
+      throws IOException, StartRefused {
+    return new RestartChecks(settings, directory, log).address();
+  }
+
+  private ArteryAddress address() throws IOException, StartRefused {
+    PeerUrls known = PeerUrls.read(directory).orElse(PeerUrls.NONE);
+    List<MemberUrl> advertised = settings.advertisePeerUrls();
+    boolean given = settings.advertisePeerUrlsGiven();
+    // An operator who moves a member by etcd's guide changes only the listen URLs, and does not
+    // pass the advertised ones.
+    if (!Bootstrap.sameUrls(
+        known.of(identity.member()), given ? advertised : settings.listenPeerUrls())) {
+      // Refresh before the checks: the previous owner of the URL may have moved too.
+      known = refreshPeerUrls(known);
+    }
+    if (given) {
+      refuseOther(known.otherOwner(identity.member(), advertised));
+    }
+    if (settings.forceNewCluster()) {
+      refuseIfOthersRun(known);
+    }
+    List<MemberUrl> own = known.of(identity.member());
+    warnAboutFlags(known, own);
+    List<MemberUrl> reached = own.isEmpty() ? advertised : own;
+    ArteryAddress address = ArteryAddress.of(reached);
+    refuseClone(address, reached.getFirst().scheme());
+    return address;
+  }
+
+  /**
+   * Warns about flags that are ignored, or that conflict with the stored peer URLs. As in etcd, the
+   * {@code --initial-*} flags apply only to the first start, but etcd ignores them silently.
+   */
+  private void warnAboutFlags(PeerUrls known, List<MemberUrl> own) {
+    List<MemberUrl> advertised = settings.advertisePeerUrls();
+    List<MemberUrl> listening = settings.listenPeerUrls();
+    if (own.isEmpty()) {
+      return;
+    }
+    int founders = settings.initialCluster().members().size();
+    if (known.byMember().size() == 1 && founders > 1) {
+      log.warn(
+          ("--initial-cluster names %d members and is ignored: %s belongs to a cluster of this one"
+                  + " alone; only an empty directory begins with others")
+              .formatted(founders, settings.dataDirectory()));
+    }
+    if (settings.advertisePeerUrlsGiven() && !Bootstrap.sameUrls(own, advertised)) {
+      log.warn(
+          ("--initial-advertise-peer-urls=%s is ignored: the cluster knows member %s at %s"
+                  + " until it is told otherwise by PUT /v2/members/%s")
+              .formatted(
+                  MemberUrl.join(advertised),
+                  identity.member(),
+                  MemberUrl.join(own),
+                  identity.member()));
+    } else if (own.stream().noneMatch(url -> isListenedAt(url, listening))) {
+      boolean first = !identity.formed() && !identity.joined();
+      log.warn(
+          (first
+                  ? "member %s will be known to others at %s for good, where it does not listen:"
+                      + " add --initial-advertise-peer-urls to its first start, as %s"
+                  : "the cluster knows member %s at %s, and no --listen-peer-urls has such a port:"
+                      + " %s")
+              .formatted(identity.member(), MemberUrl.join(own), MemberUrl.join(listening)));
+    }
+  }
+
+  private static boolean isListenedAt(MemberUrl known, List<MemberUrl> listening) {
+    return listening.stream().anyMatch(url -> url.port().equals(known.port()));
+  }
+
+  private void refuseOther(Optional<MemberId> owner) throws StartRefused {
+    if (owner.isPresent()) {
+      throw StartRefused.identity(
+          "%s is the data directory of member %s, but %s belongs to member %s: use the right one"
+              .formatted(
+                  settings.dataDirectory(),
+                  identity.member(),
+                  MemberUrl.join(settings.advertisePeerUrls()),
+                  owner.get()));
+    }
+  }
+
+  /**
+   * Refuses {@code --force-new-cluster} while another member runs. That member would learn that it
+   * was removed and stop, possibly with data that only it has.
+   */
+  private void refuseIfOthersRun(PeerUrls known) throws StartRefused {
+    if (fetchFromOthers(known).isPresent()) {
+      throw StartRefused.because(
+          "--force-new-cluster gives up all other members, and one of them still runs: start"
+              + " without the flag, or stop them first if the quorum is lost for good");
+    }
+  }
+
+  /** Fetches the member list from one of the other members of this cluster. */
+  private Optional<RemoteCluster> fetchFromOthers(PeerUrls known) {
+    List<MemberUrl> urls =
+        known.byMember().keySet().stream()
+            .filter(member -> !member.equals(identity.member()))
+            .flatMap(member -> known.of(member).stream())
+            .toList();
+    return client.members(urls).filter(cluster -> cluster.clusterId() == identity.clusterId());
+  }
+
+  /**
+   * Fetches and stores the current peer URLs. A member's URLs are updated in the cluster while it
+   * is down, so the other members have newer ones.
+   */
+  private PeerUrls refreshPeerUrls(PeerUrls known) throws IOException {
+    Optional<PeerUrls> fetched =
+        fetchFromOthers(known)
+            .map(RestartChecks::peerUrls)
+            .filter(urls -> !urls.of(identity.member()).isEmpty());
+    if (fetched.isPresent()) {
+      fetched.get().write(directory);
+    }
+    return fetched.orElse(known);
+  }
+
+  private static PeerUrls peerUrls(RemoteCluster cluster) {
+    SortedMap<MemberId, List<String>> byMember = new TreeMap<>();
+    cluster.members().stream()
+        .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
+        .forEach(member -> byMember.put(member.id(), member.peerUrls()));
+    return new PeerUrls(byMember);
+  }
+
+  /**
+   * Refuses the start if a member of this cluster responds at this member's address. This process
+   * does not listen yet, so that one must be running on the original data directory.
+   */
+  private void refuseClone(ArteryAddress address, String scheme) throws StartRefused {
+    List<MemberUrl> own = MemberUrl.parse(List.of(scheme + "://" + address));
+    Optional<RemoteCluster> responding = client.members(own);
+    if (responding.filter(cluster -> cluster.clusterId() == identity.clusterId()).isPresent()) {
+      throw StartRefused.identity(
+          "another process runs as member %s at %s: %s may be a copy of its data directory"
+              .formatted(identity.member(), MemberUrl.join(own), settings.dataDirectory()));
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package io.conclave.testkit.bench;
+
+import io.conclave.http.grpc.Message;
+import io.conclave.http.grpc.Protobuf;
+import io.conclave.raft.core.Bytes;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the messages of the v3 workloads, each encoded once for {@link GrpcCalls}. The keys differ
+ * from those of the v2 workloads, which may delete theirs.
+ */
+final class V3Messages {
+  /** The gRPC method that creates the keys. */
+  static final String PUT = "/etcdserverpb.KV/Put";
+
+  /** The gRPC method that removes the keys. */
+  static final String DELETE = "/etcdserverpb.KV/DeleteRange";
+
+  static final String WATCH = "/etcdserverpb.Watch/Watch";
+
+  static final String GRANT = "/etcdserverpb.Lease/LeaseGrant";
+  static final String REVOKE = "/etcdserverpb.Lease/LeaseRevoke";
+
+  /** TTL of the leases, which is longer than any run. */
+  private static final long LEASE_SECONDS = 86_400;
+
+  private static final String ROOT = "/conclave-bench-v3";
+  private static final int KEYS_PER_DIRECTORY = 100;
+
+  private final int keys;
+  private final int valueBytes;
+
+  /** The first lease id. It is random, to avoid leases left by an aborted run. */
+  private final long firstLease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE / 2);
+
+  V3Messages(int keys, int valueBytes) {
+    this.keys = keys;
+    this.valueBytes = valueBytes;
+  }
+
+  /** Returns requests that write each key once, in order. */
+  RequestSource fill() {
+    return new RequestSource.Once(all(Workload.V3_PUT));
+  }
+
+  /** All messages of a workload: one for each key. */
+  List<ByteBuffer> all(Workload workload) {
+    SplittableRandom random = new SplittableRandom(keys);
+    IntFunction<Message> message =
+        switch (workload) {
+          case V3_RANGE -> key -> range(key).set("serializable", true);
+          case V3_LINEAR_RANGE -> V3Messages::range;
+          case V3_PUT -> key -> put(key, random);
+          case V3_TXN -> key -> putIfThere(key, random);
+          case V3_KEEP_ALIVE -> key -> ofLease("LeaseKeepAliveRequest", key);
+          default -> throw new IllegalArgumentException("not of v3: " + workload);
+        };
+    return all(message);
+  }
+
+  private List<ByteBuffer> all(IntFunction<Message> message) {
+    List<ByteBuffer> messages = new ArrayList<>(keys);
+    for (int key = 0; key < keys; key++) {
+      messages.add(framed(message.apply(key)));
+    }
+    return messages;
+  }
+
+  /** Returns requests that grant one lease per key. */
+  RequestSource grants() {
+    return new RequestSource.Once(
+        all(key -> ofLease("LeaseGrantRequest", key).set("TTL", LEASE_SECONDS)));
+  }
+
+  RequestSource revocations() {
+    return new RequestSource.Once(all(key -> ofLease("LeaseRevokeRequest", key)));
+  }
+
+  private Message ofLease(String type, int number) {
+    return Message.of(type).set("ID", firstLease + number);
+  }
+
+  /** Removes all keys, a directory at a time, since a server may limit what one call deletes. */
+  RequestSource removal() {
+    return new RequestSource.Once(
+        IntStream.rangeClosed(0, (keys - 1) / KEYS_PER_DIRECTORY)
+            .mapToObj(V3Messages::directory)
+            .map(
+                directory ->
+                    Message.of("DeleteRangeRequest")
+                        .set("key", directory + "/")
+                        .set("range_end", directory + "0"))
+            .map(V3Messages::framed)
+            .toList());
+  }
+
+  private static Message range(int key) {
+    return Message.of("RangeRequest").set("key", name(key));
+  }
+
+  ByteBuffer put(int key) {
+    return framed(put(key, new SplittableRandom(key)));
+  }
+
+  static ByteBuffer watch(int key) {
+    Message create = Message.of("WatchCreateRequest").set("key", name(key));
+    return framed(Message.of("WatchRequest").set("create_request", create));
+  }
+
+  private Message put(int key, SplittableRandom random) {
+    return Message.of("PutRequest")
+        .set("key", name(key))
+        .set("value", V2Requests.value(random, valueBytes));
+  }
+
+  private Message putIfThere(int key, SplittableRandom random) {
+    Message isThere =
+        Message.of("Compare")
+            .set("key", name(key))
+            .set("target", 1) // CREATE
+            .set("result", 1) // GREATER
+            .set("create_revision", 0);
+    Message put = Message.of("RequestOp").set("request_put", put(key, random));
+    return Message.of("TxnRequest")
+        .setAll("compare", List.of(isThere))
+        .setAll("success", List.of(put));
+  }
+
+  private static String name(int key) {
+    return "%s/k%04d".formatted(directory(key / KEYS_PER_DIRECTORY), key % KEYS_PER_DIRECTORY);
+  }
+
+  private static String directory(int number) {
+    return "%s/d%04d".formatted(ROOT, number);
+  }
+
+  /** Encodes a message behind gRPC's prefix: the compression flag (0) and the length. */
+  private static ByteBuffer framed(Message message) {
+    Bytes encoded = Protobuf.encode(message);
+    ByteBuffer framed = ByteBuffer.allocate(5 + encoded.length()).put((byte) 0);
+    return framed.putInt(encoded.length()).put(encoded.asBuffer()).flip();
+  }
+}
