@@ -1,6 +1,6 @@
 package io.conclave.auth;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;

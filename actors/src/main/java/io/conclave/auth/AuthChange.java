@@ -2,7 +2,7 @@ package io.conclave.auth;
 
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.util.List;
 
 /** A requested change of users, roles or the auth switch, which {@link AuthState} applies. */

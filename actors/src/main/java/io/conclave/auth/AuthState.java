@@ -3,7 +3,7 @@ package io.conclave.auth;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

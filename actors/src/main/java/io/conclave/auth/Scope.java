@@ -1,6 +1,6 @@
 package io.conclave.auth;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.conclave.auth;
 
 import io.conclave.auth.Role.Names;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 

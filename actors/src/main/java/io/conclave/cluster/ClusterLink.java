@@ -1,8 +1,8 @@
 package io.conclave.cluster;
 
-import io.conclave.raft.Publications;
+import io.conclave.member.Publications;
+import io.conclave.member.peer.PeerAddress;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.peer.PeerAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,11 +1,11 @@
 package io.conclave.cluster;
 
-import io.conclave.keyspace.tree.ClusterMember;
-import io.conclave.raft.MemberView;
-import io.conclave.raft.Publications;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.MemberView;
+import io.conclave.member.Publications;
+import io.conclave.member.peer.PeerAddress;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
-import io.conclave.raft.peer.PeerAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -1,15 +1,15 @@
 package io.conclave.keyspace;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.KeySpaceBatch;
-import io.conclave.keyspace.tree.LiveEvent;
-import io.conclave.keyspace.tree.Outcome;
-import io.conclave.raft.codec.LaterVersion;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.base.LaterVersion;
+import io.conclave.base.MalformedData;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogEntry.Payload;
 import io.conclave.raft.core.LogPosition;

@@ -6,11 +6,11 @@ import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.User;
-import io.conclave.keyspace.tree.KeySpaceBatch;
-import io.conclave.raft.codec.BinaryReader;
-import io.conclave.raft.codec.BinaryWriter;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.Collection;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.conclave.keyspace;
 
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.state.KeySpace;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -9,9 +9,9 @@ import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * An actor that notifies the Raft member when a {@link io.conclave.keyspace.tree.Command.Sync} is
- * due. It exists only while this member is the leader. While there are no TTLs it sends nothing, so
- * an idle cluster writes nothing (divergence 9). It polls the published tree, and so sends no
+ * An actor that notifies the Raft member when a {@link io.conclave.keyspace.command.Command.Sync}
+ * is due. It exists only while this member is the leader. While there are no TTLs it sends nothing,
+ * so an idle cluster writes nothing (divergence 9). It polls the published tree, and so sends no
  * messages to the key space actor.
  */
 public final class ExpiryScheduler {

@@ -1,7 +1,7 @@
 package io.conclave.keyspace;
 
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.Outcome;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Attached;

@@ -1,7 +1,7 @@
 package io.conclave.keyspace;
 
 import com.typesafe.config.Config;
-import io.conclave.keyspace.tree.HistoryLimits;
+import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
 

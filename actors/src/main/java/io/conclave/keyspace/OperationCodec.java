@@ -1,23 +1,23 @@
 package io.conclave.keyspace;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
-import io.conclave.keyspace.tree.KeyOperation;
-import io.conclave.keyspace.tree.KeyOperation.Bounds;
-import io.conclave.keyspace.tree.KeyOperation.Compare;
-import io.conclave.keyspace.tree.KeyOperation.DeleteRange;
-import io.conclave.keyspace.tree.KeyOperation.Order;
-import io.conclave.keyspace.tree.KeyOperation.Put;
-import io.conclave.keyspace.tree.KeyOperation.Range;
-import io.conclave.keyspace.tree.KeyOperation.Relation;
-import io.conclave.keyspace.tree.KeyOperation.SortTarget;
-import io.conclave.keyspace.tree.KeyOperation.Target;
-import io.conclave.keyspace.tree.KeyOperation.Txn;
-import io.conclave.keyspace.tree.KeyRange;
-import io.conclave.raft.codec.BinaryReader;
-import io.conclave.raft.codec.BinaryWriter;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyOperation.Bounds;
+import io.conclave.keyspace.command.KeyOperation.Compare;
+import io.conclave.keyspace.command.KeyOperation.DeleteRange;
+import io.conclave.keyspace.command.KeyOperation.Order;
+import io.conclave.keyspace.command.KeyOperation.Put;
+import io.conclave.keyspace.command.KeyOperation.Range;
+import io.conclave.keyspace.command.KeyOperation.Relation;
+import io.conclave.keyspace.command.KeyOperation.SortTarget;
+import io.conclave.keyspace.command.KeyOperation.Target;
+import io.conclave.keyspace.command.KeyOperation.Txn;
+import io.conclave.keyspace.key.KeyRange;
 import java.util.List;
 
 /**

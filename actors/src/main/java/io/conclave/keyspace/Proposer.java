@@ -1,6 +1,6 @@
 package io.conclave.keyspace;
 
-import io.conclave.keyspace.tree.Outcome;
+import io.conclave.keyspace.command.Outcome;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker;
 

@@ -1,22 +1,22 @@
 package io.conclave.keyspace;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeyEvent;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.KeySpaceBatch;
-import io.conclave.keyspace.tree.KeySpaceRestore;
-import io.conclave.keyspace.tree.Lease;
-import io.conclave.keyspace.tree.LeaseClock;
-import io.conclave.keyspace.tree.StoredChanges;
-import io.conclave.keyspace.tree.StoredHeader;
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.LaterVersion;
+import io.conclave.base.MalformedData;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.history.StoredChanges;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.keyspace.state.KeySpaceRestore;
+import io.conclave.keyspace.state.StoredHeader;
 import io.conclave.keyspace.tree.StoredNode;
-import io.conclave.raft.codec.BinaryReader;
-import io.conclave.raft.codec.BinaryWriter;
-import io.conclave.raft.codec.LaterVersion;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;

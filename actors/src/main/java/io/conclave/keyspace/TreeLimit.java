@@ -1,7 +1,7 @@
 package io.conclave.keyspace;
 
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.KeySpace;
 import java.util.Optional;
 
 /**

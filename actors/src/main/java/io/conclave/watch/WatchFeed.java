@@ -1,6 +1,6 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.LiveEvent;
+import io.conclave.keyspace.history.LiveEvent;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 

@@ -1,6 +1,6 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.KeyPath;
+import io.conclave.keyspace.key.KeyPath;
 
 /**
  * The parameters of a v2 watch (spec v2-keys §13).

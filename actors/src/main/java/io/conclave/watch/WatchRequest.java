@@ -1,6 +1,6 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.V2Error;
+import io.conclave.keyspace.command.V2Error;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** The messages that request handlers send to the {@link WatcherHub}. */

@@ -1,6 +1,6 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.KeyEvent;
+import io.conclave.keyspace.command.KeyEvent;
 import java.util.List;
 
 /** Receives the events of one watch. Only the hub calls it, and no method may block. */

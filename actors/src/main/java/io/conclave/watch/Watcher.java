@@ -1,6 +1,6 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.LiveEvent;
+import io.conclave.keyspace.history.LiveEvent;
 
 /** A watch that is registered with the hub. Instances are compared by identity. */
 final class Watcher {

@@ -1,9 +1,9 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.KeyEvent;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.LiveEvent;
-import io.conclave.keyspace.tree.V2Error;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.state.KeySpace;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;

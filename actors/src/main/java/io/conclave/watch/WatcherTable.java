@@ -1,7 +1,7 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.LiveEvent;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.history.LiveEvent;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

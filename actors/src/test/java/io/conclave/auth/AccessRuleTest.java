@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

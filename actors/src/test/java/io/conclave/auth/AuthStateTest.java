@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.Role.Names;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

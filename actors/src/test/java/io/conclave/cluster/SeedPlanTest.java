@@ -2,8 +2,8 @@ package io.conclave.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.keyspace.tree.ClusterMember;
-import io.conclave.raft.MemberView;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.MemberView;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Role;
 import java.util.Arrays;

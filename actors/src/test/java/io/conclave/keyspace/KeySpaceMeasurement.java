@@ -1,11 +1,11 @@
 package io.conclave.keyspace;
 
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeyPath;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.KeySpaceBatch;
-import io.conclave.keyspace.tree.Ttl;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;

@@ -1,6 +1,6 @@
 package io.conclave.watch;
 
-import io.conclave.keyspace.tree.KeyEvent;
+import io.conclave.keyspace.command.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,12 +3,12 @@ package io.conclave.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeyPath;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.LiveEvent;
-import io.conclave.keyspace.tree.Ttl;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.HashSet;

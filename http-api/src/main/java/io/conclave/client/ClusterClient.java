@@ -1,7 +1,7 @@
 package io.conclave.client;
 
-import io.conclave.http.MemberUrl;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;

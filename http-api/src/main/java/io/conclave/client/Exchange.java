@@ -3,12 +3,12 @@ package io.conclave.client;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.Request;
-import io.conclave.http.MemberUrl;
-import io.conclave.http.transport.KeepAlive;
-import io.conclave.raft.core.Bytes;
-import io.conclave.tls.SystemAuthorities;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.SystemAuthorities;
+import io.conclave.net.transport.KeepAlive;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.conclave.client;
 
 import io.conclave.client.ClusterClient.Credentials;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import java.util.Optional;
 
 /**

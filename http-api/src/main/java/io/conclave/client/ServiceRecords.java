@@ -1,6 +1,6 @@
 package io.conclave.client;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

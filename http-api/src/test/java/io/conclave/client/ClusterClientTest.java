@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Settings;
-import io.conclave.http.MemberUrl;
-import io.conclave.raft.core.Bytes;
-import io.conclave.raft.peer.FreePort;
+import io.conclave.member.peer.FreePort;
+import io.conclave.net.http.MemberUrl;
 import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.IOException;

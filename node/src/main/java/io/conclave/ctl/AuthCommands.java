@@ -1,9 +1,9 @@
 package io.conclave.ctl;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.Cluster.ErrorFormat;
-import io.conclave.raft.core.Bytes;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;

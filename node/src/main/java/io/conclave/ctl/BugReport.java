@@ -2,10 +2,10 @@ package io.conclave.ctl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.api.EtcdVersion;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.MemberReport;
 import io.conclave.ctl.Cluster.ErrorFormat;
-import io.conclave.http.EtcdVersion;
 import io.conclave.node.flags.BuildVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

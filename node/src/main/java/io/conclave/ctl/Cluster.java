@@ -1,5 +1,6 @@
 package io.conclave.ctl;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.NoResponse;
@@ -10,9 +11,8 @@ import io.conclave.client.Exchange;
 import io.conclave.client.Failover;
 import io.conclave.client.Failover.Failed;
 import io.conclave.client.ServiceRecords;
-import io.conclave.http.MemberUrl;
-import io.conclave.raft.core.Bytes;
-import io.conclave.tls.TlsFiles;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.TlsFiles;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;

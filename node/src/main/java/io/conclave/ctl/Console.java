@@ -2,7 +2,7 @@ package io.conclave.ctl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.conclave.ctl;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package io.conclave.ctl;
 
+import io.conclave.base.Bytes;
 import io.conclave.ctl.Cluster.ErrorFormat;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.conclave.ctl;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.io.PrintStream;
 import java.util.regex.Pattern;
 

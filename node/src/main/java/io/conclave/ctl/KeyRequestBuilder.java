@@ -2,10 +2,10 @@ package io.conclave.ctl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
-import io.conclave.http.PercentEncoding;
-import io.conclave.http.RequestTarget;
-import io.conclave.raft.core.Bytes;
+import io.conclave.net.http.PercentEncoding;
+import io.conclave.net.http.RequestTarget;
 import java.util.Map;
 import java.util.TreeMap;
 

@@ -1,10 +1,10 @@
 package io.conclave.ctl;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.node.bootstrap.Discovery;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.Membership;
 import java.io.IOException;
 import java.io.PrintStream;

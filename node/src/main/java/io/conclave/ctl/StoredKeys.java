@@ -2,8 +2,8 @@ package io.conclave.ctl;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.conclave.base.Bytes;
 import io.conclave.client.Exchange;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

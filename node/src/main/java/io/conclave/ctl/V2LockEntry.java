@@ -1,8 +1,8 @@
 package io.conclave.ctl;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.util.List;
 

@@ -2,10 +2,10 @@ package io.conclave.ctl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Map;

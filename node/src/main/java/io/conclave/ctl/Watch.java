@@ -1,9 +1,9 @@
 package io.conclave.ctl;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
 import io.conclave.ctl.Cluster.ErrorFormat;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.conclave.etcd;
 
-import io.conclave.raft.codec.MalformedData;
+import io.conclave.base.MalformedData;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;

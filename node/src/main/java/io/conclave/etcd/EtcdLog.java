@@ -2,8 +2,8 @@ package io.conclave.etcd;
 
 import static java.nio.file.StandardOpenOption.READ;
 
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.raft.core.LogPosition;
 import java.io.BufferedInputStream;
 import java.io.Closeable;

@@ -1,7 +1,7 @@
 package io.conclave.etcd;
 
 import io.conclave.etcd.EtcdData.Member;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.persistence.Backup;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package io.conclave.etcd;
 
-import io.conclave.keyspace.tree.KeyEvent.Action;
-import io.conclave.keyspace.tree.StoreStats.Counter;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.KeyEvent.Action;
+import io.conclave.keyspace.state.StoreStats.Counter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

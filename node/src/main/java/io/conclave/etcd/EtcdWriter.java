@@ -2,11 +2,11 @@ package io.conclave.etcd;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.conclave.keyspace.tree.ClusterMember;
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.DurableFiles;
-import io.conclave.raft.codec.BinaryWriter;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
 import java.io.BufferedOutputStream;

@@ -1,8 +1,8 @@
 package io.conclave.etcd;
 
-import io.conclave.raft.codec.BinaryReader;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.BinaryReader;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import java.util.ArrayList;
 import java.util.List;
 

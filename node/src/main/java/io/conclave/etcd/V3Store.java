@@ -1,7 +1,7 @@
 package io.conclave.etcd;
 
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

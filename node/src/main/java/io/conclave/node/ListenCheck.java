@@ -1,8 +1,8 @@
 package io.conclave.node;
 
-import io.conclave.http.HttpServer;
-import io.conclave.http.MemberUrl;
 import io.conclave.log.Causes;
+import io.conclave.net.http.HttpServer;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.peerport.AddressUnavailable;

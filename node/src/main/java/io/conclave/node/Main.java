@@ -1,6 +1,7 @@
 package io.conclave.node;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.member.ExitCode;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
 import io.conclave.node.directory.DataDirectory;
@@ -15,7 +16,6 @@ import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerPort;
 import io.conclave.proxy.Proxy;
-import io.conclave.raft.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -35,7 +35,7 @@ import org.slf4j.event.Level;
  * of its identity; 255 a fatal error for which Pekko ends the process. When stopped by a signal,
  * the process dies of that signal; see {@link StopSignals}.
  */
-final class Main {
+public final class Main {
   private static final int MISUSED = 2;
 
   /** Stops the member or proxy that has been started. */

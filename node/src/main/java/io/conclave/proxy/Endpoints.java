@@ -1,12 +1,12 @@
 package io.conclave.proxy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.conclave.http.MemberUrl;
+import io.conclave.base.Bytes;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.RemoteCluster;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
 import io.conclave.persistence.DurableFiles;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package io.conclave.proxy;
 
-import io.conclave.http.wire.StreamedBody;
+import io.conclave.net.wire.StreamedBody;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;

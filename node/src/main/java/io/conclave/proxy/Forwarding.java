@@ -9,10 +9,10 @@ import static io.netty.handler.codec.http.HttpHeaderNames.TRANSFER_ENCODING;
 import static io.netty.handler.codec.http.HttpHeaderNames.VIA;
 
 import io.conclave.client.ClusterClient;
-import io.conclave.http.RequestTarget;
-import io.conclave.http.wire.Exchange;
-import io.conclave.http.wire.Exchanges;
-import io.conclave.http.wire.Head;
+import io.conclave.net.http.RequestTarget;
+import io.conclave.net.wire.Exchange;
+import io.conclave.net.wire.Exchanges;
+import io.conclave.net.wire.Head;
 import io.conclave.proxy.Endpoints.Endpoint;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;

@@ -2,8 +2,8 @@ package io.conclave.proxy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.conclave.http.wire.Head;
-import io.conclave.http.wire.Header;
+import io.conclave.net.wire.Head;
+import io.conclave.net.wire.Header;
 import io.conclave.proxy.Endpoints.Endpoint;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;

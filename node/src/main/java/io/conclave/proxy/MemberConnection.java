@@ -2,8 +2,8 @@ package io.conclave.proxy;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.conclave.net.tls.LiveTls;
 import io.conclave.proxy.Endpoints.Endpoint;
-import io.conclave.tls.LiveTls;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;

@@ -1,8 +1,8 @@
 package io.conclave.proxy;
 
-import io.conclave.http.wire.HeadWriter;
-import io.conclave.http.wire.Response;
-import io.conclave.http.wire.StreamedBody;
+import io.conclave.net.wire.HeadWriter;
+import io.conclave.net.wire.Response;
+import io.conclave.net.wire.StreamedBody;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;

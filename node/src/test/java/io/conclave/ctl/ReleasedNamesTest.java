@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.conclave.member.peer.FreePort;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
-import io.conclave.raft.peer.FreePort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

@@ -2,7 +2,7 @@ package io.conclave.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

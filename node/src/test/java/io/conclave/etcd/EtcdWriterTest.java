@@ -2,14 +2,14 @@ package io.conclave.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdWriter.Version;
-import io.conclave.keyspace.tree.ClusterMember;
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeyOperation;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.KeySpaceBatch;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.tree.StoredNode;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.nio.file.Path;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.member.peer.FreePort;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
@@ -12,7 +13,6 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.AddressUnavailable;
-import io.conclave.raft.peer.FreePort;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -3,14 +3,14 @@ package io.conclave.persistence;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.TreeCodec;
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.raft.codec.EntryCodec;
-import io.conclave.raft.codec.MalformedData;
 import io.conclave.raft.core.BootstrapEntry;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.JournalFold;

@@ -1,6 +1,6 @@
 package io.conclave.persistence;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
 import io.conclave.metrics.Metrics;
 import io.conclave.persistence.SnapshotDirectory.Loaded;

@@ -1,6 +1,6 @@
 package io.conclave.persistence;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 import static scala.jdk.javaapi.FutureConverters.asScala;
 
 import io.conclave.metrics.Metrics;

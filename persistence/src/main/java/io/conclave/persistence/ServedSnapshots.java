@@ -2,9 +2,9 @@ package io.conclave.persistence;
 
 import static java.nio.file.StandardOpenOption.READ;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.LogPosition;
-import io.conclave.raft.peer.PeerMessage.SnapshotOffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -1,8 +1,8 @@
 package io.conclave.persistence;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.raft.core.Bytes;
+import io.conclave.keyspace.state.KeySpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

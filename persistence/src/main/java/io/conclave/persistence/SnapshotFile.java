@@ -2,8 +2,8 @@ package io.conclave.persistence;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.SnapshotMeta;
-import io.conclave.raft.peer.PeerMessage.SnapshotOffer;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;

@@ -1,6 +1,6 @@
 package io.conclave.persistence;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.function.Consumer;
 

@@ -2,11 +2,11 @@ package io.conclave.persistence;
 
 import static java.nio.file.StandardOpenOption.READ;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.codec.EntryCodec;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.SnapshotMeta;
-import io.conclave.raft.peer.PeerMessage.SnapshotOffer;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package io.conclave.persistence;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.conclave.base.Bytes;
 import io.conclave.raft.codec.EntryCodec;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

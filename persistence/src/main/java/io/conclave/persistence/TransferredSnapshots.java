@@ -1,15 +1,15 @@
 package io.conclave.persistence;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.keyspace.TreeCodec;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.member.peer.SnapshotFiles;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.SnapshotMeta;
-import io.conclave.raft.peer.PeerMessage.SnapshotOffer;
-import io.conclave.raft.peer.SnapshotFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.conclave.persistence;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.conclave.persistence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.keyspace.TreeCodec;
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.state.KeySpace;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.raft.core.Bytes;
+import io.conclave.keyspace.state.KeySpace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

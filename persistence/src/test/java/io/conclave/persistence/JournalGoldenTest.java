@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import io.conclave.persistence.LeveldbSegment.Event;
 import io.conclave.persistence.RecordFormat.Mark;
 import io.conclave.raft.codec.EntryCodec;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.member.ExitCode;
+import io.conclave.member.Journal;
 import io.conclave.metrics.Metrics;
-import io.conclave.raft.ExitCode;
-import io.conclave.raft.Journal;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.conclave.persistence;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;

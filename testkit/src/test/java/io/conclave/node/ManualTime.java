@@ -1,8 +1,8 @@
 package io.conclave.node;
 
+import io.conclave.member.Publications;
+import io.conclave.member.loop.Clocks;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.raft.Publications;
-import io.conclave.raft.member.Clocks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -56,17 +57,80 @@ final class ModuleRulesTest {
 
   @Test
   void theRaftCoreKnowsOnlyJavaBase() {
-    assertEquals(List.of(), impurities("io.conclave.raft.core", Set.of()));
+    assertEquals(List.of(), impurities(ROOT + "base", Set.of()));
+    assertEquals(List.of(), impurities(ROOT + "raft.core", Set.of(ROOT + "base")));
   }
 
   @Test
   void theKeySpaceTreeAndWhoMayChangeItKnowOnlyJavaBaseAndTheRaftCoreData() {
-    Set<String> core = Set.of("io.conclave.raft.core");
-    assertEquals(List.of(), impurities("io.conclave.auth", core));
-    assertEquals(
-        List.of(),
-        impurities(
-            "io.conclave.keyspace.tree", Set.of("io.conclave.raft.core", "io.conclave.auth")));
+    // Each package may use those before it.
+    Set<String> below = new TreeSet<>(Set.of(ROOT + "base", ROOT + "raft.core"));
+    for (String name :
+        List.of(
+            "collection",
+            "auth",
+            "keyspace.key",
+            "keyspace.lease",
+            "keyspace.command",
+            "keyspace.tree",
+            "keyspace.history",
+            "keyspace.state",
+            "watch.range")) {
+      assertEquals(List.of(), impurities(ROOT + name, below));
+      below.add(ROOT + name);
+    }
+  }
+
+  /** Nodes are changed in place during a batch, so only the key space may handle them. */
+  @Test
+  void theNodesOfTheTreeStayInsideTheKeySpace() {
+    List<String> wrong = new ArrayList<>();
+    for (List<ClassReferences> classes : modules.values()) {
+      for (ClassReferences c : classes) {
+        for (String used : c.classes()) {
+          if (used.startsWith(ROOT + "keyspace.tree.")
+              && !used.contains("StoredNode")
+              && !c.packageName().startsWith(ROOT + "keyspace.")) {
+            wrong.add(c.name() + " uses " + used);
+          }
+        }
+      }
+    }
+    assertEquals(List.of(), wrong);
+  }
+
+  @Test
+  void theNetworkLayerKnowsNoApiAndNoApiKnowsAnother() {
+    List<String> wrong = new ArrayList<>();
+    for (ClassReferences c : modules.get("http-api")) {
+      for (String used : c.classes()) {
+        String usedPackage = ClassReferences.packageOf(used);
+        boolean belowApis = c.packageName().startsWith(ROOT + "net.");
+        boolean otherVersion =
+            c.packageName().startsWith(ROOT + "api.v") && !usedPackage.equals(c.packageName());
+        if (belowApis && used.startsWith(ROOT + "api.")
+            || otherVersion && used.startsWith(ROOT + "api.v")) {
+          wrong.add(c.name() + " uses " + used);
+        }
+      }
+    }
+    assertEquals(List.of(), wrong);
+  }
+
+  @Test
+  void everyPackageIsDescribed() {
+    Set<String> undescribed = new TreeSet<>();
+    modules.forEach(
+        (module, classes) -> {
+          for (ClassReferences c : classes) {
+            Path sources =
+                Path.of("..", module, "src/main/java", c.packageName().replace('.', '/'));
+            if (!Files.exists(sources.resolve("package-info.java"))) {
+              undescribed.add(c.packageName());
+            }
+          }
+        });
+    assertEquals(Set.of(), undescribed);
   }
 
   /**
@@ -78,15 +142,15 @@ final class ModuleRulesTest {
     Map<String, ClassReferences> ours = new TreeMap<>();
     modules.get("actors").forEach(c -> ours.put(c.name(), c));
     Set<String> seen = new TreeSet<>();
-    ours.keySet().stream().filter(n -> n.startsWith(ROOT + "raft.member.")).forEach(seen::add);
-    assertFalse(seen.isEmpty(), "nothing in raft.member");
+    ours.keySet().stream().filter(n -> n.startsWith(ROOT + "member.loop.")).forEach(seen::add);
+    assertFalse(seen.isEmpty(), "nothing in member.loop");
     List<String> wrong = new ArrayList<>();
     Deque<String> open = new ArrayDeque<>(seen);
     while (!open.isEmpty()) {
       ClassReferences next = ours.get(open.pop());
       wrong.addAll(impurities(next, Set.of("io.conclave")));
       for (String used : next.classes()) {
-        boolean acceptsEnvelopes = next.name().equals(ROOT + "raft.peer.PeerEnvelope");
+        boolean acceptsEnvelopes = next.name().equals(ROOT + "member.peer.PeerEnvelope");
         if (ours.containsKey(used) && !acceptsEnvelopes && seen.add(used)) {
           open.push(used);
         }
@@ -100,8 +164,8 @@ final class ModuleRulesTest {
     List<String> wrong = new ArrayList<>();
     for (ClassReferences c : modules.get("http-api")) {
       for (String used : c.classes()) {
-        if (c.packageName().equals("io.conclave.http.keys")
-            && (used.startsWith("io.conclave.http.keys.v")
+        if (c.packageName().equals("io.conclave.api.keys")
+            && (used.startsWith("io.conclave.api.v")
                 || used.startsWith("org.apache.pekko.http."))) {
           wrong.add(c.name() + " uses " + used);
         }
@@ -113,18 +177,22 @@ final class ModuleRulesTest {
   /** {@code Reads} checks the client's permission in each tree that it hands out. */
   @Test
   void v3ServicesGetTreesOnlyFromTheClassThatChecksPermissions() {
-    String v3 = ROOT + "http.keys.v3.";
+    String v3 = ROOT + "api.v3.";
     Map<String, Set<String>> allowedCallers =
         Map.of(
-            ROOT + "http.keys.KeyGateway.newest", Set.of("Reads", "Writes"),
-            ROOT + "http.keys.KeyGateway.linearizable", Set.of("Reads", "Writes"),
+            ROOT + "api.keys.KeyGateway.newest", Set.of("Reads", "Writes"),
+            ROOT + "api.keys.KeyGateway.linearizable", Set.of("Reads", "Writes"),
             ROOT + "keyspace.Published.get", Set.of("WatchCalls"),
-            ROOT + "raft.MemberAccess.read", Set.of());
+            ROOT + "member.MemberAccess.read", Set.of());
+    // These return no keys: only members, users, the revision, and for root a hash.
+    Set<String> withoutKeys =
+        Set.of("AuthCalls", "ClusterCalls", "MaintenanceCalls", "ReplyHeader");
     List<String> wrong = new ArrayList<>();
     for (ClassReferences c : modules.get("http-api")) {
       for (String called : c.name().startsWith(v3) ? c.methods() : Set.<String>of()) {
         String caller = c.name().substring(v3.length()).split("\\$")[0];
-        if (!allowedCallers.getOrDefault(called, Set.of(caller)).contains(caller)) {
+        if (!withoutKeys.contains(caller)
+            && !allowedCallers.getOrDefault(called, Set.of(caller)).contains(caller)) {
           wrong.add(c.name() + " calls " + called);
         }
       }
@@ -138,7 +206,7 @@ final class ModuleRulesTest {
     List<String> wrong = new ArrayList<>();
     for (List<ClassReferences> classes : modules.values()) {
       for (ClassReferences c : classes) {
-        boolean onTheWire = c.packageName().equals(ROOT + "http.wire");
+        boolean onTheWire = c.packageName().equals(ROOT + "net.wire");
         for (String used : c.classes()) {
           if (used.startsWith("org.apache.pekko.http.impl.")
               || onTheWire && used.startsWith("org.apache.pekko.")) {
@@ -153,8 +221,8 @@ final class ModuleRulesTest {
   @Test
   void modulesDependInOneDirection() {
     List<String> wrong = new ArrayList<>();
-    forbid("actors", List.of("persistence", "http", "client", "node", "testkit"), wrong);
-    forbid("persistence", List.of("http", "client", "node", "testkit"), wrong);
+    forbid("actors", List.of("persistence", "net", "api", "client", "node", "testkit"), wrong);
+    forbid("persistence", List.of("net", "api", "client", "node", "testkit"), wrong);
     forbid("http-api", List.of("persistence", "node", "testkit"), wrong);
     forbid("node", List.of("testkit"), wrong);
     assertEquals(List.of(), wrong);

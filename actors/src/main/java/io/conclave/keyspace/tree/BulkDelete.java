@@ -1,6 +1,8 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -12,7 +14,7 @@ import java.util.function.BiPredicate;
  * directory once and shares all files, so a million keys take a fraction of a second and little
  * memory. What stays is the same as after deleting the keys one by one.
  */
-final class BulkDelete {
+public final class BulkDelete {
   private static final Bytes SLASH = Bytes.utf8("/");
 
   /**
@@ -28,14 +30,14 @@ final class BulkDelete {
   private final BiPredicate<Bytes, FileNode> deletes;
 
   /** The kept and the deleted part of a directory. */
-  record Split(Directory kept, Directory deleted) {}
+  public record Split(Directory kept, Directory deleted) {}
 
   private BulkDelete(BiPredicate<Bytes, Directory> affects, BiPredicate<Bytes, FileNode> deletes) {
     this.affects = affects;
     this.deletes = deletes;
   }
 
-  static Split ofRange(Directory root, KeyRange keys) {
+  public static Split ofRange(Directory root, KeyRange keys) {
     if (new FlatWalk(root, keys).countRest() < root.keys() / REBUILT_SHARE_DIVISOR) {
       return moveOneByOne(root, keys);
     }
@@ -61,7 +63,7 @@ final class BulkDelete {
     return first.compareTo(prefix) <= 0 && (!keys.hasEnd() || prefix.compareTo(keys.end()) < 0);
   }
 
-  static Split ofLease(Directory root, long lease) {
+  public static Split ofLease(Directory root, long lease) {
     return new BulkDelete(
             (prefix, directory) -> directory.hasLease(), (prefix, file) -> file.lease() == lease)
         .split(root, SLASH);

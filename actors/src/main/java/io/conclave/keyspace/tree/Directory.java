@@ -1,6 +1,11 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.collection.OrderedMap;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.KeyPath;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -11,7 +16,7 @@ import java.util.List;
  * stored as an object, and a small file as just its packed array (see {@link FileNode}). Each
  * directory also keeps totals for its subtree: heap size, number of v3 keys and earliest deadline.
  */
-final class Directory extends Node {
+public final class Directory extends Node {
   private static final OrderedMap.Naming<Object> BY_NAME =
       new OrderedMap.Naming<>() {
         @Override
@@ -28,7 +33,7 @@ final class Directory extends Node {
       };
 
   /** The root of an empty store. */
-  static final Directory EMPTY_ROOT = empty(new byte[0], 0, Deadline.NEVER);
+  public static final Directory EMPTY_ROOT = empty(new byte[0], 0, Deadline.NEVER);
 
   private final byte[] name;
 
@@ -81,7 +86,7 @@ final class Directory extends Node {
     this.leased = leased;
   }
 
-  static Directory empty(byte[] name, long index, long deadline) {
+  public static Directory empty(byte[] name, long index, long deadline) {
     return empty(name, index, deadline, false);
   }
 
@@ -119,7 +124,7 @@ final class Directory extends Node {
     return with(deadline, changedOrNull, loose);
   }
 
-  Directory withDeadline(long changed) {
+  public Directory withDeadline(long changed) {
     return with(changed, ownOrNull, loose);
   }
 
@@ -158,12 +163,12 @@ final class Directory extends Node {
   }
 
   /** Returns the number of v3 keys below this directory, not counting its own key. */
-  int keys() {
+  public int keys() {
     return keys;
   }
 
   /** Whether there is a v3 key at or below this directory. */
-  boolean holdsKeys() {
+  public boolean holdsKeys() {
     return keysOf(this) > 0;
   }
 
@@ -175,18 +180,18 @@ final class Directory extends Node {
     };
   }
 
-  Node childOrNull(byte[] childName) {
+  public Node childOrNull(byte[] childName) {
     Object entry = children.findOrNull(childName);
     return entry == null ? null : node(entry);
   }
 
   /** Returns the file of a v3 key below this root, or null if the key does not exist. */
-  FileNode keyOrNull(Bytes key) {
+  public FileNode keyOrNull(Bytes key) {
     Node node = descendantOrNull(FlatKey.names(key));
     return node == null ? null : node.fileOrNull();
   }
 
-  boolean hasChildren() {
+  public boolean hasChildren() {
     return !children.isEmpty();
   }
 
@@ -291,7 +296,7 @@ final class Directory extends Node {
    * @param byPath whether to break ties by whole paths instead of name by name, so that {@code
    *     /a-b} comes before {@code /a/b}
    */
-  KeyPath firstDueOrNull(long clusterTime, boolean byPath) {
+  public KeyPath firstDueOrNull(long clusterTime, boolean byPath) {
     long earliest = earliestBelow();
     if (earliest > clusterTime || earliest == Deadline.NEVER) {
       return null;
@@ -331,7 +336,7 @@ final class Directory extends Node {
   }
 
   @Override
-  long heapBytes() {
+  public long heapBytes() {
     long own = ownOrNull == null ? 0 : ownOrNull.heapBytes();
     long bytes = HeapBytes.ofDirectory(name.length) + own + childrenBytes;
     return earliestBelow() == Deadline.NEVER ? bytes : bytes + HeapBytes.EXPIRY_INDEX_BYTES;
@@ -348,42 +353,42 @@ final class Directory extends Node {
   }
 
   @Override
-  boolean isDirectory() {
+  public boolean isDirectory() {
     return true;
   }
 
   @Override
-  Bytes value() {
+  public Bytes value() {
     return Bytes.EMPTY;
   }
 
   @Override
-  FileNode fileOrNull() {
+  public FileNode fileOrNull() {
     return ownOrNull;
   }
 
   @Override
-  boolean hasLease() {
+  public boolean hasLease() {
     return leased || ownOrNull != null && ownOrNull.hasLease();
   }
 
   @Override
-  long createdIndex() {
+  public long createdIndex() {
     return index;
   }
 
   @Override
-  long modifiedIndex() {
+  public long modifiedIndex() {
     return index;
   }
 
   @Override
-  long deadline() {
+  public long deadline() {
     return deadline;
   }
 
   @Override
-  long earliestDeadline() {
+  public long earliestDeadline() {
     return Math.min(deadline, earliestBelow());
   }
 }

@@ -1,5 +1,7 @@
 package io.conclave.keyspace.tree;
 
+import io.conclave.collection.OrderedMap;
+import io.conclave.keyspace.key.Deadline;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

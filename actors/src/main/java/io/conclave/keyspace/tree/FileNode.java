@@ -1,7 +1,11 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.keyspace.tree.KeyResult.KeyValue;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.Revisions;
 import java.util.Arrays;
 
 /**
@@ -30,7 +34,7 @@ import java.util.Arrays;
  * and never copied. It is shared by the command that wrote it, this node, the node's successor
  * after a refresh, events and errors, thousands of which may be in flight at once.
  */
-final class FileNode extends Node {
+public final class FileNode extends Node {
   private static final int NUMBER_BYTES_MAX = 10;
   private static final int OTHER_CREATED = 1;
   private static final int OTHER_MODIFIED = 2;
@@ -45,7 +49,7 @@ final class FileNode extends Node {
     this.sharedOrNull = sharedOrNull;
   }
 
-  static FileNode of(
+  public static FileNode of(
       byte[] name,
       Bytes value,
       long createdIndex,
@@ -58,7 +62,7 @@ final class FileNode extends Node {
   /**
    * @param lease the id of the key's lease, or 0 for none
    */
-  static FileNode of(
+  public static FileNode of(
       byte[] name,
       Bytes value,
       long createdIndex,
@@ -96,12 +100,12 @@ final class FileNode extends Node {
   }
 
   /** Returns a view of an object that {@link #entry} returned. */
-  static FileNode ofEntry(Object entry) {
+  public static FileNode ofEntry(Object entry) {
     return entry instanceof byte[] packed ? new FileNode(packed, null) : (FileNode) entry;
   }
 
   @Override
-  Object entry() {
+  public Object entry() {
     return sharedOrNull == null ? packed : this;
   }
 
@@ -123,7 +127,7 @@ final class FileNode extends Node {
   }
 
   @Override
-  long heapBytes() {
+  public long heapBytes() {
     return sharedOrNull == null
         ? HeapBytes.ofFile(packed.length)
         : HeapBytes.ofFile(packed.length) + HeapBytes.ofValue(sharedOrNull.length());
@@ -135,19 +139,19 @@ final class FileNode extends Node {
   }
 
   @Override
-  boolean isDirectory() {
+  public boolean isDirectory() {
     return false;
   }
 
   @Override
-  Bytes value() {
+  public Bytes value() {
     return sharedOrNull != null
         ? sharedOrNull
         : Bytes.adopt(Arrays.copyOfRange(packed, valueOffset(), packed.length));
   }
 
   /** Returns this file as v3 shows it under {@code key}. */
-  KeyValue toKeyValue(Bytes key) {
+  public KeyValue toKeyValue(Bytes key) {
     return toKeyValue(key, true);
   }
 
@@ -160,12 +164,12 @@ final class FileNode extends Node {
     return !range.isFiltered() || range.matches(revisions());
   }
 
-  int valueLength() {
+  public int valueLength() {
     return sharedOrNull != null ? sharedOrNull.length() : packed.length - valueOffset();
   }
 
   @Override
-  FileNode fileOrNull() {
+  public FileNode fileOrNull() {
     return this;
   }
 
@@ -196,7 +200,7 @@ final class FileNode extends Node {
   }
 
   /** Returns the id of the key's lease, or 0 for none. */
-  long lease() {
+  public long lease() {
     if (!hasRevisions()) {
       return 0;
     }
@@ -205,11 +209,11 @@ final class FileNode extends Node {
   }
 
   @Override
-  boolean hasLease() {
+  public boolean hasLease() {
     return lease() != 0;
   }
 
-  Revisions revisions() {
+  public Revisions revisions() {
     long modified = modifiedIndex();
     long created = createdIndex();
     if (!hasRevisions()) {
@@ -229,18 +233,18 @@ final class FileNode extends Node {
   }
 
   @Override
-  long createdIndex() {
+  public long createdIndex() {
     int at = modifiedOffset();
     return number(at) - (number(afterNumber(at)) >>> 1);
   }
 
   @Override
-  long modifiedIndex() {
+  public long modifiedIndex() {
     return number(modifiedOffset());
   }
 
   @Override
-  long deadline() {
+  public long deadline() {
     if (!hasDeadline()) {
       return Deadline.NEVER;
     }

@@ -5,7 +5,9 @@ import static java.util.Arrays.copyOf;
 import static java.util.Arrays.copyOfRange;
 import static java.util.Arrays.mismatch;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,7 +21,7 @@ import java.util.List;
  * <p>The order of names differs from the order of keys: the content of directory {@code b} comes
  * after its siblings {@code b!} and {@code b-c}, because a slash sorts after these characters.
  */
-final class FlatWalk {
+public final class FlatWalk {
   private static final byte SLASH = '/';
   private static final byte[] NONE = {};
 
@@ -36,7 +38,7 @@ final class FlatWalk {
   /** For a single-key range, the file that has not been returned yet; otherwise null. */
   private FileNode oneOrNull;
 
-  FlatWalk(Directory root, KeyRange keys) {
+  public FlatWalk(Directory root, KeyRange keys) {
     if (keys.isOneKey()) {
       name = keys.key().unsafeArray();
       oneOrNull = root.keyOrNull(keys.key());
@@ -217,11 +219,11 @@ final class FlatWalk {
   }
 
   /** Advances to the next key, and returns false if there is none. */
-  boolean next() {
+  public boolean next() {
     return next(false);
   }
 
-  Bytes key() {
+  public Bytes key() {
     return Bytes.adopt(prefix.length == 0 ? name : joined(prefix, name));
   }
 
@@ -230,7 +232,7 @@ final class FlatWalk {
     return locationOrNull;
   }
 
-  FileNode file() {
+  public FileNode file() {
     return file;
   }
 
@@ -238,7 +240,7 @@ final class FlatWalk {
    * Counts and consumes the remaining keys. Directories that are entirely in the range are not
    * visited, because they store their key count.
    */
-  long countRest() {
+  public long countRest() {
     while (next(true)) {
       counted++;
     }

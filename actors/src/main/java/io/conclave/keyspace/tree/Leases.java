@@ -1,8 +1,13 @@
 package io.conclave.keyspace.tree;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.collection.OrderedMap;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.lease.LeaseClock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -13,7 +18,7 @@ import java.util.function.BiConsumer;
  * A persistent collection of all leases, indexed by id and by the time of their next expiry check.
  * It complements the tree: there each key stores its lease id, and here each lease stores its keys.
  */
-final class Leases implements Iterable<Lease> {
+public final class Leases implements Iterable<Lease> {
   private static final OrderedMap.Naming<Lease> BY_ID =
       new OrderedMap.Naming<>() {
         @Override
@@ -27,7 +32,7 @@ final class Leases implements Iterable<Lease> {
         }
       };
 
-  static final Leases NONE =
+  public static final Leases NONE =
       new Leases(OrderedMap.empty(BY_ID), ExpiryIndex.EMPTY, LeaseClock.ZERO, 0);
 
   private final OrderedMap<Lease> byId;
@@ -50,7 +55,7 @@ final class Leases implements Iterable<Lease> {
     return ByteBuffer.wrap(name).getLong();
   }
 
-  Lease findOrNull(long id) {
+  public Lease findOrNull(long id) {
     return byId.findOrNull(name(id));
   }
 
@@ -60,35 +65,35 @@ final class Leases implements Iterable<Lease> {
     return byId.iterator();
   }
 
-  long heapBytes() {
+  public long heapBytes() {
     return heapBytes;
   }
 
-  LeaseClock clock() {
+  public LeaseClock clock() {
     return clock;
   }
 
-  Leases with(LeaseClock changed) {
+  public Leases with(LeaseClock changed) {
     return new Leases(byId, expiry, changed, heapBytes);
   }
 
   /** The earliest {@link Lease#checkAt}, or {@link Deadline#NEVER}. */
-  long earliestCheck() {
+  public long earliestCheck() {
     return expiry.earliest();
   }
 
-  Lease firstDueOrNull(long clusterTime) {
+  public Lease firstDueOrNull(long clusterTime) {
     return expiry.earliest() <= clusterTime ? findOrNull(id(expiry.firstName())) : null;
   }
 
   /** Adds {@code lease}, or replaces the lease with the same id. */
-  Leases with(Lease lease, Object owner) {
+  public Leases with(Lease lease, Object owner) {
     byte[] name = name(lease.id());
     Lease before = byId.findOrNull(name);
     return changed(byId.with(name, lease, owner), name, before, lease, owner);
   }
 
-  Leases without(Lease lease, Object owner) {
+  public Leases without(Lease lease, Object owner) {
     byte[] name = name(lease.id());
     return changed(byId.without(name, owner), name, lease, null, owner);
   }
@@ -107,14 +112,14 @@ final class Leases implements Iterable<Lease> {
   }
 
   /** Attaches {@code key}, which must not be attached yet, to an existing lease. */
-  Leases withKey(Bytes key, long lease, Object owner) {
+  public Leases withKey(Bytes key, long lease, Object owner) {
     Lease before = findOrNull(lease);
     require(before != null, "a key without its lease");
     return with(before.with(key, owner), owner);
   }
 
   /** Detaches all keys at or below {@code node}, whose path in the tree is {@code key}. */
-  Leases withoutKeys(Bytes key, Node node, Object owner) {
+  public Leases withoutKeys(Bytes key, Node node, Object owner) {
     List<byte[]> names = new ArrayList<>();
     FlatKey.names(key).forEachRemaining(names::add);
     return withoutKeys(node, names, owner);
@@ -131,12 +136,12 @@ final class Leases implements Iterable<Lease> {
   }
 
   /** Detaches all keys of {@code root}, a tree of deleted keys. */
-  Leases withoutKeys(Directory root, Object owner) {
+  public Leases withoutKeys(Directory root, Object owner) {
     return withoutKeys(root, new ArrayList<>(), owner);
   }
 
   /** Attaches all keys of {@code root} to their leases. None of them may be attached yet. */
-  Leases withKeys(Directory root) {
+  public Leases withKeys(Directory root) {
     Object owner = new Object();
     Leases[] all = {this};
     forEachKey(root, new ArrayList<>(), (key, lease) -> all[0] = all[0].withKey(key, lease, owner));

@@ -1,5 +1,8 @@
 package io.conclave.keyspace.tree;
 
+import io.conclave.keyspace.command.NodeView;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.KeyPath;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,7 +14,7 @@ import java.util.List;
  * Builds the v2 view of a directory with its visible children. It uses an explicit stack, so any
  * depth is safe.
  */
-final class Listing {
+public final class Listing {
   private final boolean hidden;
   private final Stamp now;
   private final Leases leases;
@@ -35,7 +38,7 @@ final class Listing {
    * @param recursive whether to list the whole subtree; otherwise subdirectories have no children
    * @param hidden whether to also list names that begin with an underscore
    */
-  static NodeView of(
+  public static NodeView of(
       Directory directory,
       KeyPath path,
       boolean recursive,
@@ -46,7 +49,7 @@ final class Listing {
   }
 
   /** Estimates the heap size of the result of {@link #of}, not counting shared values. */
-  static long bytes(Directory directory, boolean recursive, boolean hidden) {
+  public static long bytes(Directory directory, boolean recursive, boolean hidden) {
     long bytes = 0;
     Deque<Iterator<Node>> open = new ArrayDeque<>();
     open.push(directory.children());

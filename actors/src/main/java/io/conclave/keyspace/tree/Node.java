@@ -1,6 +1,10 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.NodeView;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.KeyPath;
 import io.conclave.raft.core.Stamp;
 import java.util.Iterator;
 import java.util.List;
@@ -9,7 +13,7 @@ import java.util.List;
  * An immutable file or directory in one version of the tree. A node stores only its own name, not
  * its path.
  */
-abstract sealed class Node permits FileNode, Directory {
+public abstract sealed class Node permits FileNode, Directory {
   private static final byte HIDDEN = '_';
 
   /** Returns the object that the parent {@link Directory} stores for this node. */
@@ -18,39 +22,39 @@ abstract sealed class Node permits FileNode, Directory {
   /** The last component of the path; empty for the root. */
   abstract byte[] name();
 
-  abstract boolean isDirectory();
+  public abstract boolean isDirectory();
 
   /** Returns the value of a file; empty for a directory. */
-  abstract Bytes value();
+  public abstract Bytes value();
 
   /** Returns the v3 key at this path: the file itself, or a directory's own key if it has one. */
-  abstract FileNode fileOrNull();
+  public abstract FileNode fileOrNull();
 
   /**
    * Whether this key or one below it has a lease. For a directory it may stay true after the last
    * such key is gone.
    */
-  abstract boolean hasLease();
+  public abstract boolean hasLease();
 
-  abstract long createdIndex();
+  public abstract long createdIndex();
 
-  abstract long modifiedIndex();
+  public abstract long modifiedIndex();
 
   /** Returns when the node expires, in milliseconds of cluster time, or {@link Deadline#NEVER}. */
-  abstract long deadline();
+  public abstract long deadline();
 
   /** Returns the earliest deadline of this node and its descendants. */
   abstract long earliestDeadline();
 
   /** Returns the estimated heap size of this node and its descendants. */
-  abstract long heapBytes();
+  public abstract long heapBytes();
 
   abstract int nameLength();
 
   /** The first byte of the name, or -1 if that is empty. */
   abstract int firstByte();
 
-  final boolean expires() {
+  public final boolean expires() {
     return deadline() != Deadline.NEVER;
   }
 
@@ -72,7 +76,7 @@ abstract sealed class Node permits FileNode, Directory {
    *
    * @param names the components of the path, relative to this node
    */
-  final Node descendantOrNull(Iterator<byte[]> names) {
+  public final Node descendantOrNull(Iterator<byte[]> names) {
     Node at = this;
     while (at != null && names.hasNext()) {
       at = at instanceof Directory directory ? directory.childOrNull(names.next()) : null;
@@ -84,7 +88,7 @@ abstract sealed class Node permits FileNode, Directory {
    * Returns the node as v2 responses and events show it, without children. A lease is shown as a
    * TTL.
    */
-  final NodeView view(KeyPath key, Stamp now, Leases leases) {
+  public final NodeView view(KeyPath key, Stamp now, Leases leases) {
     return view(key, now, leases, List.of());
   }
 

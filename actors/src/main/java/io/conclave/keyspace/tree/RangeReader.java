@@ -1,10 +1,13 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.keyspace.tree.KeyOperation.Order;
-import io.conclave.keyspace.tree.KeyOperation.Range;
-import io.conclave.keyspace.tree.KeyOperation.SortTarget;
-import io.conclave.keyspace.tree.KeyResult.Found;
-import io.conclave.keyspace.tree.KeyResult.KeyValue;
+import io.conclave.collection.LazyList;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyOperation.Order;
+import io.conclave.keyspace.command.KeyOperation.Range;
+import io.conclave.keyspace.command.KeyOperation.SortTarget;
+import io.conclave.keyspace.command.KeyResult.Found;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
+import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -15,7 +18,7 @@ import java.util.function.ToLongFunction;
  * Reads v3 ranges from a tree. A small result is copied. A large one is a {@link LazyList} that
  * reads the tree again when the response is sent, so no result is too large for the heap.
  */
-final class RangeReader {
+public final class RangeReader {
   /** Ranges with more keys count as the whole store when the memory for a sort is estimated. */
   private static final int COUNTED_KEYS_MAX = 256;
 
@@ -25,7 +28,7 @@ final class RangeReader {
    * @param root must not change while the result is in use
    * @param copiedBytesMax a result that would take more heap is lazy
    */
-  static Found read(Directory root, Range range, long copiedBytesMax) {
+  public static Found read(Directory root, Range range, long copiedBytesMax) {
     if (range.keys().isOneKey()) {
       return readOne(root, range);
     }
@@ -108,7 +111,7 @@ final class RangeReader {
   }
 
   /** Returns an upper bound of the heap that sorting the result takes, in constant time. */
-  static long sortBytes(Directory root, Range range) {
+  public static long sortBytes(Directory root, Range range) {
     if (!isSorted(range) || range.countOnly() || range.keys().isOneKey()) {
       return 0;
     }
@@ -122,7 +125,7 @@ final class RangeReader {
    *
    * @param bytesMax counting stops above this size
    */
-  static long bytes(Directory root, KeyRange keys, long bytesMax) {
+  public static long bytes(Directory root, KeyRange keys, long bytesMax) {
     return sum(
         root,
         keys,
@@ -131,7 +134,7 @@ final class RangeReader {
   }
 
   /** Like {@link #bytes}, but without the values that a result shares with the tree. */
-  static long copiedBytes(Directory root, KeyRange keys, long bytesMax) {
+  public static long copiedBytes(Directory root, KeyRange keys, long bytesMax) {
     return sum(
         root,
         keys,

@@ -1,10 +1,10 @@
 package io.conclave.keyspace.tree;
 
+import io.conclave.keyspace.command.KeyOperation.Order;
+import io.conclave.keyspace.command.KeyOperation.Range;
+import io.conclave.keyspace.command.KeyOperation.SortTarget;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.tree.FlatWalk.Location;
-import io.conclave.keyspace.tree.KeyOperation.Order;
-import io.conclave.keyspace.tree.KeyOperation.Range;
-import io.conclave.keyspace.tree.KeyOperation.SortTarget;
-import io.conclave.keyspace.tree.KeyResult.KeyValue;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,8 +1,11 @@
 package io.conclave.keyspace.tree;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.Revisions;
 
 /**
  * A node as it is written to or read from a snapshot. Nodes are listed depth first, with children
@@ -74,7 +77,7 @@ public record StoredNode(
         0);
   }
 
-  static StoredNode of(int depth, Node node) {
+  public static StoredNode of(int depth, Node node) {
     Kind kind =
         switch (node) {
           case FileNode file -> Kind.FILE;
@@ -119,11 +122,11 @@ public record StoredNode(
     return revisions.areIndexes(createdIndex, modifiedIndex);
   }
 
-  long deadlineOrNever() {
+  public long deadlineOrNever() {
     return expires ? deadline : Deadline.NEVER;
   }
 
-  FileNode file() {
+  public FileNode file() {
     return FileNode.of(
         name.unsafeArray(),
         value,

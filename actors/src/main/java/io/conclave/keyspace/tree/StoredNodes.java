@@ -6,13 +6,13 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 
 /** Iterates over a whole tree depth first for a snapshot, keeping only the current path. */
-final class StoredNodes implements Iterator<StoredNode> {
+public final class StoredNodes implements Iterator<StoredNode> {
   private final Deque<Iterator<Node>> open = new ArrayDeque<>();
 
   /** The own v3 key of the directory that was returned last; it is returned next. */
   private FileNode ownOrNull;
 
-  StoredNodes(Directory root) {
+  public StoredNodes(Directory root) {
     open.push(root.children());
     popFinishedLevels();
   }

@@ -1,7 +1,12 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.keyspace.tree.V2Error.Code;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.collection.OrderedMap;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.command.V2Error.Code;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.KeyPath;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -11,34 +16,34 @@ import java.util.function.UnaryOperator;
  * A mutable handle on the tree while a batch changes it. Each change replaces the root; versions
  * from before the batch stay intact. See {@link OrderedMap} for the role of the owner.
  */
-final class TreeEdit {
+public final class TreeEdit {
   private Object owner = new Object();
   private Directory root;
 
-  TreeEdit(Directory root) {
+  public TreeEdit(Directory root) {
     this.root = root;
   }
 
-  Directory root() {
+  public Directory root() {
     return root;
   }
 
   /** Returns the current root, which later changes of this batch then leave as it is. */
-  Directory frozenRoot() {
+  public Directory frozenRoot() {
     owner = new Object();
     return root;
   }
 
-  void replaceRoot(Directory changed) {
+  public void replaceRoot(Directory changed) {
     root = changed;
   }
 
-  Node findOrNull(KeyPath path) {
+  public Node findOrNull(KeyPath path) {
     return root.descendantOrNull(path.names());
   }
 
   /** Returns the error for a missing node: 104 if a file is on {@code path}, otherwise 100. */
-  static V2Error whyMissing(Directory root, KeyPath path, long index) {
+  public static V2Error whyMissing(Directory root, KeyPath path, long index) {
     Node at = root;
     int length = 0;
     for (Iterator<byte[]> names = path.names(); names.hasNext(); ) {
@@ -59,12 +64,12 @@ final class TreeEdit {
    * Puts {@code node} at {@code path}, replacing what is there. Missing parent directories are
    * created, without a TTL and with {@code index}. No parent may be a file.
    */
-  void put(KeyPath path, Node node, long index) {
+  public void put(KeyPath path, Node node, long index) {
     change(path.names(), before -> node, index, false);
   }
 
   /** Removes the node at {@code path} with all below it. */
-  void remove(KeyPath path) {
+  public void remove(KeyPath path) {
     change(path.names(), before -> null, 0, false);
   }
 
@@ -73,7 +78,7 @@ final class TreeEdit {
    *
    * @param index the creation index of any missing parent directories
    */
-  void putKey(Bytes key, FileNode file, long index) {
+  public void putKey(Bytes key, FileNode file, long index) {
     change(
         FlatKey.names(key),
         before -> before instanceof Directory directory ? directory.withOwn(file) : file,
@@ -82,7 +87,7 @@ final class TreeEdit {
   }
 
   /** Removes a v3 key. Keys below it stay, and loose directories that become empty are removed. */
-  void removeKey(Bytes key) {
+  public void removeKey(Bytes key) {
     change(
         FlatKey.names(key),
         before ->

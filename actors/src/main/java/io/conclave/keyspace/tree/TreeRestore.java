@@ -1,7 +1,8 @@
 package io.conclave.keyspace.tree;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
+import io.conclave.keyspace.key.FlatKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,10 +10,10 @@ import java.util.Deque;
 import java.util.List;
 
 /** Rebuilds a tree from the nodes that {@link StoredNodes} produced, in the same order. */
-final class TreeRestore {
+public final class TreeRestore {
   private final Deque<Level> open = new ArrayDeque<>();
 
-  TreeRestore() {
+  public TreeRestore() {
     push(Directory.EMPTY_ROOT);
   }
 
@@ -24,7 +25,7 @@ final class TreeRestore {
   }
 
   /** Adds the next node, in depth-first order. */
-  void node(StoredNode stored) {
+  public void node(StoredNode stored) {
     require(stored.depth() <= open.size(), "depth %d after %d", stored.depth(), open.size());
     while (open.size() > stored.depth()) {
       closeLevel();
@@ -55,7 +56,7 @@ final class TreeRestore {
   }
 
   /** Returns the root with all nodes that were added. */
-  Directory finish() {
+  public Directory finish() {
     while (open.size() > 1) {
       closeLevel();
     }

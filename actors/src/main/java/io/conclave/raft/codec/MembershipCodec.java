@@ -1,5 +1,8 @@
 package io.conclave.raft.codec;
 
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.MalformedData;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.List;

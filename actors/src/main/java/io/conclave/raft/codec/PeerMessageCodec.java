@@ -1,6 +1,9 @@
 package io.conclave.raft.codec;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Membership;

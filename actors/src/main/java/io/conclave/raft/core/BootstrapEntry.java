@@ -1,5 +1,6 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.LogEntry.Payload;
 import java.util.Collection;
 import java.util.List;

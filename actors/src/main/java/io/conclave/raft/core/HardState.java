@@ -1,6 +1,6 @@
 package io.conclave.raft.core;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
 /**
  * The state that a member must persist (Raft figure 2): its term, its vote in that term, and the

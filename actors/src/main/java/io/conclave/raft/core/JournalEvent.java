@@ -1,5 +1,6 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.Require;
 import java.util.List;
 
 /**

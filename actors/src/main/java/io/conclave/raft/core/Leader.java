@@ -1,5 +1,7 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.Require;
 import io.conclave.raft.core.LogEntry.Payload;
 import io.conclave.raft.core.RaftMessage.AppendEntriesRejected;
 import io.conclave.raft.core.RaftMessage.AppendEntriesResponse;

@@ -1,7 +1,8 @@
 package io.conclave.raft.core;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
+import io.conclave.base.Bytes;
 import java.util.Optional;
 
 /**

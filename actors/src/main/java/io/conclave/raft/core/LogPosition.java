@@ -1,6 +1,6 @@
 package io.conclave.raft.core;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
 /**
  * The term and index of a log entry. Positions are ordered by term, then by index, which is Raft's

@@ -1,5 +1,7 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.Bytes;
+
 /**
  * A command or membership change for the leader to append to the log.
  *

@@ -1,7 +1,9 @@
 package io.conclave.raft.core;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.HeapArray;
 import io.conclave.raft.core.LogEntry.Payload;
 import java.util.ArrayList;
 import java.util.List;

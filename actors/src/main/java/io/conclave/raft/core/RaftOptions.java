@@ -1,6 +1,6 @@
 package io.conclave.raft.core;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
 /** All limits and intervals of the core. Every queue inside it is bounded by one of them. */
 public record RaftOptions(

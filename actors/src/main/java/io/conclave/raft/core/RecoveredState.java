@@ -1,6 +1,6 @@
 package io.conclave.raft.core;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
 import java.util.List;
 import java.util.Optional;

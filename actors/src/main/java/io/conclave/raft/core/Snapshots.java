@@ -1,5 +1,6 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.Require;
 import io.conclave.raft.core.LogEntry.Payload;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.conclave.raft.core;
 
-import static io.conclave.raft.core.Require.require;
+import static io.conclave.base.Require.require;
 
 /**
  * The time that an entry carries, set by the leader that appended it.

@@ -1,9 +1,9 @@
 package io.conclave.watch.range;
 
-import io.conclave.keyspace.tree.ChangeHistory;
-import io.conclave.keyspace.tree.KeyChange;
-import io.conclave.keyspace.tree.LazyList;
-import io.conclave.keyspace.tree.RevisionChanges;
+import io.conclave.collection.LazyList;
+import io.conclave.keyspace.command.KeyChange;
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.RevisionChanges;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.conclave.watch.range;
 
-import io.conclave.keyspace.tree.ChangeHistory;
-import io.conclave.keyspace.tree.KeyRange;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.RevisionChanges;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.RevisionChanges;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.KeySpace;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.conclave.watch.range;
 
-import io.conclave.keyspace.tree.KeyChange;
+import io.conclave.keyspace.command.KeyChange;
 import java.util.List;
 
 /** A response that a {@link WatchStream} sends to its client. */

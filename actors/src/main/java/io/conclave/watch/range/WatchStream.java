@@ -1,9 +1,9 @@
 package io.conclave.watch.range;
 
-import io.conclave.keyspace.tree.ChangeHistory;
-import io.conclave.keyspace.tree.HistoryLimits;
-import io.conclave.keyspace.tree.KeyChange;
-import io.conclave.keyspace.tree.KeyRange;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyChange;
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,5 +1,6 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.ProposalTracker.Failed;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.List;

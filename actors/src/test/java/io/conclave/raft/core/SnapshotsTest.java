@@ -3,6 +3,7 @@ package io.conclave.raft.core;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

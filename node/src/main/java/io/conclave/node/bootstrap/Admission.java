@@ -1,13 +1,13 @@
 package io.conclave.node.bootstrap;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
-import io.conclave.raft.core.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

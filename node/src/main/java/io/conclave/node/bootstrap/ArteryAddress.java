@@ -1,7 +1,7 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.http.MemberUrl;
-import io.conclave.raft.peer.PeerAddress;
+import io.conclave.member.peer.PeerAddress;
+import io.conclave.net.http.MemberUrl;
 import java.util.List;
 import java.util.Optional;
 

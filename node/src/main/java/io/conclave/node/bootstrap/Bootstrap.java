@@ -1,6 +1,7 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.member.Founding;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.Identity;
 import io.conclave.node.directory.PeerUrls;
@@ -10,7 +11,6 @@ import io.conclave.node.flags.InitialCluster;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
-import io.conclave.raft.Founding;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;

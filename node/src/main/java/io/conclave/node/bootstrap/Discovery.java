@@ -4,15 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Exchange;
 import io.conclave.client.HttpProxy;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.DurableFiles;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.io.IOException;

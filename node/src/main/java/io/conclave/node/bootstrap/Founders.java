@@ -1,7 +1,7 @@
 package io.conclave.node.bootstrap;
 
 import io.conclave.client.ServiceRecords;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;

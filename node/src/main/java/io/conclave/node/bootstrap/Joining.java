@@ -1,6 +1,6 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;

@@ -1,10 +1,10 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.http.MemberUrl;
-import io.conclave.keyspace.tree.ClusterMember;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.MemberView;
+import io.conclave.member.Publications;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.NodeSettings;
-import io.conclave.raft.MemberView;
-import io.conclave.raft.Publications;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import java.time.Duration;

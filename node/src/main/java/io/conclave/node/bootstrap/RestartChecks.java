@@ -1,6 +1,6 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.Identity;
 import io.conclave.node.directory.PeerUrls;

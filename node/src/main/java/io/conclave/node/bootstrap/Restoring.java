@@ -3,7 +3,7 @@ package io.conclave.node.bootstrap;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.V3Check;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
 import io.conclave.node.directory.Identity;

@@ -3,8 +3,8 @@ package io.conclave.node.bootstrap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.client.ClusterClient.Credentials;
-import io.conclave.http.HostPort;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.HostPort;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.StartRefused;
 import java.net.URLDecoder;
 import java.util.Locale;

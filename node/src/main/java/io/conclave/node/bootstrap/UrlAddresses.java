@@ -1,6 +1,6 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

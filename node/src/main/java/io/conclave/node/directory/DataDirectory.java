@@ -1,10 +1,10 @@
 package io.conclave.node.directory;
 
+import io.conclave.base.Bytes;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
 import io.conclave.persistence.DurableFiles;
-import io.conclave.raft.core.Bytes;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;

@@ -1,8 +1,8 @@
 package io.conclave.node.directory;
 
-import io.conclave.http.MemberUrl;
-import io.conclave.keyspace.tree.ClusterMember;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.conclave.node.directory;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
+import io.conclave.member.peer.Pins;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
-import io.conclave.raft.peer.Pins;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.conclave.node.flags;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.conclave.http.EtcdVersion;
+import io.conclave.api.EtcdVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.conclave.node.flags;
 
-import io.conclave.http.EtcdVersion;
+import io.conclave.api.EtcdVersion;
 import io.conclave.node.log.StartupLog;
 import java.util.ArrayList;
 import java.util.Comparator;

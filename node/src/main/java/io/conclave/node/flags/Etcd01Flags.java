@@ -3,8 +3,8 @@ package io.conclave.node.flags;
 import static java.util.Map.entry;
 
 import io.conclave.go.GoText;
-import io.conclave.http.HostPort;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.HostPort;
+import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

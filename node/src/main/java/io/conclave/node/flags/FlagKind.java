@@ -1,8 +1,8 @@
 package io.conclave.node.flags;
 
 import io.conclave.go.GoText;
-import io.conclave.http.HostPort;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.HostPort;
+import io.conclave.net.http.MemberUrl;
 import java.net.InetAddress;
 import java.util.Optional;
 

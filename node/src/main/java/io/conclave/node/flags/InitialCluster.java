@@ -1,6 +1,6 @@
 package io.conclave.node.flags;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package io.conclave.node.flags;
 
-import io.conclave.http.HostPort;
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.HostPort;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.log.StartupLog;
 import java.nio.file.Path;
 import java.time.Duration;

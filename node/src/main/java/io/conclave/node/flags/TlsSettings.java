@@ -1,10 +1,10 @@
 package io.conclave.node.flags;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.TlsFiles;
+import io.conclave.net.tls.TlsMaterial;
+import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.log.StartupLog;
-import io.conclave.tls.TlsFiles;
-import io.conclave.tls.TlsMaterial;
-import io.conclave.tls.UnusableFile;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SNIHostName;

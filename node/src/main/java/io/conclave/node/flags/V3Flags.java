@@ -1,7 +1,7 @@
 package io.conclave.node.flags;
 
 import io.conclave.go.GoText;
-import io.conclave.http.V3Settings;
+import io.conclave.net.http.V3Settings;
 import io.conclave.node.log.StartupLog;
 import io.conclave.raft.core.Sizes;
 import java.time.Duration;

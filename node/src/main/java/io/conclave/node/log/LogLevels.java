@@ -4,7 +4,9 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -33,16 +35,16 @@ public record LogLevels(Map<String, Level> levels) {
   /** Applies the levels to Logback. */
   public void apply() {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
-    levels.forEach(
-        (name, level) -> {
-          if (name.equals("*")) {
-            context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(level);
-          } else {
-            String dotted = name.replace('/', '.');
-            boolean isPekko = dotted.startsWith("pekko");
-            context.getLogger((isPekko ? "org.apache." : "io.conclave.") + dotted).setLevel(level);
-          }
-        });
+    // In the order of names, so that the level of "http/wire" overrides that of "http".
+    new TreeMap<>(levels)
+        .forEach(
+            (origin, level) -> {
+              List<String> loggers =
+                  origin.equals("*")
+                      ? List.of(Logger.ROOT_LOGGER_NAME)
+                      : LogOrigins.loggers(origin);
+              loggers.forEach(name -> context.getLogger(name).setLevel(level));
+            });
   }
 
   /** Sets the root logger's level, for {@code /config/local/log}. */

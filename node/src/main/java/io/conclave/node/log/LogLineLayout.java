@@ -34,7 +34,7 @@ public final class LogLineLayout extends LayoutBase<ILoggingEvent> {
       pairs.add(new KeyValuePair("stack", stack));
       stack = "";
     }
-    String origin = origins.computeIfAbsent(event.getLoggerName(), LogLineLayout::origin);
+    String origin = origins.computeIfAbsent(event.getLoggerName(), LogOrigins::of);
     return StartupLog.format(
             event.getInstant(),
             letter(event.getLevel()),
@@ -43,20 +43,6 @@ public final class LogLineLayout extends LayoutBase<ILoggingEvent> {
             pairs)
         + "\n"
         + stack;
-  }
-
-  /**
-   * Returns a logger's package without the common prefix: {@code io.conclave.raft.peer.X} becomes
-   * {@code raft/peer}, and {@code org.apache.pekko.actor.X} becomes {@code pekko/actor}.
-   */
-  static String origin(String loggerName) {
-    String name = loggerName;
-    for (String common : new String[] {"io.conclave.", "org.apache."}) {
-      name = name.startsWith(common) ? name.substring(common.length()) : name;
-    }
-    int dot = name.lastIndexOf('.');
-    boolean endsInClass = dot >= 0 && Character.isUpperCase(name.charAt(dot + 1));
-    return (endsInClass ? name.substring(0, dot) : name).replace('.', '/');
   }
 
   private static char letter(Level level) {

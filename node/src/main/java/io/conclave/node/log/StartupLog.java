@@ -1,6 +1,6 @@
 package io.conclave.node.log;
 
-import io.conclave.http.JsonBytes;
+import io.conclave.net.http.JsonBytes;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -1,11 +1,11 @@
 package io.conclave.node.peerport;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
+import io.conclave.member.peer.PeerEnvelopeCodec;
+import io.conclave.member.peer.PeerLane;
 import io.conclave.node.peerport.PeerPort.ResetReason;
-import io.conclave.raft.codec.MalformedData;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.Sizes;
-import io.conclave.raft.peer.PeerEnvelopeCodec;
-import io.conclave.raft.peer.PeerLane;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;

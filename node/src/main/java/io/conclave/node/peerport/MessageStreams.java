@@ -2,11 +2,11 @@ package io.conclave.node.peerport;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.conclave.http.transport.EventLoops;
-import io.conclave.raft.peer.Boot;
-import io.conclave.raft.peer.PeerEnvelope;
-import io.conclave.raft.peer.PeerLane;
-import io.conclave.raft.peer.PeerStreams;
+import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerStreams;
+import io.conclave.net.transport.EventLoops;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.List;

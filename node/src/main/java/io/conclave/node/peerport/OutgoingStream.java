@@ -1,12 +1,12 @@
 package io.conclave.node.peerport;
 
-import io.conclave.http.transport.EventLoops;
-import io.conclave.raft.core.Bytes;
-import io.conclave.raft.peer.Boot;
-import io.conclave.raft.peer.PeerAddress;
-import io.conclave.raft.peer.PeerEnvelope;
-import io.conclave.raft.peer.PeerEnvelopeCodec;
-import io.conclave.raft.peer.PeerLane;
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.PeerAddress;
+import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerEnvelopeCodec;
+import io.conclave.member.peer.PeerLane;
+import io.conclave.net.transport.EventLoops;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -73,7 +73,7 @@ final class OutgoingStream {
     this.loop = loop;
   }
 
-  /** Sends a message, with the contract of {@link io.conclave.raft.peer.PeerStreams#send}. */
+  /** Sends a message, with the contract of {@link io.conclave.member.peer.PeerStreams#send}. */
   boolean send(PeerLane lane, PeerEnvelope envelope) {
     Optional<Connection> to = connection;
     if (to.isPresent()) {

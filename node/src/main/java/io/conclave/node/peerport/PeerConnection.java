@@ -1,7 +1,7 @@
 package io.conclave.node.peerport;
 
-import io.conclave.http.transport.EventLoops;
-import io.conclave.http.transport.HandshakeQueue;
+import io.conclave.net.transport.EventLoops;
+import io.conclave.net.transport.HandshakeQueue;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -1,9 +1,9 @@
 package io.conclave.node.peerport;
 
-import io.conclave.http.transport.EventLoops;
 import io.conclave.log.LogInterval;
-import io.conclave.raft.peer.PeerEnvelope;
-import io.conclave.raft.peer.PeerLane;
+import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerLane;
+import io.conclave.net.transport.EventLoops;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -2,11 +2,11 @@ package io.conclave.node.peerport;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.conclave.raft.peer.PeerAddress;
-import io.conclave.tls.LiveTls;
-import io.conclave.tls.TlsFiles;
-import io.conclave.tls.TlsMaterial;
-import io.conclave.tls.UnusableFile;
+import io.conclave.member.peer.PeerAddress;
+import io.conclave.net.tls.LiveTls;
+import io.conclave.net.tls.TlsFiles;
+import io.conclave.net.tls.TlsMaterial;
+import io.conclave.net.tls.UnusableFile;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.SslHandler;
 import java.nio.ByteBuffer;

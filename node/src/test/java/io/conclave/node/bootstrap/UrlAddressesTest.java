@@ -2,7 +2,7 @@ package io.conclave.node.bootstrap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -3,7 +3,7 @@ package io.conclave.node.flags;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.conclave.http.MemberUrl;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.log.CapturedLog;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.ConfigFactory;
-import io.conclave.http.HttpSettings;
-import io.conclave.http.V3Settings;
+import io.conclave.net.http.HttpSettings;
+import io.conclave.net.http.V3Settings;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.log.CapturedLog;
 import java.time.Duration;

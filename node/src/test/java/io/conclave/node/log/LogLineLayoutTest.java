@@ -38,7 +38,7 @@ final class LogLineLayoutTest {
 
   @Test
   void aLineHasEtcdsForm() {
-    Logger log = context.getLogger("io.conclave.raft.RaftMember");
+    Logger log = context.getLogger("io.conclave.member.RaftMember");
     log.atInfo().addKeyValue("term", 2).addKeyValue("cause", "a \"b\"").log("became leader");
     assertEquals(1, lines.size());
     assertTrue(
@@ -93,9 +93,20 @@ final class LogLineLayoutTest {
 
   @Test
   void originsAreShort() {
-    assertEquals("raft/peer", LogLineLayout.origin("io.conclave.raft.peer.PeerTransport"));
-    assertEquals("pekko/actor", LogLineLayout.origin("org.apache.pekko.actor.ActorSystemImpl"));
-    assertEquals("ROOT", LogLineLayout.origin("ROOT"));
-    assertEquals("node", LogLineLayout.origin("io.conclave.node.Main$1"));
+    assertEquals("raft/peer", LogOrigins.of("io.conclave.member.peer.PeerTransport"));
+    assertEquals("pekko/actor", LogOrigins.of("org.apache.pekko.actor.ActorSystemImpl"));
+    assertEquals("ROOT", LogOrigins.of("ROOT"));
+    assertEquals("node", LogOrigins.of("io.conclave.node.Main$1"));
+  }
+
+  @Test
+  void releasedOriginsSelectTheirPackages() {
+    assertEquals("http/auth", LogOrigins.of("io.conclave.api.auth.FairQueue"));
+    assertEquals(List.of("io.conclave.member", "io.conclave.raft"), LogOrigins.loggers("raft"));
+    assertEquals(
+        List.of(
+            "io.conclave.api", "io.conclave.http", "io.conclave.net.http", "io.conclave.net.wire"),
+        LogOrigins.loggers("http"));
+    assertEquals(List.of("org.apache.pekko.actor"), LogOrigins.loggers("pekko/actor"));
   }
 }

@@ -1,8 +1,8 @@
 package io.conclave.testkit.bench;
 
-import io.conclave.http.grpc.Message;
-import io.conclave.http.grpc.Protobuf;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Protobuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

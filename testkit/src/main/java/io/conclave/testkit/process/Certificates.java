@@ -1,7 +1,7 @@
 package io.conclave.testkit.process;
 
-import io.conclave.tls.TlsFiles;
-import io.conclave.tls.UnusableFile;
+import io.conclave.net.tls.TlsFiles;
+import io.conclave.net.tls.UnusableFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.conclave.testkit.siege;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHead;

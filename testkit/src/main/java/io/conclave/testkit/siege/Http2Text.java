@@ -1,8 +1,8 @@
 package io.conclave.testkit.siege;
 
-import io.conclave.http.grpc.Message;
-import io.conclave.http.grpc.Protobuf;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Protobuf;
 import java.nio.charset.StandardCharsets;
 
 /**

@@ -2,7 +2,7 @@ package io.conclave.testkit.siege;
 
 import static java.util.stream.Collectors.joining;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.WireConnection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -9,8 +9,8 @@ import static io.conclave.testkit.siege.Http2Text.open;
 import static io.conclave.testkit.siege.Http2Text.send;
 import static io.conclave.testkit.siege.Http2Text.stream;
 
-import io.conclave.http.grpc.Message;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Message;
 import io.conclave.testkit.wire.WireConnection;
 import java.io.IOException;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.IdentityRefusal;
+import io.conclave.member.peer.Pins.Pin;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.peer.Boot;
-import io.conclave.raft.peer.IdentityRefusal;
-import io.conclave.raft.peer.Pins.Pin;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,11 +1,11 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.keyspace.tree.ChangeHistory;
-import io.conclave.keyspace.tree.KeyChange;
-import io.conclave.keyspace.tree.KeyRange;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.KeySpaceBatch;
-import io.conclave.keyspace.tree.RevisionChanges;
+import io.conclave.keyspace.command.KeyChange;
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.RevisionChanges;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

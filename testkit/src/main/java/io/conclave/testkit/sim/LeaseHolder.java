@@ -1,10 +1,10 @@
 package io.conclave.testkit.sim;
 
 import io.conclave.keyspace.CommandCodec;
-import io.conclave.keyspace.tree.Command;
+import io.conclave.keyspace.command.Command;
+import io.conclave.member.loop.Request;
+import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.raft.core.ProposalTracker.Failure;
-import io.conclave.raft.member.Request;
-import io.conclave.raft.peer.PeerMessage.LeaseResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;

@@ -1,8 +1,8 @@
 package io.conclave.testkit.sim;
 
 import io.conclave.keyspace.AppliedTree;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.Lease;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeyPath;
-import io.conclave.keyspace.tree.Ttl;
-import io.conclave.raft.core.Bytes;
-import io.conclave.raft.member.Request;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.member.loop.Request;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;

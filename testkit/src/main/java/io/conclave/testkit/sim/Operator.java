@@ -1,14 +1,14 @@
 package io.conclave.testkit.sim;
 
 import io.conclave.keyspace.Proposer;
-import io.conclave.keyspace.tree.Outcome;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.member.loop.Request;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
-import io.conclave.raft.member.Request;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

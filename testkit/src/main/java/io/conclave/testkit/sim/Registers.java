@@ -1,15 +1,15 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.Command.Condition;
-import io.conclave.keyspace.tree.KeyEvent;
-import io.conclave.keyspace.tree.KeyPath;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.Lookup;
-import io.conclave.keyspace.tree.Outcome;
-import io.conclave.keyspace.tree.Ttl;
-import io.conclave.keyspace.tree.V2Error;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Command.Condition;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.Lookup;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.testkit.linear.Operation.Action;
 import io.conclave.testkit.linear.Operation.Result;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.keyspace.tree.HistoryLimits;
+import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RaftOptions.Batching;
 import io.conclave.raft.core.RaftOptions.Compaction;

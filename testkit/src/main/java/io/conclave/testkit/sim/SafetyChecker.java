@@ -1,8 +1,8 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.Outcome;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogEntry.Payload;

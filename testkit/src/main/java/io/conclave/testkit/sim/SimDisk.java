@@ -1,8 +1,8 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.raft.core.Bytes;
-import io.conclave.raft.peer.Incarnation;
-import io.conclave.raft.peer.Pins;
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.Incarnation;
+import io.conclave.member.peer.Pins;
 import java.util.random.RandomGenerator;
 
 /** A simulated data directory. It outlives a process, and a crash may lose what was not synced. */

@@ -1,7 +1,7 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.member.loop.Request;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.member.Request;
 import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;

@@ -1,13 +1,13 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.IdentityRefusal;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.core.BootstrapEntry;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Role;
-import io.conclave.raft.peer.IdentityRefusal;
 import java.util.Optional;
 import java.util.Set;
 import java.util.random.RandomGenerator;

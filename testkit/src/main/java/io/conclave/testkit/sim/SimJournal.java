@@ -1,10 +1,12 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.AppliedTree;
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.loop.MemberLoop;
+import io.conclave.member.loop.MemberPort;
 import io.conclave.persistence.SnapshotOwner;
 import io.conclave.raft.codec.EntryCodec;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.JournalEvent;
@@ -12,8 +14,6 @@ import io.conclave.raft.core.JournalFold;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
-import io.conclave.raft.member.MemberLoop;
-import io.conclave.raft.member.MemberPort;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;

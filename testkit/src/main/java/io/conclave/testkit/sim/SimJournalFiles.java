@@ -1,6 +1,6 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.JournalFold;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.conclave.testkit.sim;
 
 import io.conclave.keyspace.AppliedTree;
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.LogPosition;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;

@@ -1,10 +1,10 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.raft.core.Bytes;
-import io.conclave.raft.peer.Boot;
-import io.conclave.raft.peer.PeerEnvelope;
-import io.conclave.raft.peer.PeerEnvelopeCodec;
-import io.conclave.raft.peer.PeerLane;
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerEnvelopeCodec;
+import io.conclave.member.peer.PeerLane;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

@@ -1,17 +1,17 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.member.peer.SnapshotFiles;
 import io.conclave.persistence.SnapshotOwner;
-import io.conclave.raft.codec.BinaryReader;
-import io.conclave.raft.codec.BinaryWriter;
 import io.conclave.raft.codec.EntryCodec;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.SnapshotMeta;
-import io.conclave.raft.peer.PeerMessage.SnapshotOffer;
-import io.conclave.raft.peer.SnapshotFiles;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.conclave.testkit.sim;
 
-import io.conclave.keyspace.tree.KeySpace;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchStream;
 import java.util.random.RandomGenerator;

@@ -1,17 +1,17 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
-import io.conclave.keyspace.tree.Command;
-import io.conclave.keyspace.tree.KeyPath;
-import io.conclave.keyspace.tree.KeySpace;
-import io.conclave.keyspace.tree.Outcome;
-import io.conclave.keyspace.tree.Ttl;
-import io.conclave.raft.core.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.loop.Request;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.ProposalTracker.Failure;
-import io.conclave.raft.member.Request;
 import io.conclave.testkit.linear.LinearizabilityChecker;
 import io.conclave.testkit.linear.LinearizabilityChecker.Verdict;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.conclave.raft.MemberAccess;
+import io.conclave.member.MemberAccess;
 import java.util.List;
 import java.util.Set;
 

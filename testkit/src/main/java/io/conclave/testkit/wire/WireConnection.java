@@ -1,6 +1,6 @@
 package io.conclave.testkit.wire;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.conclave.testkit.wire;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 
 /** A complete response, with the transfer encoding of its body removed. */
 public record WireResponse(WireHead head, Bytes body) {}

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.http.grpc.EtcdApi;
-import io.conclave.http.grpc.Message;
-import io.conclave.http.grpc.Protobuf;
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Protobuf;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

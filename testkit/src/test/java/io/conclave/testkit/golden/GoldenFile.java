@@ -1,6 +1,6 @@
 package io.conclave.testkit.golden;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.testkit.golden.GoldenStep.Comparison;
 import io.conclave.testkit.golden.GoldenStep.Request;
 import io.conclave.testkit.wire.WireHeader;

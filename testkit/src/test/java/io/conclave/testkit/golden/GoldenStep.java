@@ -1,6 +1,6 @@
 package io.conclave.testkit.golden;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.WireHeader;
 import java.time.Duration;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import io.conclave.node.RunningMember;
-import io.conclave.raft.core.Bytes;
 import io.conclave.testkit.wire.ConnectionDropped;
 import io.conclave.testkit.wire.Readiness;
 import io.conclave.testkit.wire.WireConnection;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.Console;
-import io.conclave.raft.peer.FreePort;
+import io.conclave.member.peer.FreePort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

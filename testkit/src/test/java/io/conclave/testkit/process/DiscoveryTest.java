@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.client.ClusterClient;
-import io.conclave.http.MemberUrl;
+import io.conclave.member.peer.FreePort;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.RunningMember;
 import io.conclave.node.bootstrap.Discovery;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.peer.FreePort;
 import io.conclave.testkit.wire.Readiness;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.conclave.tls.TlsFiles;
+import io.conclave.net.tls.TlsFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

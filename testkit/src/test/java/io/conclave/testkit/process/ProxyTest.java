@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.raft.core.Bytes;
+import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;

@@ -1,7 +1,7 @@
 package io.conclave.testkit.scenario;
 
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.BootstrapEntry;
-import io.conclave.raft.core.Bytes;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.Input;

@@ -1,0 +1,146 @@
+package io.conclave.keyspace.command;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.raft.core.MemberId;
+import java.util.List;
+
+/**
+ * A change to the key space, as stored in a Raft log entry. A command is built from the request
+ * alone, without reading the tree. The effects of the v2 commands are specified in spec v2-keys §5.
+ */
+public sealed interface Command {
+
+  /** The condition of a compare-and-swap or compare-and-delete; both parts must hold. */
+  record Condition(boolean hasPrevValue, Bytes prevValue, long prevIndex) {
+    /**
+     * @param prevIndex the expected modifiedIndex, unsigned; 0 for no condition
+     */
+    public static Condition index(long prevIndex) {
+      return new Condition(false, Bytes.EMPTY, prevIndex);
+    }
+
+    public static Condition value(Bytes prevValue) {
+      return new Condition(true, prevValue, 0);
+    }
+  }
+
+  /** Replaces or creates a file, or an empty directory if {@code dir}. */
+  record Set(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) implements Command {}
+
+  /** Creates a file or directory that must not exist. */
+  record Create(KeyPath key, Bytes value, boolean dir, Ttl ttl) implements Command {}
+
+  /** Creates a child named by the new index, 20 digits (spec v2-keys §11). */
+  record CreateInOrder(KeyPath parent, Bytes value, boolean dir, Ttl ttl) implements Command {}
+
+  /**
+   * Changes the value or TTL of an existing node.
+   *
+   * @param dir whether the client requested a directory; on a file that is error 104 (divergence 1)
+   */
+  record Update(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh)
+      implements Command {}
+
+  /** Updates a file if {@code condition} holds. */
+  record CompareAndSwap(
+      KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh, Condition condition)
+      implements Command {}
+
+  /**
+   * Deletes a file or directory.
+   *
+   * @param recursive whether to delete a directory with its content; implies {@code dir}
+   */
+  record Delete(KeyPath key, boolean dir, boolean recursive) implements Command {}
+
+  record CompareAndDelete(KeyPath key, Condition condition) implements Command {}
+
+  /**
+   * Expires the nodes that are due at the entry's own stamp, in order of their deadlines: at most
+   * {@code KeySpace#EXPIRE_MAX}, and fewer if their keys are very long. Before {@code
+   * KeySpaceBatch#LEASE_CLOCK_VERSION} it also expires leases, which {@link ExpireLeases} does from
+   * then on. Proposed by the leader only.
+   */
+  record Sync() implements Command {}
+
+  /**
+   * Publishes a member's name, client URLs and command version. Each member proposes it at every
+   * start.
+   *
+   * @param commandVersion the latest command version that the member's program can read
+   */
+  record Publish(MemberId member, String name, List<String> clientUrls, int commandVersion)
+      implements Command {
+    public Publish {
+      clientUrls = List.copyOf(clientUrls);
+    }
+  }
+
+  /**
+   * A client's command together with the client's identity, so that permissions are checked when
+   * the command is applied. The check by the receiving member is not enough: permissions may have
+   * changed since, or that member's tree may have been stale.
+   *
+   * @param caller a user, a guest or the owner
+   * @param slash whether the requested key ended with a slash, which affects permissions
+   * @param recursive whether the request was recursive, which also affects permissions
+   */
+  record WithCaller(Caller caller, boolean slash, boolean recursive, Command command)
+      implements Command {}
+
+  /** Executes a v3 put, delete or transaction atomically. */
+  record Operate(KeyOperation operation) implements Command {}
+
+  /**
+   * Creates a lease.
+   *
+   * @param seconds the TTL of the lease
+   */
+  record Grant(long lease, long seconds) implements Command {}
+
+  /** Ends a lease, and deletes its keys. */
+  record Revoke(long lease) implements Command {}
+
+  /** Renews leases. It batches all renewals that arrived while the previous batch was in flight. */
+  record KeepAlive(List<Long> leases) implements Command {
+    /** The most leases that members put into one entry: some milliseconds of work to apply. */
+    public static final int LEASES_MAX = 10_000;
+
+    public KeepAlive {
+      leases = List.copyOf(leases);
+    }
+  }
+
+  /**
+   * Sets the clock of leases, and ends those that were due when it was last confirmed. It stops
+   * after {@code KeySpace#EXPIRE_MAX} leases or keys. Appended by the leader only.
+   */
+  record ExpireLeases(LeaseClock clock) implements Command {}
+
+  /** Discards the v3 change history before a revision. It takes no store index. */
+  record Compact(long revision) implements Command {
+    public Compact {
+      require(revision >= 0, "compacted to %d", revision);
+    }
+  }
+
+  /** Changes users or roles, or enables or disables auth. It changes no key. */
+  record ChangeAuth(AuthChange change) implements Command {}
+
+  /**
+   * Lets a new cluster use commands up to {@code commandVersion} although some founders have never
+   * started; takes no index. It is itself a command of that version, so a founder that comes later
+   * with an older program stops here, before its tree could differ. Appended by the leader only.
+   */
+  record RaiseVersion(int commandVersion) implements Command {}
+
+  /** The leader sets or raises the version that all members support, such as {@code 2.3.0}. */
+  record SetClusterVersion(String version) implements Command {}
+}

@@ -1,0 +1,129 @@
+package io.conclave.keyspace.history;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.command.V2Error.Code;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * The latest v2 events of the whole store, for watches that start in the past. It is immutable and
+ * has one slot for each store index, without gaps. Internal changes and refreshes occupy
+ * <em>silent</em> slots, which no watcher sees.
+ */
+public final class EventHistory {
+  private final BoundedLog<KeyEvent> events;
+
+  private EventHistory(BoundedLog<KeyEvent> events) {
+    this.events = events;
+  }
+
+  /** Returns an empty history whose next event has the index after {@code newest}. */
+  public static EventHistory startingAfter(long newest, HistoryLimits limits) {
+    return new EventHistory(BoundedLog.startingAfter(newest, limits, HistoryLimits::bytesOf));
+  }
+
+  public HistoryLimits limits() {
+    return events.limits();
+  }
+
+  /** Returns the total size of the events, as counted against the byte limit. */
+  public long bytes() {
+    return events.bytes();
+  }
+
+  public int size() {
+    return events.size();
+  }
+
+  /** Index of the newest event, which is the store's own index. */
+  public long newestIndex() {
+    return events.newest();
+  }
+
+  /** Index of the oldest event that is kept, or of the next event if the history is empty. */
+  public long oldestIndex() {
+    return events.oldest();
+  }
+
+  /** Returns the event at {@code index}, which must still be kept; empty for a silent slot. */
+  public Optional<KeyEvent> eventAt(long index) {
+    return Optional.ofNullable(events.at(index));
+  }
+
+  /** Whether all slots are silent. */
+  boolean isSilent() {
+    long index = newestIndex();
+    while (index >= oldestIndex() && events.at(index) == null) {
+      index--;
+    }
+    return index < oldestIndex();
+  }
+
+  /**
+   * Returns all events from index {@code first} on, oldest first, skipping silent slots.
+   *
+   * @param first an unsigned store index
+   * @return empty if the history no longer reaches back that far: see {@link #cleared}
+   */
+  public Optional<Stream<LiveEvent>> from(long first) {
+    long newest = newestIndex();
+    return Long.compareUnsigned(first, oldestIndex()) < 0
+        ? Optional.empty()
+        : Optional.of(
+            LongStream.iterate(first, at -> Long.compareUnsigned(at, newest) <= 0, at -> at + 1)
+                .mapToObj(events::at)
+                .filter(Objects::nonNull)
+                .map(LiveEvent::ofPast));
+  }
+
+  /** Returns error 401 for a watch from index {@code first}, which the history no longer holds. */
+  public V2Error cleared(long first) {
+    String cause =
+        "the requested history has been cleared [%s/%s]"
+            .formatted(oldestIndex(), Long.toUnsignedString(first));
+    return V2Error.of(Code.EVENT_INDEX_CLEARED, cause, newestIndex());
+  }
+
+  /**
+   * Returns the history with one more event, at the index after the newest.
+   *
+   * @param visibleOrNull the event, or null for a silent slot
+   */
+  public EventHistory append(KeyEvent visibleOrNull) {
+    if (visibleOrNull != null) {
+      require(
+          visibleOrNull.index() == newestIndex() + 1,
+          "event %d follows %d",
+          visibleOrNull.index(),
+          newestIndex());
+    }
+    return new EventHistory(events.append(visibleOrNull));
+  }
+
+  /** Returns the history with other limits. Events that were already dropped do not come back. */
+  public EventHistory resized(HistoryLimits changed) {
+    return new EventHistory(events.resized(changed));
+  }
+
+  /** True if both hold the same events and have the same limit on their number. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof EventHistory that && events.equals(that.events);
+  }
+
+  @Override
+  public int hashCode() {
+    return events.hashCode();
+  }
+
+  /** Returns the size of all events that this version references, including dropped ones. */
+  public long bytesHeld() {
+    return events.bytesHeld();
+  }
+}

@@ -1,0 +1,84 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.NodeView;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.tree.Node;
+
+/**
+ * A v2 event together with the subtree that it removed, if any. With the subtree, a watcher below a
+ * removed directory is notified only if its key existed. Instances should be short-lived, because
+ * they retain that subtree.
+ */
+public final class LiveEvent {
+  private final KeyEvent event;
+  private final Node removedOrNull;
+  private final boolean past;
+
+  public LiveEvent(KeyEvent event, Node removedOrNull) {
+    this(event, removedOrNull, false);
+  }
+
+  private LiveEvent(KeyEvent event, Node removedOrNull, boolean past) {
+    this.event = event;
+    this.removedOrNull = removedOrNull;
+    this.past = past;
+  }
+
+  /**
+   * Wraps an event from the history. Its removed subtree is no longer known, so every key below a
+   * removed directory is assumed to have existed.
+   */
+  static LiveEvent ofPast(KeyEvent event) {
+    return new LiveEvent(event, null, true);
+  }
+
+  /** Returns this event without the removed subtree, as the history stores it. */
+  public LiveEvent asPast() {
+    return ofPast(event);
+  }
+
+  public KeyEvent event() {
+    return event;
+  }
+
+  /** Returns an upper bound of the heap that this event retains; its values may be shared. */
+  public long bytes() {
+    return HistoryLimits.bytesOf(event) + (removedOrNull == null ? 0 : removedOrNull.heapBytes());
+  }
+
+  /**
+   * Whether a watcher on {@code watched} receives this event (the table of spec v2-keys §13). It
+   * receives events of the watched key itself, and the removal of a directory above it. A recursive
+   * watcher also receives events below the key, unless a component in between is hidden and {@code
+   * hidden} is false. No watcher receives refreshes.
+   *
+   * <p>Live events and the history differ in one point only. A live removal above the watched key
+   * counts if that key existed. In the history it always counts, because the tree of that moment is
+   * gone (divergence 4).
+   */
+  public boolean concerns(KeyPath watched, boolean recursive, boolean hidden) {
+    KeyPath key = event.key();
+    boolean direct =
+        recursive
+            ? key.isAtOrBelow(watched) && (hidden || !key.isHiddenBelow(watched))
+            : key.equals(watched);
+    return !event.refresh() && (direct || removedPath(watched));
+  }
+
+  /**
+   * Whether {@code path} existed at or below the node that this event removed. For an event from
+   * the history, whether it may have existed.
+   */
+  private boolean removedPath(KeyPath path) {
+    if (past) {
+      NodeView before = event.prevNodeOrNull();
+      boolean removesDirectory = event.action().removes() && before != null && before.dir();
+      return removesDirectory && path.isAtOrBelow(event.key());
+    }
+    return removedOrNull != null
+        && path.isAtOrBelow(event.key())
+        && removedOrNull.descendantOrNull(path.namesBelow(event.key())) != null;
+  }
+}

@@ -1,0 +1,283 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyChange;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.tree.BulkDelete;
+import io.conclave.keyspace.tree.Directory;
+import io.conclave.keyspace.tree.FileNode;
+import io.conclave.keyspace.tree.FlatWalk;
+import io.conclave.keyspace.tree.StoredNode;
+import io.conclave.keyspace.tree.StoredNodes;
+import io.conclave.keyspace.tree.TreeEdit;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * All changes of v3 keys at one revision: one element of the {@link ChangeHistory}. Watchers
+ * receive them together.
+ */
+public final class RevisionChanges {
+  private final long revision;
+  private final List<Part> parts;
+  private final long bytes;
+
+  public RevisionChanges(long revision, List<Part> parts) {
+    this.revision = revision;
+    this.parts = List.copyOf(parts);
+    this.bytes = parts.stream().mapToLong(Part::bytes).sum();
+  }
+
+  /**
+   * One step of a revision. It refers to current or former nodes of the tree, and copies nothing.
+   */
+  public sealed interface Part {
+    long bytes();
+
+    /** Returns the size of the nodes that this part replaced or deleted. */
+    long replacedBytes();
+  }
+
+  /** A put or delete of one key. */
+  public static final class Changed implements Part {
+    private final Bytes key;
+
+    /** The file as a directory stores it. A view for each would double the GC's work. */
+    private final Object after;
+
+    private final Object before;
+
+    /** At least one of the two files must not be null. */
+    public Changed(Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
+      this.key = key;
+      this.after = afterOrNull == null ? null : afterOrNull.entry();
+      this.before = beforeOrNull == null ? null : beforeOrNull.entry();
+    }
+
+    FileNode afterOrNull() {
+      return after == null ? null : FileNode.ofEntry(after);
+    }
+
+    FileNode beforeOrNull() {
+      return before == null ? null : FileNode.ofEntry(before);
+    }
+
+    @Override
+    public long bytes() {
+      return HistoryLimits.EVENT_BYTES
+          + key.length()
+          + (long) (after == null ? 0 : afterOrNull().valueLength())
+          + (before == null ? 0 : beforeOrNull().valueLength());
+    }
+
+    @Override
+    public long replacedBytes() {
+      return before == null ? 0 : beforeOrNull().heapBytes();
+    }
+  }
+
+  /**
+   * Any number of keys that were deleted in one step: a v2 directory, or a {@link BulkDelete}.
+   *
+   * @param root the root of a tree that holds only the deleted keys
+   */
+  public record Removed(Directory root) implements Part {
+    public static Removed of(KeyPath path, Directory directory) {
+      TreeEdit alone = new TreeEdit(Directory.EMPTY_ROOT);
+      alone.put(path, directory, 0);
+      return new Removed(alone.root());
+    }
+
+    @Override
+    public long bytes() {
+      return root.heapBytes();
+    }
+
+    @Override
+    public long replacedBytes() {
+      return bytes();
+    }
+  }
+
+  public long revision() {
+    return revision;
+  }
+
+  /** Each part takes one store index, beginning with the revision. */
+  public long lastIndex() {
+    return revision + parts.size() - 1;
+  }
+
+  long replacedBytes() {
+    long replaced = 0;
+    for (Part part : parts) {
+      replaced += part.replacedBytes();
+    }
+    return replaced;
+  }
+
+  /** Returns the size of these changes, as counted against the history's byte limit. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /** Passes the changes of {@code keys} to {@code action}, in the order in which they were made. */
+  public void forEach(KeyRange keys, Consumer<KeyChange> action) {
+    iterator(keys, true, true, true).forEachRemaining(action);
+  }
+
+  /**
+   * Returns the puts or deletes of {@code keys}, or both, in the order in which they were made.
+   *
+   * @param previous include the values before the changes
+   */
+  public Iterator<KeyChange> iterator(
+      KeyRange keys, boolean puts, boolean deletes, boolean previous) {
+    return new Iterator<>() {
+      private final Iterator<Part> rest = parts.iterator();
+      private FlatWalk removedOrNull;
+      private KeyChange nextOrNull = findNext();
+
+      private KeyChange findNext() {
+        while (removedOrNull == null || !removedOrNull.next()) {
+          if (!rest.hasNext()) {
+            return null;
+          }
+          switch (rest.next()) {
+            case Changed one -> {
+              if ((one.after == null ? deletes : puts) && keys.contains(one.key)) {
+                FileNode before = previous ? one.beforeOrNull() : null;
+                return change(one.key, one.afterOrNull(), before);
+              }
+            }
+            case Removed(Directory root) ->
+                removedOrNull = deletes ? new FlatWalk(root, keys) : null;
+          }
+        }
+        FileNode before = previous ? removedOrNull.file() : null;
+        return change(removedOrNull.key(), null, before);
+      }
+
+      @Override
+      public boolean hasNext() {
+        return nextOrNull != null;
+      }
+
+      @Override
+      public KeyChange next() {
+        KeyChange next = Optional.ofNullable(nextOrNull).orElseThrow();
+        nextOrNull = findNext();
+        return next;
+      }
+    };
+  }
+
+  private KeyChange change(Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
+    return new KeyChange(
+        key,
+        revision,
+        Optional.ofNullable(afterOrNull).map(file -> file.toKeyValue(key)),
+        Optional.ofNullable(beforeOrNull).map(file -> file.toKeyValue(key)));
+  }
+
+  /** Returns the number of elements of {@link #iterator} without visiting the deleted keys. */
+  public int count(KeyRange keys, boolean puts, boolean deletes) {
+    long count = 0;
+    for (Part part : parts) {
+      count +=
+          switch (part) {
+            case Changed one ->
+                (one.after == null ? deletes : puts) && keys.contains(one.key) ? 1 : 0;
+            case Removed(Directory root) -> deletes ? new FlatWalk(root, keys).countRest() : 0;
+          };
+    }
+    return (int) count;
+  }
+
+  /** Returns the number of changed keys, without visiting those that were deleted in bulk. */
+  public long keys() {
+    return parts.stream()
+        .mapToLong(part -> part instanceof Removed(Directory root) ? root.keys() : 1)
+        .sum();
+  }
+
+  /** Passes each changed key to {@code sink}. This is cheaper than {@link #forEach}. */
+  public void forEachKey(Consumer<Bytes> sink) {
+    for (Part part : parts) {
+      switch (part) {
+        case Changed changed -> sink.accept(changed.key);
+        case Removed(Directory root) -> {
+          FlatWalk walk = new FlatWalk(root, KeyRange.ALL);
+          while (walk.next()) {
+            sink.accept(walk.key());
+          }
+        }
+      }
+    }
+  }
+
+  /** Reverts these changes in {@code tree}. */
+  void undo(TreeEdit tree) {
+    for (Part part : parts.reversed()) {
+      switch (part) {
+        case Changed changed -> {
+          if (changed.before == null) {
+            tree.removeKey(changed.key);
+          } else {
+            tree.putKey(changed.key, changed.beforeOrNull(), revision);
+          }
+        }
+        case Removed(Directory root) -> {
+          FlatWalk walk = new FlatWalk(root, KeyRange.ALL);
+          while (walk.next()) {
+            tree.putKey(walk.key(), walk.file(), revision);
+          }
+        }
+      }
+    }
+  }
+
+  void writeTo(StoredChanges to) {
+    for (Part part : parts) {
+      switch (part) {
+        case Changed changed ->
+            to.changed(changed.key, stored(changed.afterOrNull()), stored(changed.beforeOrNull()));
+        case Removed(Directory root) -> {
+          to.removed();
+          new StoredNodes(root).forEachRemaining(to::node);
+          to.removed();
+        }
+      }
+    }
+    to.revision(revision);
+  }
+
+  private static Optional<StoredNode> stored(FileNode fileOrNull) {
+    return Optional.ofNullable(fileOrNull).map(file -> StoredNode.of(1, file));
+  }
+
+  private List<KeyChange> allChanges() {
+    List<KeyChange> sink = new ArrayList<>();
+    forEach(KeyRange.ALL, sink::add);
+    return sink;
+  }
+
+  /** True if both describe the same changes at the same revision. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof RevisionChanges that
+        && revision == that.revision
+        && bytes == that.bytes
+        && allChanges().equals(that.allChanges());
+  }
+
+  @Override
+  public int hashCode() {
+    return Long.hashCode(revision);
+  }
+}

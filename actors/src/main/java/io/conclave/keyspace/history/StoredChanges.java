@@ -1,0 +1,27 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.tree.StoredNode;
+import java.util.Optional;
+
+/**
+ * A visitor that receives a {@link ChangeHistory}, oldest revision first, when a snapshot is
+ * written or read.
+ */
+public interface StoredChanges {
+  /**
+   * Begins the history; see {@link ChangeHistory#first} and {@link ChangeHistory#compacted}. It is
+   * not called if no history is stored.
+   */
+  void changesFrom(long first, long compacted);
+
+  /** Receives the change of one key. {@link #revision} follows after all changes of a revision. */
+  void changed(Bytes key, Optional<StoredNode> after, Optional<StoredNode> before);
+
+  /** Begins or ends a bulk removal. The nodes between two calls were removed together. */
+  void removed();
+
+  void node(StoredNode node);
+
+  void revision(long revision);
+}

@@ -1,0 +1,121 @@
+package io.conclave.keyspace.state;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.tree.Directory;
+import io.conclave.keyspace.tree.FileNode;
+import io.conclave.keyspace.tree.Node;
+import io.conclave.keyspace.tree.TreeEdit;
+import java.util.List;
+
+/**
+ * Estimates how much heap a command would add to the tree, for the memory limit. The result is an
+ * upper bound, except for a few bytes by which a node's indexes may grow. The write is tried on a
+ * scratch version of the immutable tree. Whether the command would be refused is ignored, because
+ * that may change before it is applied.
+ */
+final class Growth {
+  /** A placeholder with the length of an in-order key's name. */
+  private static final Bytes IN_ORDER_NAME = Bytes.utf8("0".repeat(20));
+
+  private final KeySpace before;
+  private final Directory root;
+
+  Growth(KeySpace before) {
+    this.before = before;
+    this.root = before.root();
+  }
+
+  /** Returns the growth in bytes, never negative. It is 0 for commands that can't grow any tree. */
+  long of(Command command) {
+    return switch (command) {
+      case Command.Set(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) ->
+          ofNode(key, value, dir, ttl, refresh);
+      case Command.Create(KeyPath key, Bytes value, boolean dir, Ttl ttl) ->
+          ofNode(key, value, dir, ttl, false);
+      case Command.CreateInOrder(KeyPath parent, Bytes value, boolean dir, Ttl ttl) ->
+          ofNode(parent.child(IN_ORDER_NAME), value, dir, ttl, false);
+      case Command.Update(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) ->
+          ofNode(key, value, dir, ttl, refresh);
+      case Command.CompareAndSwap swap ->
+          ofNode(swap.key(), swap.value(), swap.dir(), swap.ttl(), swap.refresh());
+      case Command.WithCaller withCaller -> of(withCaller.command());
+      case Command.Operate(KeyOperation operation) -> of(operation);
+      case Command.Grant grant -> HeapBytes.LEASE_BYTES;
+      case Command.Revoke revoke -> 0;
+      case Command.KeepAlive renewal -> 0;
+      case Command.Delete delete -> 0;
+      case Command.CompareAndDelete delete -> 0;
+      case Command.Compact compact -> 0;
+      case Command.Sync() -> 0;
+      case Command.RaiseVersion raise -> 0;
+      case Command.ExpireLeases expiry -> 0;
+      case Command.Publish publish -> 0;
+      case Command.SetClusterVersion version -> 0;
+      case Command.ChangeAuth change -> 0;
+    };
+  }
+
+  private long of(KeyOperation operation) {
+    return switch (operation) {
+      case KeyOperation.Put put -> ofPut(put);
+      case KeyOperation.Txn txn -> Math.max(of(txn.success()), of(txn.failure()));
+      case KeyOperation.Range range -> 0;
+      case KeyOperation.DeleteRange delete -> 0;
+    };
+  }
+
+  private long of(List<KeyOperation> operations) {
+    return operations.stream().mapToLong(this::of).sum();
+  }
+
+  private long ofPut(KeyOperation.Put put) {
+    Bytes key = put.key();
+    FileNode replaced = root.keyOrNull(key);
+    Bytes value = put.keepsValue() && replaced != null ? replaced.value() : put.value();
+    TreeEdit tree = new TreeEdit(root);
+    tree.putKey(key, file(FlatKey.name(key), value, Deadline.NEVER, put.lease(), replaced), 0);
+    return added(tree) + (put.lease() == 0 ? 0 : HeapBytes.ofLeasedKey(key.length()));
+  }
+
+  private long ofNode(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) {
+    TreeEdit tree = new TreeEdit(root);
+    Node replaced = tree.findOrNull(key);
+    long deadline =
+        ttl instanceof Ttl.Seconds && replaced != null && replaced.expires()
+            ? replaced.deadline()
+            : Deadline.ofUpdatedNode(ttl, before.stamp());
+    if (replaced instanceof Directory directory) {
+      tree.put(key, directory.withDeadline(deadline), 0);
+    } else {
+      byte[] name = key.name().unsafeArray();
+      Bytes kept = refresh && replaced != null ? replaced.value() : value;
+      FileNode file = file(name, kept, deadline, 0, (FileNode) replaced);
+      tree.put(key, dir ? Directory.empty(name, 0, deadline) : file, 0);
+    }
+    return added(tree);
+  }
+
+  /**
+   * Builds the file with the indexes of the one that it replaces, so that a refresh adds nothing.
+   */
+  private FileNode file(
+      byte[] name, Bytes value, long deadline, long lease, FileNode replacedOrNull) {
+    long created = replacedOrNull == null ? before.index() + 1 : replacedOrNull.createdIndex();
+    long modified = replacedOrNull == null ? created : replacedOrNull.modifiedIndex();
+    Revisions revisions =
+        replacedOrNull == null ? Revisions.first(created) : replacedOrNull.revisions();
+    return FileNode.of(name, value, created, modified, deadline, revisions, lease);
+  }
+
+  private long added(TreeEdit tree) {
+    return Math.max(0, tree.root().heapBytes() - root.heapBytes());
+  }
+}

@@ -1,0 +1,529 @@
+package io.conclave.keyspace.state;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthState;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.command.Lookup;
+import io.conclave.keyspace.command.NodeView;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.EventHistory;
+import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.keyspace.tree.Directory;
+import io.conclave.keyspace.tree.FlatWalk;
+import io.conclave.keyspace.tree.Leases;
+import io.conclave.keyspace.tree.Listing;
+import io.conclave.keyspace.tree.Node;
+import io.conclave.keyspace.tree.RangeReader;
+import io.conclave.keyspace.tree.StoredNode;
+import io.conclave.keyspace.tree.StoredNodes;
+import io.conclave.keyspace.tree.TreeEdit;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Stamp;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.zip.CRC32C;
+
+/**
+ * The whole store as an immutable value, often called the <em>tree</em>: the v2 and v3 keys, the
+ * store index, TTL deadlines, leases, the histories for watches, write statistics, users and roles,
+ * and the cluster's members and versions. All of it is replicated state: equal commands with equal
+ * stamps produce equal key spaces on every member.
+ *
+ * <p>Any thread may read any version. {@link #apply} applies one command and returns the next
+ * version; a {@link #batch} applies several at less cost.
+ *
+ * @see "spec v2-keys §5 to §14"
+ */
+public final class KeySpace {
+  /** Maximum number of nodes that one {@link Command.Sync} expires. */
+  public static final int EXPIRE_MAX = 1000;
+
+  /** A {@link Command.Sync} also stops once the expired keys have this total length, in bytes. */
+  static final long EXPIRE_BYTES_MAX = 1 << 20;
+
+  /** While there are TTLs, the cluster time is written to the log at least this often. */
+  public static final long STAMP_INTERVAL_MILLIS = 5000;
+
+  /** The number of events in etcd's v2 history. */
+  public static final int HISTORY_MAX_DEFAULT = 1000;
+
+  /**
+   * The amount by which a restore raises the index: about three hours of 10,000 writes a second.
+   * Twenty such jumps fit into a 32-bit number.
+   */
+  public static final long RESTORED_INDEX_JUMP = 100_000_000;
+
+  /** The result of a range is copied up to this size, and lazy above it. */
+  private static final long COPIED_BYTES_MAX = 64 << 10;
+
+  private final long index;
+  private final Stamp stamp;
+  private final Directory root;
+  private final Leases leases;
+  private final EventHistory history;
+  private final ChangeHistory changes;
+  private final StoreStats stats;
+  private final ClusterState cluster;
+  private final AuthState auth;
+
+  KeySpace(
+      long index,
+      Stamp stamp,
+      Directory root,
+      Leases leases,
+      EventHistory history,
+      ChangeHistory changes,
+      StoreStats stats,
+      ClusterState cluster,
+      AuthState auth) {
+    this.index = index;
+    this.stamp = stamp;
+    this.root = root;
+    this.leases = leases;
+    this.history = history;
+    this.changes = changes;
+    this.stats = stats;
+    this.cluster = cluster;
+    this.auth = auth;
+  }
+
+  /**
+   * The result of applying one command.
+   *
+   * @param events the events to send to watchers, in order
+   */
+  public record Result(KeySpace after, Outcome outcome, List<LiveEvent> events) {}
+
+  /**
+   * Returns the empty store of a new cluster, at index 0.
+   *
+   * @param limits the limits of the histories; they must be the same on all members
+   */
+  public static KeySpace initial(HistoryLimits limits) {
+    EventHistory history = EventHistory.startingAfter(0, limits);
+    return new KeySpace(
+        0,
+        Stamp.ZERO,
+        Directory.EMPTY_ROOT,
+        Leases.NONE,
+        history,
+        ChangeHistory.notKept(history, Directory.EMPTY_ROOT),
+        StoreStats.ZERO,
+        ClusterState.NONE,
+        AuthState.NONE);
+  }
+
+  /** Returns an empty store whose history is limited only by the number of events. */
+  public static KeySpace initial(int historyMax) {
+    return initial(HistoryLimits.ofEvents(historyMax));
+  }
+
+  /**
+   * Returns this key space with other history limits, for one that was read from a snapshot. Events
+   * that were already dropped do not come back.
+   */
+  public KeySpace withHistory(HistoryLimits limits) {
+    return limits.equals(history.limits())
+        ? this
+        : new KeySpace(
+            index,
+            stamp,
+            root,
+            leases,
+            history.resized(limits),
+            changes.resized(limits),
+            stats,
+            cluster,
+            auth);
+  }
+
+  /**
+   * Returns the initial state of a new cluster that is restored from this one. The index jumps by
+   * {@value #RESTORED_INDEX_JUMP}, past any index that clients can have seen since this state was
+   * saved. The histories are cleared, so a watch from an index of the old cluster gets an error.
+   */
+  public KeySpace restoredFor(Membership founders) {
+    long jumped = index + RESTORED_INDEX_JUMP;
+    return new KeySpace(
+        jumped,
+        stamp,
+        root,
+        leases,
+        EventHistory.startingAfter(jumped, history.limits()),
+        ChangeHistory.restored(jumped + 1, 0, history.limits()),
+        stats,
+        cluster.restoredFor(founders),
+        auth);
+  }
+
+  /**
+   * Returns the initial state of a new cluster that replaces one that stopped in exactly this
+   * state. No client can have seen a later index, so the index and the histories are kept.
+   */
+  public KeySpace continuedFor(Membership founders) {
+    ClusterState own = cluster.restoredFor(founders);
+    return new KeySpace(index, stamp, root, leases, history, changes, stats, own, auth);
+  }
+
+  /** Starts a batch for applying several commands. This version stays unchanged. */
+  public KeySpaceBatch batch() {
+    return new KeySpaceBatch(this);
+  }
+
+  /**
+   * Applies one command. This version stays unchanged.
+   *
+   * @param stampOfEntry the log entry's time, from which deadlines are computed and nodes expire
+   */
+  public Result apply(Command command, Stamp stampOfEntry) {
+    KeySpaceBatch batch = batch();
+    KeySpaceBatch.Applied applied = batch.apply(command, stampOfEntry);
+    return new Result(batch.seal(), applied.outcome(), applied.events());
+  }
+
+  /**
+   * Reads one v2 key. A directory lists its children in byte order of their names.
+   *
+   * @param recursive whether to list the whole subtree of a directory, not only its children
+   * @param hidden whether to also list names that begin with an underscore; a direct read always
+   *     finds them
+   * @param clusterTime the current time, for the remaining TTLs; the tree's time is used if it is
+   *     later. Expirations are shown with the tree's wall offset, as by the write that set them.
+   */
+  public Lookup get(KeyPath key, boolean recursive, boolean hidden, long clusterTime) {
+    Stamp now = new Stamp(Math.max(clusterTime, stamp.clusterTime()), stamp.wallOffset());
+    Node node = root.descendantOrNull(key.names());
+    if (node == null) {
+      return new Lookup.Refused(TreeEdit.whyMissing(root, key, index));
+    }
+    NodeView view =
+        node instanceof Directory directory
+            ? Listing.of(directory, key, recursive, hidden, now, leases)
+            : node.view(key, now, leases);
+    return new Lookup.Found(new KeyEvent(KeyEvent.Action.GET, view, null, index, false, false));
+  }
+
+  /**
+   * Carries out a v3 range, or a transaction without changes. The result has no deferred parts.
+   *
+   * @param operation one that {@link KeyOperation#isRead}
+   */
+  public Outcome read(KeyOperation operation) {
+    require(operation.isRead(), "a read that writes");
+    long revision = revision();
+    if (operation instanceof KeyOperation.Range range) {
+      KeyResult found = RangeReader.read(root, range, COPIED_BYTES_MAX);
+      return new Outcome.Operated(found, revision, revision);
+    }
+    Outcome outcome = new Transaction(new KeyWrites(this), false).apply(operation);
+    return outcome instanceof Outcome.Operated operated
+        ? new Outcome.Operated(operated.result().resolved(), revision, revision)
+        : outcome;
+  }
+
+  /** Returns a CRC32C of all v3 keys with their values and revisions. */
+  public int keysHash() {
+    CRC32C hash = new CRC32C();
+    ByteBuffer numbers = ByteBuffer.allocate(4 * Long.BYTES);
+    FlatWalk walk = new FlatWalk(root, KeyRange.ALL);
+    while (walk.next()) {
+      Revisions revisions = walk.file().revisions();
+      numbers.clear().putLong(walk.key().length()).putLong(revisions.created());
+      numbers.putLong(revisions.modified()).putLong(revisions.version());
+      hash.update(numbers.flip());
+      hash.update(walk.key().unsafeArray());
+      hash.update(walk.file().value().unsafeArray());
+    }
+    return (int) hash.getValue();
+  }
+
+  /** Returns the store index, which rises by one for each change of a key or of the cluster. */
+  public long index() {
+    return index;
+  }
+
+  /**
+   * The current revision of v3. It equals the {@link #index}, except after a write of several keys:
+   * that write takes one index for each key, and its revision is the first of them.
+   */
+  public long revision() {
+    return commandVersion() >= KeySpaceBatch.REVISION_VERSION ? changes.revisionAt(index) : index;
+  }
+
+  /** The highest cluster time that was applied, with the newest wall offset. */
+  public Stamp stamp() {
+    return stamp;
+  }
+
+  /** Returns the counters of writes. Reads are counted outside the key space. */
+  public StoreStats stats() {
+    return stats;
+  }
+
+  /**
+   * Returns the heap size of keys, values, TTLs and leases, accurate to a few percent, in constant
+   * time. The histories have their own limit and are not included.
+   */
+  public long treeBytes() {
+    return root.heapBytes() + leases.heapBytes();
+  }
+
+  /**
+   * Returns the heap size of {@code key} and its subtree, as in {@link #treeBytes}; 0 if it does
+   * not exist. The subtree is not visited, so this is a cheap test of whether a read could take
+   * long.
+   */
+  public long treeBytes(KeyPath key) {
+    Node node = root.descendantOrNull(key.names());
+    return node == null ? 0 : node.heapBytes();
+  }
+
+  /**
+   * Estimates the heap that a listing of {@code key} takes until it is written, by visiting each
+   * node; 0 if the key is not a directory. Long values and paths are shared and so count little.
+   *
+   * @param recursive as in {@link #get}
+   * @param hidden as in {@link #get}
+   */
+  public long listedBytes(KeyPath key, boolean recursive, boolean hidden) {
+    return root.descendantOrNull(key.names()) instanceof Directory directory
+        ? Listing.bytes(directory, recursive, hidden)
+        : 0;
+  }
+
+  /**
+   * Returns by how much {@code command} would increase {@link #treeBytes}; never negative. It is an
+   * upper bound, except for a few bytes of indexes.
+   */
+  public long growth(Command command) {
+    return new Growth(this).of(command);
+  }
+
+  public Optional<Lease> lease(long id) {
+    return Optional.ofNullable(leases.findOrNull(id));
+  }
+
+  /** Returns all leases, ordered by id. */
+  public Iterable<Lease> allLeases() {
+    return leases;
+  }
+
+  /** Returns the v2 event history, for watches that start in the past. */
+  public EventHistory history() {
+    return history;
+  }
+
+  /** Returns the v3 change history, for watches and for reads at older revisions. */
+  public ChangeHistory changes() {
+    return changes;
+  }
+
+  /**
+   * Reconstructs the v3 keys at older revisions. The returned trees are only for {@link #read}:
+   * everything but their keys is current. The time taken grows with the changes since the oldest
+   * revision, and the trees share their unchanged parts. Returns empty if the history does not
+   * reach back that far.
+   *
+   * @param revisions the revisions to reconstruct, none of them above {@link #index}
+   */
+  public Optional<Map<Long, KeySpace>> at(NavigableSet<Long> revisions) {
+    require(revisions.last() <= index, "revision %d is not there yet", revisions.last());
+    if (!canReadAt(revisions.first())) {
+      return Optional.empty();
+    }
+    Map<Long, KeySpace> trees = new HashMap<>();
+    Directory keys = root;
+    long later = index;
+    for (long revision : revisions.descendingSet()) {
+      TreeEdit tree = new TreeEdit(keys);
+      changes.undo(later, revision, tree);
+      keys = tree.root();
+      later = revision;
+      trees.put(revision, withKeys(keys));
+    }
+    return Optional.of(trees);
+  }
+
+  /** Like {@link #at(NavigableSet)}, for a single revision. */
+  public Optional<KeySpace> at(long revision) {
+    return at(new TreeSet<>(List.of(revision))).map(trees -> trees.get(revision));
+  }
+
+  /** Whether the keys at {@code revision} can still be read. */
+  public boolean canReadAt(long revision) {
+    return revision == revision() || changes.reaches(revision);
+  }
+
+  /** Returns this key space with the keys of a tree {@linkplain #at of an older revision}. */
+  public KeySpace withKeysOf(KeySpace old) {
+    return withKeys(old.root);
+  }
+
+  private KeySpace withKeys(Directory keys) {
+    return new KeySpace(index, stamp, keys, leases, history, changes, stats, cluster, auth);
+  }
+
+  /**
+   * Whether the leader has to propose a {@link Command.Sync}: either a TTL has run out, or there
+   * are TTLs and no entry has recorded the cluster time for a while. A new or restarted leader
+   * knows only the time in the log, so any unrecorded time prolongs the life of keys.
+   */
+  public boolean wantsSync(long clusterTime) {
+    boolean endsLeases = commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION;
+    long next = endsLeases ? nextExpiry().orElse(Deadline.NEVER) : root.earliestDeadline();
+    return next != Deadline.NEVER
+        && clusterTime >= Math.min(next, stamp.clusterTime() + STAMP_INTERVAL_MILLIS);
+  }
+
+  /** The cluster time at which the first lease may expire; empty if there are no leases. */
+  public OptionalLong nextLeaseCheck() {
+    long earliest = leases.earliestCheck();
+    return earliest == Deadline.NEVER ? OptionalLong.empty() : OptionalLong.of(earliest);
+  }
+
+  /** Returns the clock from which the deadlines of leases are computed. */
+  public LeaseClock leaseClock() {
+    return leases.clock();
+  }
+
+  /** The cluster time at which the first TTL or lease may expire, in milliseconds. */
+  public OptionalLong nextExpiry() {
+    long earliest = Math.min(root.earliestDeadline(), leases.earliestCheck());
+    return earliest == Deadline.NEVER ? OptionalLong.empty() : OptionalLong.of(earliest);
+  }
+
+  /** Returns the applied Raft configuration. */
+  public Membership membership() {
+    return cluster.membership();
+  }
+
+  /** Returns the members as {@code /v2/members} shows them, ordered by id. */
+  public List<ClusterMember> members() {
+    return cluster.members();
+  }
+
+  /** The version that all members support, such as {@code 2.3.0}; "" until it is decided. */
+  public String clusterVersion() {
+    return cluster.version();
+  }
+
+  /** The latest version of commands that may be proposed: every member can read it. */
+  public int commandVersion() {
+    return cluster.commandVersion();
+  }
+
+  /**
+   * Whether this is a new cluster that will reach command version {@code wanted} as soon as a
+   * quorum of its founders has started. False if any member has started with an older program.
+   */
+  public boolean isFounding(int wanted) {
+    return cluster.isFounding(wanted);
+  }
+
+  /** Whether the leader has to append a {@link Command.RaiseVersion} to {@code wanted}. */
+  public boolean wantsVersion(int wanted) {
+    return cluster.isFounding(wanted) && cluster.hasQuorumPublished();
+  }
+
+  /** Explains to a client which members keep {@link #commandVersion} below {@code wanted}. */
+  public String unsupportedVersionMessage(int wanted) {
+    return "not possible yet: every member has to run a version of Conclave that knows this, but "
+        + String.join(", ", cluster.membersBelow(wanted))
+        + "; start, upgrade or remove these members";
+  }
+
+  /** Returns the users, the roles and whether auth is enabled. They are not stored as keys. */
+  public AuthState auth() {
+    return auth;
+  }
+
+  /**
+   * Whether {@code caller} may execute a v3 command. To check a read, wrap it in a {@link
+   * Command.Operate}.
+   */
+  public boolean allows(Caller caller, Command command) {
+    return rights().allow(new Command.WithCaller(caller, false, false, command));
+  }
+
+  /** Whether {@code caller} may read all keys of a lease; true if there is no such lease. */
+  public boolean allowsKeysOf(Caller caller, long lease) {
+    return !auth.isEnabled() || rights().allowKeysOfLease(caller, lease, false);
+  }
+
+  /** Requests are checked by the latest rules, also while other members are not upgraded yet. */
+  private Rights rights() {
+    return new Rights(auth, leases, Rights.STRICT_VERSION);
+  }
+
+  /** Returns all nodes but the root for a snapshot, depth first, with children ordered by name. */
+  public Iterator<StoredNode> storedNodes() {
+    return new StoredNodes(root);
+  }
+
+  /** Returns the snapshot header: index, time, history size, statistics and cluster state. */
+  public StoredHeader storedHeader() {
+    return new StoredHeader(
+        index, stamp, history.limits().eventsMax(), history.size(), stats, cluster);
+  }
+
+  /** True if both hold the same replicated state, regardless of how it was reached. */
+  @Override
+  public boolean equals(Object other) {
+    if (this == other) {
+      return true;
+    }
+    if (!(other instanceof KeySpace that)
+        || !storedHeader().equals(that.storedHeader())
+        || !leases.equals(that.leases)
+        || !auth.equals(that.auth)) {
+      return false;
+    }
+    Iterator<StoredNode> nodes = storedNodes();
+    Iterator<StoredNode> thatNodes = that.storedNodes();
+    while (nodes.hasNext() && thatNodes.hasNext()) {
+      if (!nodes.next().equals(thatNodes.next())) {
+        return false;
+      }
+    }
+    return nodes.hasNext() == thatNodes.hasNext()
+        && history.equals(that.history)
+        && changes.equals(that.changes);
+  }
+
+  @Override
+  public int hashCode() {
+    return storedHeader().hashCode();
+  }
+
+  Directory root() {
+    return root;
+  }
+
+  Leases leases() {
+    return leases;
+  }
+
+  ClusterState cluster() {
+    return cluster;
+  }
+}

@@ -1,0 +1,253 @@
+package io.conclave.keyspace.state;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthState;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.keyspace.state.StoreStats.Counter;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Stamp;
+import java.util.List;
+
+/**
+ * Applies several commands to a {@link KeySpace} and produces the next version. Structures that the
+ * batch itself created are changed in place, so a batch costs less than applying its commands one
+ * by one. The original key space is never modified. A batch is used by one thread, until {@link
+ * #seal}.
+ */
+public final class KeySpaceBatch {
+  /** The command version that introduced {@link Command.WithCaller}. */
+  public static final int WITH_CALLER_VERSION = 3;
+
+  /** The command version that introduced {@link Command.Operate} and keys' {@link Revisions}. */
+  public static final int OPERATE_VERSION = 4;
+
+  /**
+   * The command version that introduced leases and {@link Command.Compact}. From it on, all members
+   * record the {@link ChangeHistory}.
+   */
+  public static final int LEASE_VERSION = 5;
+
+  /** The version from which leases expire by the {@link LeaseClock}, and no longer by a Sync. */
+  public static final int LEASE_CLOCK_VERSION = 6;
+
+  /** From this command version on, deletes, transactions and leases have no size limit. */
+  public static final int UNLIMITED_VERSION = 6;
+
+  /**
+   * From this command version on, {@link KeySpace#revision} stays at the last write, and a
+   * compaction rejects only those watches that would miss a change.
+   */
+  public static final int REVISION_VERSION = 6;
+
+  private final KeyWrites writes;
+  private ClusterState cluster;
+  private AuthState auth;
+  private Stamp stamp;
+  private boolean sealed;
+
+  KeySpaceBatch(KeySpace before) {
+    this.writes = new KeyWrites(before);
+    this.cluster = before.cluster();
+    this.auth = before.auth();
+    this.stamp = before.stamp();
+  }
+
+  /**
+   * The result of applying one command.
+   *
+   * @param events the events to send to watchers, in order; many for a {@link Command.Sync}, none
+   *     for a refusal, a refresh or an internal change
+   * @param omitsEvents whether keys were deleted in bulk, without events; then all v1 and v2
+   *     watches must end
+   */
+  public record Applied(Outcome outcome, List<LiveEvent> events, boolean omitsEvents) {
+    public Applied {
+      events = List.copyOf(events);
+    }
+
+    public Applied(Outcome outcome, List<LiveEvent> events) {
+      this(outcome, events, false);
+    }
+
+    /** Returns an upper bound of the heap that this result retains; its values may be shared. */
+    public long bytes() {
+      return switch (outcome) {
+        case Outcome.Changed(KeyEvent event) -> HistoryLimits.bytesOf(event);
+        case Outcome.Refused(V2Error error) -> HistoryLimits.EVENT_BYTES + error.causeBytes();
+        case Outcome.AuthChanged changed -> HistoryLimits.EVENT_BYTES;
+        case Outcome.Forbidden forbidden -> 0;
+        case Outcome.Rejected rejected -> 0;
+        case Outcome.Done done -> eventBytes();
+        case Outcome.Renewed renewed -> Long.BYTES * (long) renewed.seconds().size();
+        case Outcome.Operated operated -> eventBytes() + operated.result().bytes();
+      };
+    }
+
+    private long eventBytes() {
+      return events.stream().mapToLong(LiveEvent::bytes).sum();
+    }
+  }
+
+  public Applied apply(Command command, Stamp stampOfEntry) {
+    begin(stampOfEntry);
+    return applied(
+        command instanceof Command.WithCaller withCaller
+            ? allows(withCaller) ? outcome(withCaller.command()) : new Outcome.Forbidden()
+            : allowsWithoutCaller(command) ? outcome(command) : new Outcome.Forbidden());
+  }
+
+  /**
+   * Whether a command without a caller may be applied. A client's command has no caller if it was
+   * proposed before auth was enabled, or before all members could read {@link Command.WithCaller}.
+   * Once both are the case, it gets the permissions of a guest.
+   */
+  private boolean allowsWithoutCaller(Command command) {
+    return !auth.isEnabled()
+        || cluster.commandVersion() < WITH_CALLER_VERSION
+        || allows(new Command.WithCaller(new Caller.Guest(), false, false, command));
+  }
+
+  private boolean allows(Command.WithCaller withCaller) {
+    return new Rights(auth, writes.leases(), cluster.commandVersion()).allow(withCaller);
+  }
+
+  private Outcome outcome(Command command) {
+    return switch (command) {
+      case Command.Set set -> writes.set(set);
+      case Command.Create(KeyPath key, Bytes value, boolean dir, Ttl ttl) ->
+          writes.create(key, value, dir, ttl);
+      case Command.CreateInOrder create -> writes.createInOrder(create);
+      case Command.Update update -> writes.update(update);
+      case Command.CompareAndSwap swap -> writes.compareAndSwap(swap);
+      case Command.Delete delete -> writes.delete(delete);
+      case Command.CompareAndDelete delete -> writes.compareAndDelete(delete);
+      case Command.Operate(KeyOperation operation) ->
+          new Transaction(writes, cluster.commandVersion() < UNLIMITED_VERSION).apply(operation);
+      case Command.Grant grant -> writes.grant(grant);
+      case Command.Revoke(long lease) -> writes.revoke(lease);
+      case Command.KeepAlive(List<Long> leases) -> writes.renew(leases);
+      case Command.ExpireLeases(LeaseClock clock) -> writes.expireLeases(clock);
+      case Command.Compact(long revision) -> writes.compact(revision);
+      case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
+      case Command.Publish publish -> publish(publish);
+      case Command.RaiseVersion(int version) -> raiseVersion(version);
+      case Command.SetClusterVersion(String version) -> setClusterVersion(version);
+      case Command.ChangeAuth(AuthChange change) -> changeAuth(change);
+      case Command.WithCaller twice -> new Outcome.Forbidden();
+    };
+  }
+
+  /** Applies the first entry of the log: the index moves by one for each member. */
+  public Applied applyBootstrap(Membership membership, Stamp stampOfEntry) {
+    begin(stampOfEntry);
+    cluster = cluster.withMembership(membership);
+    for (int i = 0; i < membership.members().size(); i++) {
+      writes.internalChange(Counter.CREATE_SUCCESS);
+    }
+    return applied(new Outcome.Done(writes.index()));
+  }
+
+  /**
+   * Applies a configuration change: the index moves by one for an added member or changed URLs, by
+   * two for a removed member, and not for a promotion.
+   *
+   * @param membership the configuration after {@code change}
+   */
+  public Applied applyReconfigure(
+      Membership membership, Membership.Change change, Stamp stampOfEntry) {
+    begin(stampOfEntry);
+    cluster = cluster.withMembership(membership);
+    switch (change) {
+      case Membership.Change.Add(Membership.Member member) ->
+          writes.internalChange(Counter.CREATE_SUCCESS);
+      case Membership.Change.UpdatePeerUrls(MemberId id, List<String> peerUrls) ->
+          writes.internalChange(Counter.UPDATE_SUCCESS);
+      case Membership.Change.Remove(MemberId id) -> {
+        writes.internalChange(Counter.DELETE_SUCCESS);
+        writes.internalChange(Counter.CREATE_SUCCESS);
+      }
+      case Membership.Change.Promote(MemberId id) -> {}
+    }
+    return applied(new Outcome.Done(writes.index()));
+  }
+
+  /** The store index after what was applied so far. */
+  public long index() {
+    return writes.index();
+  }
+
+  /** Ends the batch and returns the resulting key space. The batch must not be used afterwards. */
+  public KeySpace seal() {
+    require(!sealed, "batch is sealed");
+    sealed = true;
+    return writes.seal(stamp, cluster, auth);
+  }
+
+  private void begin(Stamp stampOfEntry) {
+    require(!sealed, "batch is sealed");
+    writes.begin(stampOfEntry, cluster.commandVersion());
+    stamp =
+        new Stamp(
+            Math.max(stamp.clusterTime(), stampOfEntry.clusterTime()), stampOfEntry.wallOffset());
+  }
+
+  private Applied applied(Outcome outcome) {
+    return new Applied(outcome, writes.events(), writes.omitsEvents());
+  }
+
+  /** Stores a member's attributes, unless the member has been removed meanwhile. */
+  private Outcome publish(Command.Publish publish) {
+    if (cluster.membership().member(publish.member()).isPresent()) {
+      cluster =
+          cluster.withAttributes(
+              publish.member(),
+              new ClusterState.Attributes(
+                  publish.name(), publish.clientUrls(), publish.commandVersion()));
+      writes.internalChange(Counter.SETS_SUCCESS);
+    }
+    return new Outcome.Done(writes.index());
+  }
+
+  private Outcome raiseVersion(int version) {
+    cluster = cluster.withCommandVersion(version);
+    return new Outcome.Done(writes.index());
+  }
+
+  private Outcome setClusterVersion(String version) {
+    cluster = cluster.withVersion(version);
+    writes.internalChange(Counter.SETS_SUCCESS);
+    return new Outcome.Done(writes.index());
+  }
+
+  /** Etcd keeps users and roles in its store, so they move the index (spec v2-auth §8). */
+  private Outcome changeAuth(AuthChange change) {
+    AuthState.Applied applied = auth.apply(change);
+    auth = applied.after();
+    for (AuthState.Step step : applied.steps()) {
+      switch (step) {
+        case CREATED -> writes.internalChange(Counter.CREATE_SUCCESS);
+        case UPDATED -> writes.internalChange(Counter.UPDATE_SUCCESS);
+        case DELETED -> writes.internalChange(Counter.DELETE_SUCCESS);
+        case CREATE_FAILED -> writes.count(Counter.CREATE_FAIL);
+        case DELETE_FAILED -> writes.count(Counter.DELETE_FAIL);
+      }
+    }
+    return new Outcome.AuthChanged(applied.result());
+  }
+}

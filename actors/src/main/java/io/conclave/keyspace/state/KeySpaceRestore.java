@@ -1,0 +1,128 @@
+package io.conclave.keyspace.state;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.auth.AuthState;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.EventHistory;
+import io.conclave.keyspace.history.RevisionChanges;
+import io.conclave.keyspace.history.StoredChanges;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.keyspace.tree.Directory;
+import io.conclave.keyspace.tree.Leases;
+import io.conclave.keyspace.tree.StoredNode;
+import io.conclave.keyspace.tree.TreeRestore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Rebuilds a {@link KeySpace} from the parts of a snapshot, which must be passed in the order in
+ * which {@link KeySpace#storedNodes} and the histories produced them. Inconsistent input throws
+ * {@link IllegalStateException}. The byte limit of the history is not stored in a snapshot, so the
+ * caller must set it again with {@link KeySpace#withHistory}.
+ */
+public final class KeySpaceRestore implements StoredChanges {
+  private final StoredHeader header;
+  private final TreeRestore nodes = new TreeRestore();
+  private EventHistory history;
+  private Optional<ChangeHistory> changes = Optional.empty();
+
+  /** The subtree of a bulk removal in the change history, while its nodes are being read. */
+  private Optional<TreeRestore> removed = Optional.empty();
+
+  private final List<RevisionChanges.Part> parts = new ArrayList<>();
+  private AuthState auth = AuthState.NONE;
+  private Leases leases = Leases.NONE;
+
+  public KeySpaceRestore(StoredHeader header) {
+    this.header = header;
+    this.history =
+        EventHistory.startingAfter(
+            header.index() - header.historySize(), HistoryLimits.ofEvents(header.historyMax()));
+  }
+
+  /** Sets the users and roles. It is not called if there never were any. */
+  public void auth(AuthState stored) {
+    auth = stored;
+  }
+
+  /**
+   * Adds a lease. All leases come before the nodes.
+   *
+   * @param deadline the lease's deadline, in milliseconds of cluster time
+   */
+  public void lease(long id, long seconds, long deadline) {
+    leases = leases.with(Lease.of(id, seconds, deadline), this);
+  }
+
+  /** Follows the {@link #lease} of this id if that has been paused or extended. */
+  public void leaseSchedule(long id, long pausedBefore, long checkAt) {
+    Lease lease = leases.findOrNull(id);
+    require(lease != null, "a schedule without its lease");
+    leases = leases.with(lease.scheduled(pausedBefore, checkAt), this);
+  }
+
+  /** Sets the lease clock. It is not called for {@link LeaseClock#ZERO}. */
+  public void leaseClock(LeaseClock clock) {
+    leases = leases.with(clock);
+  }
+
+  /** Adds the next node, depth first, to the tree or to an open {@linkplain #removed removal}. */
+  @Override
+  public void node(StoredNode stored) {
+    removed.orElse(nodes).node(stored);
+  }
+
+  /** Adds the next v2 event, oldest first; empty for a silent one, which no watcher sees. */
+  public void event(Optional<KeyEvent> event) {
+    history = history.append(event.orElse(null));
+  }
+
+  @Override
+  public void changesFrom(long first, long compacted) {
+    changes = Optional.of(ChangeHistory.restored(first, compacted, history.limits()));
+  }
+
+  @Override
+  public void changed(Bytes key, Optional<StoredNode> after, Optional<StoredNode> before) {
+    parts.add(
+        new RevisionChanges.Changed(
+            key,
+            after.map(StoredNode::file).orElse(null),
+            before.map(StoredNode::file).orElse(null)));
+  }
+
+  @Override
+  public void removed() {
+    removed.ifPresent(tree -> parts.add(new RevisionChanges.Removed(tree.finish())));
+    removed = removed.isPresent() ? Optional.empty() : Optional.of(new TreeRestore());
+  }
+
+  @Override
+  public void revision(long revision) {
+    require(changes.isPresent(), "changes without a beginning");
+    changes = changes.map(known -> known.append(new RevisionChanges(revision, parts)));
+    parts.clear();
+  }
+
+  /** Returns the key space. Call it once, after all nodes and events. */
+  public KeySpace finish() {
+    require(history.newestIndex() == header.index(), "events end at %d", history.newestIndex());
+    Directory root = nodes.finish();
+    return new KeySpace(
+        header.index(),
+        header.stamp(),
+        root,
+        leases.withKeys(root),
+        history,
+        changes.orElseGet(() -> ChangeHistory.notKept(history, root)),
+        header.stats(),
+        header.cluster(),
+        auth);
+  }
+}

@@ -1,0 +1,102 @@
+package io.conclave.keyspace.state;
+
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyOperation.Compare;
+import io.conclave.keyspace.command.KeyOperation.DeleteRange;
+import io.conclave.keyspace.command.KeyOperation.Put;
+import io.conclave.keyspace.command.KeyOperation.Range;
+import io.conclave.keyspace.command.KeyOperation.Txn;
+import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.tree.RangeReader;
+import java.util.List;
+
+/** Estimates the cost of a v3 operation before it runs, without visiting all of its keys. */
+public final class ResultSize {
+  private ResultSize() {}
+
+  /**
+   * Returns the size of the keys and values that a read has to visit, in either branch.
+   *
+   * @param bytesMax counting stops above this size
+   */
+  public static long scannedBytes(KeySpace tree, KeyOperation operation, long bytesMax) {
+    long bytes = 0;
+    if (operation instanceof Range range) {
+      bytes = RangeReader.bytes(tree.root(), range.keys(), bytesMax);
+    } else if (operation instanceof Txn txn) {
+      for (Compare compare : txn.compares()) {
+        bytes += RangeReader.bytes(tree.root(), compare.keys(), bytesMax - bytes);
+      }
+      for (List<KeyOperation> branch : List.of(txn.success(), txn.failure())) {
+        for (KeyOperation each : branch) {
+          bytes += scannedBytes(tree, each, bytesMax - bytes);
+        }
+      }
+    }
+    return bytes;
+  }
+
+  /** Returns the heap needed to sort the ranges of an operation, which happens one at a time. */
+  public static long sortBytes(KeySpace tree, KeyOperation operation) {
+    return switch (operation) {
+      case Range range -> RangeReader.sortBytes(tree.root(), range);
+      case Txn txn -> Math.max(sortBytes(tree, txn.success()), sortBytes(tree, txn.failure()));
+      default -> 0;
+    };
+  }
+
+  private static long sortBytes(KeySpace tree, List<KeyOperation> branch) {
+    return branch.stream().mapToLong(each -> sortBytes(tree, each)).max().orElse(0);
+  }
+
+  /**
+   * Returns the heap that the tree of an older revision takes beside the current tree, with which
+   * it shares all files and unchanged nodes.
+   *
+   * @param old the tree of {@code revision}
+   */
+  public static long oldTreeBytes(KeySpace tree, long revision, KeySpace old) {
+    long oldKeys = old.root().keys();
+    // A change takes one index, except that a bulk delete takes one for all of its keys.
+    long changes = tree.index() - revision + Math.max(0, oldKeys - tree.root().keys());
+    return Math.min(changes * HistoryLimits.EVENT_BYTES, Long.BYTES * oldKeys);
+  }
+
+  /** Whether the result of an operation can contain keys and values. */
+  public static boolean returnsKeys(KeyOperation operation) {
+    return switch (operation) {
+      case Range range -> !range.countOnly();
+      case Put put -> put.previous();
+      case DeleteRange delete -> delete.previous();
+      case Txn txn ->
+          txn.success().stream().anyMatch(ResultSize::returnsKeys)
+              || txn.failure().stream().anyMatch(ResultSize::returnsKeys);
+    };
+  }
+
+  /** Returns an upper bound of {@link KeyResult#copiedBytes} for a write, in any tree. */
+  public static long copiedBytesMax(KeyOperation operation) {
+    return HistoryLimits.EVENT_BYTES
+        + switch (operation) {
+          case Txn txn -> Math.max(copiedBytesMax(txn.success()), copiedBytesMax(txn.failure()));
+          case Range range when returnsKeys(range) -> copiedBytesMax(range.keys());
+          case Put put when returnsKeys(put) -> copiedBytesMax(KeyRange.of(put.key()));
+          case DeleteRange delete when returnsKeys(delete) -> copiedBytesMax(delete.keys());
+          default -> 0;
+        };
+  }
+
+  private static long copiedBytesMax(List<KeyOperation> branch) {
+    return branch.stream().mapToLong(ResultSize::copiedBytesMax).sum();
+  }
+
+  private static long copiedBytesMax(KeyRange keys) {
+    return keys.isOneKey()
+        ? KeyValue.copiedBytes(keys.key().length(), HeapBytes.SHARED_VALUE_BYTES_MIN - 1)
+        : Transaction.COPIED_BYTES_MAX;
+  }
+}

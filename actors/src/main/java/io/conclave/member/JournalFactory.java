@@ -1,0 +1,27 @@
+package io.conclave.member;
+
+import io.conclave.member.peer.SnapshotFiles;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Creates the journal actor, so that this module does not depend on how the journal is stored.
+ *
+ * <p>The actor accepts {@link Journal.Command}, sends {@link Journal.Recovered} to {@code owner}
+ * once per start, before anything else, and stops itself on any exception. It calls the exit
+ * handler with {@link ExitCode#JOURNAL_FAILED} as soon as a write or sync fails, with {@link
+ * ExitCode#DAMAGED_DATA} when its recovery finds damage, and with {@link ExitCode#START_REFUSED}
+ * when the files can't be read or written at all. After that it sends no more replies.
+ */
+public interface JournalFactory {
+  Props create(ActorRef<Journal.Reply> owner, ExitHandler exit);
+
+  /** Returns the journal's snapshot files, for transfers to and from other members. */
+  SnapshotFiles snapshots();
+
+  /**
+   * Whether the disk has enough free space for appends. While it has not, writes are refused and
+   * reads continue. Called at each tick, so it must return within microseconds.
+   */
+  boolean hasSpace();
+}

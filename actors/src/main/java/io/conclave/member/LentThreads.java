@@ -1,0 +1,203 @@
+package io.conclave.member;
+
+import com.typesafe.config.Config;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.dispatch.DispatcherPrerequisites;
+import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
+import org.apache.pekko.dispatch.ExecutorServiceFactory;
+
+/**
+ * A Pekko executor that runs the actors of the write path on the thread that sends to them, if that
+ * thread was registered with {@link #lend}: an event loop when a request arrives, or the journal's
+ * thread after a sync. Waking a sleeping thread takes longer than all the decisions about a write
+ * together.
+ *
+ * <p>An actor still handles one message at a time, which the dispatcher guarantees. It gets one run
+ * on a lent thread, limited by the setting {@code throughput-deadline-time}. If it has more to do,
+ * it continues on this executor's single thread, which also serves senders whose thread is not
+ * lent. So neither sockets nor the journal are delayed for long.
+ *
+ * <p>If the system can't create more threads for this process, an event loop only logs that a part
+ * of the member failed. On other threads Pekko ends the process in that case.
+ */
+public final class LentThreads extends ExecutorServiceConfigurator {
+  private static final ThreadLocal<Lent> CURRENT = new ThreadLocal<>();
+
+  /** Called by Pekko, which finds this class by its name in a dispatcher's settings. */
+  public LentThreads(Config config, DispatcherPrerequisites prerequisites) {
+    super(config, prerequisites);
+  }
+
+  /** Schedules tasks on a lent thread. Implemented by the thread's owner. */
+  @FunctionalInterface
+  public interface Loan {
+    /**
+     * Runs a task on this thread, after the current one and before any that blocks.
+     *
+     * @throws RejectedExecutionException if this thread is shutting down
+     */
+    void runSoon(Runnable task);
+
+    /**
+     * Runs a task that may block on this thread, once the thread has no other work.
+     *
+     * @param elsewhere runs instead of {@code task} if the thread is needed for other work
+     *     meanwhile
+     * @throws RejectedExecutionException if this thread is shutting down
+     */
+    default void block(Runnable task, Runnable elsewhere) {
+      elsewhere.run();
+    }
+  }
+
+  /** Lends the calling thread for as long as it lives. */
+  public static void lend(Loan loan) {
+    CURRENT.set(new Lent(loan));
+  }
+
+  @Override
+  public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
+    return () -> new Borrower(threads);
+  }
+
+  /**
+   * The executor for actors. It uses its own thread only if the caller's thread is not lent, or if
+   * an actor reschedules itself.
+   */
+  static final class Borrower extends ThreadPoolExecutor {
+    Borrower(ThreadFactory threads) {
+      super(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+    }
+
+    @Override
+    public void execute(Runnable actorRun) {
+      Lent here = CURRENT.get();
+      if (here != null && here.running != actorRun) {
+        try {
+          here.loan.runSoon(() -> here.run(actorRun));
+          return;
+        } catch (RejectedExecutionException ending) {
+          // An event loop that is shutting down rejects tasks, but still sends messages to actors.
+        }
+      }
+      super.execute(actorRun);
+    }
+  }
+
+  private static final class Lent {
+    private final Loan loan;
+    private Runnable running;
+
+    private Lent(Loan loan) {
+      this.loan = loan;
+    }
+
+    private void run(Runnable actorRun) {
+      running = actorRun;
+      try {
+        actorRun.run();
+      } finally {
+        running = null;
+      }
+    }
+  }
+
+  /** Configures a dispatcher that runs blocking tasks one at a time; see {@link Blocking}. */
+  public static final class Lender extends ExecutorServiceConfigurator {
+    /** Called by Pekko, which finds this class by its name in a dispatcher's settings. */
+    public Lender(Config config, DispatcherPrerequisites prerequisites) {
+      super(config, prerequisites);
+    }
+
+    @Override
+    public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
+      return () -> new Blocking(threads);
+    }
+  }
+
+  /**
+   * An executor that runs blocking tasks one at a time. Its own thread is lent: actor work
+   * scheduled there runs before its next task. If the submitting thread is lent and has no other
+   * work, the tasks run on that thread instead.
+   */
+  static final class Blocking extends ThreadPoolExecutor {
+    /**
+     * The queued tasks, which run in order on whichever thread. Its lock also guards {@link
+     * #running}.
+     */
+    private final Deque<Runnable> tasks = new ArrayDeque<>();
+
+    /** Whether a thread is working through the queue. */
+    private boolean running;
+
+    private final Loan own = this::addFirst;
+
+    Blocking(ThreadFactory threads) {
+      super(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      synchronized (tasks) {
+        tasks.addLast(task);
+        if (running) {
+          return;
+        }
+        running = true;
+      }
+      Lent here = CURRENT.get();
+      scheduleNext(here == null ? own : here.loan);
+    }
+
+    private void scheduleNext(Loan loan) {
+      try {
+        loan.block(() -> runNext(loan), this::scheduleOnOwnThread);
+      } catch (RejectedExecutionException ending) {
+        scheduleOnOwnThread();
+      }
+    }
+
+    private void scheduleOnOwnThread() {
+      super.execute(
+          () -> {
+            if (CURRENT.get() == null) {
+              lend(own);
+            }
+            runNext(own);
+          });
+    }
+
+    private void runNext(Loan loan) {
+      Runnable next;
+      synchronized (tasks) {
+        next = tasks.removeFirst();
+      }
+      try {
+        next.run();
+      } finally {
+        if (keepRunning()) {
+          scheduleNext(loan);
+        }
+      }
+    }
+
+    private boolean keepRunning() {
+      synchronized (tasks) {
+        running = !tasks.isEmpty();
+        return running;
+      }
+    }
+
+    private void addFirst(Runnable actorRun) {
+      synchronized (tasks) {
+        tasks.addFirst(actorRun);
+      }
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.conclave.member;
+
+import io.conclave.keyspace.Published;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.loop.ClusterNow;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.PeerProgress;
+import io.conclave.raft.core.Role;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The state that the Raft subtree publishes for readers in the same process. These values outlive
+ * its restarts, and none of them ever goes back to an older state.
+ *
+ * @param tree the newest applied tree
+ * @param view this member's view of itself and its cluster
+ * @param now cluster time
+ * @param progress the replication progress of each peer while this member leads, otherwise empty.
+ *     Updated once per heartbeat interval
+ * @param reachable the members that sent messages within the last seconds, and this one
+ * @param replication replication statistics
+ * @param caughtUp completes once the tree holds everything that was known to be committed when the
+ *     member started, or when it was added if it joins; before that, the tree lacks acknowledged
+ *     writes
+ * @param founded completes once the member has caught up and, in a new cluster, a quorum of the
+ *     founders has started; before that the v3 API cannot be served
+ */
+public record Publications(
+    Published<KeySpace> tree,
+    Published<MemberView> view,
+    Published<ClusterNow> now,
+    Published<List<PeerProgress>> progress,
+    Published<NavigableSet<MemberId>> reachable,
+    ReplicationStats replication,
+    CompletableFuture<Void> caughtUp,
+    CompletableFuture<Void> founded) {
+
+  /** Returns the initial values for a member that has not started. */
+  public static Publications ofStarting(MemberId self, long clusterId, KeySpace empty) {
+    MemberView view =
+        new MemberView(self, clusterId, Role.FOLLOWER, 0, MemberId.NONE, 0, 0, 0, false);
+    return new Publications(
+        new Published<>(empty),
+        new Published<>(view),
+        new Published<>(ClusterNow.UNKNOWN),
+        new Published<>(List.of()),
+        new Published<>(new TreeSet<>()),
+        new ReplicationStats(),
+        new CompletableFuture<>(),
+        new CompletableFuture<>());
+  }
+}

@@ -1,0 +1,158 @@
+package io.conclave.member;
+
+import com.typesafe.config.Config;
+import io.conclave.member.loop.MemberLoop;
+import io.conclave.raft.core.RaftOptions;
+import io.conclave.settings.InvalidSettings;
+import io.conclave.settings.SettingsReader;
+import java.time.Duration;
+
+/**
+ * Settings of the Raft subtree; each is explained at its key in {@code reference.conf}.
+ *
+ * @param tick length of one tick of the core, to which its timers are rounded
+ * @param core the core's options, with intervals in ticks
+ * @param pending limits on pending requests at this member
+ * @param noteInterval interval between two writes of the commit index to the witness note
+ */
+public record RaftSettings(
+    Duration tick,
+    RaftOptions core,
+    MemberAccess.Limits pending,
+    Restarts restarts,
+    Duration noteInterval) {
+  private static final Duration TICK_MIN = Duration.ofMillis(10);
+
+  /** Upper limit of a tick. Ticks are most of the work of an idle member. */
+  private static final Duration TICK_MAX = Duration.ofMillis(50);
+
+  /** Name of the dispatcher that the Raft subtree runs on. */
+  public static final String DISPATCHER = "conclave.raft.dispatcher";
+
+  /**
+   * Name of the dispatcher for blocking file operations: snapshot transfers and saving the pins.
+   */
+  public static final String FILES_DISPATCHER = "conclave.raft.files-dispatcher";
+
+  /** How often silent peers are greeted. */
+  private static final Duration PEERS_INTERVAL = Duration.ofSeconds(1);
+
+  private static final String SECTION = "conclave.raft";
+  private static final int ENTRIES_MAX = 1 << 20;
+  private static final long BYTES_MAX = 1 << 30;
+
+  /**
+   * Lowest allowed limit of the log. A single entry may be larger: it fills the log until a
+   * snapshot is saved.
+   */
+  private static final long LOG_BYTES_MIN = 1 << 20;
+
+  private static final Duration ELECTION_TIMEOUT_MAX = Duration.ofSeconds(50);
+  private static final int HEARTBEATS_PER_ELECTION_MIN = 5;
+
+  /**
+   * The restart policy for a failed Raft subtree.
+   *
+   * @param max number of consecutive restarts; one more failure ends the process
+   * @param backoffMin delay before the first restart; it doubles each time
+   * @param resetAfter running time without a failure after which the count is reset
+   */
+  public record Restarts(int max, Duration backoffMin, Duration backoffMax, Duration resetAfter) {
+
+    /**
+     * Returns the delay before the next restart.
+     *
+     * @param failures number of consecutive failures so far, at least 1
+     */
+    Duration backoff(int failures) {
+      Duration doubled = backoffMin.multipliedBy(1L << Math.min(failures - 1, 30));
+      return doubled.compareTo(backoffMax) < 0 ? doubled : backoffMax;
+    }
+  }
+
+  /** Returns the tick length: half the heartbeat interval, clamped to between 10 and 50 ms. */
+  public static Duration tick(Duration heartbeat) {
+    Duration half = heartbeat.dividedBy(2);
+    Duration atMost = half.compareTo(TICK_MAX) < 0 ? half : TICK_MAX;
+    return atMost.compareTo(TICK_MIN) > 0 ? atMost : TICK_MIN;
+  }
+
+  /**
+   * Returns the loop's intervals. The member's own proposals time out like etcd's, after 5 s and
+   * two election timeouts.
+   */
+  MemberLoop.Intervals intervals() {
+    Duration ownProposalTimeout =
+        Duration.ofSeconds(5).plus(tick.multipliedBy(2L * core.timing().electionTicks()));
+    return new MemberLoop.Intervals(
+        tick.toNanos(),
+        PEERS_INTERVAL.toNanos(),
+        noteInterval.toNanos(),
+        ownProposalTimeout.toNanos());
+  }
+
+  /**
+   * @param root the whole configuration
+   * @throws InvalidSettings naming every bad key
+   */
+  public static RaftSettings from(Config root) {
+    SettingsReader reader = new SettingsReader(root, SECTION);
+    Duration heartbeat = reader.duration("heartbeat-interval", TICK_MIN, ELECTION_TIMEOUT_MAX);
+    Duration tick = tick(heartbeat);
+    RaftOptions.Timing timing = timing(reader, heartbeat, tick);
+    RaftOptions.Batching batching =
+        RaftOptions.Batching.DEFAULT.withUncommittedLimits(
+            reader.integer("pending.uncommitted-entries-max", 1, ENTRIES_MAX),
+            (int) reader.bytesOrShare("pending.uncommitted-bytes-max", 1, BYTES_MAX));
+    RaftOptions.Compaction compaction =
+        new RaftOptions.Compaction(
+            reader.integer("snapshot.count", 1, Integer.MAX_VALUE),
+            reader.bytes("snapshot.growth-max", 0, 1L << 40),
+            reader.integer("snapshot.catch-up-entries", 0, ENTRIES_MAX),
+            reader.bytes("snapshot.catch-up-bytes-max", 0, BYTES_MAX),
+            reader.bytesOrShare("log-bytes-max", LOG_BYTES_MIN, BYTES_MAX));
+    boolean strict = reader.flag("strict-reconfig-check");
+    MemberAccess.Limits pending =
+        new MemberAccess.Limits(
+            reader.integer("pending.proposals-max", 1, ENTRIES_MAX),
+            reader.bytesOrShare("pending.proposal-bytes-max", 1, BYTES_MAX),
+            reader.integer("pending.reads-max", 1, ENTRIES_MAX));
+    Restarts restarts = restarts(reader);
+    Duration noteInterval =
+        reader.duration("note-interval", Duration.ofMillis(100), Duration.ofMinutes(1));
+    reader.finish();
+    return new RaftSettings(
+        tick,
+        new RaftOptions(timing, batching, compaction, strict),
+        pending,
+        restarts,
+        noteInterval);
+  }
+
+  private static RaftOptions.Timing timing(
+      SettingsReader reader, Duration heartbeat, Duration tick) {
+    Duration election = reader.duration("election-timeout", TICK_MIN, ELECTION_TIMEOUT_MAX);
+    boolean longEnough =
+        election.compareTo(heartbeat.multipliedBy(HEARTBEATS_PER_ELECTION_MIN)) >= 0;
+    reader.check(longEnough, "election-timeout", "must be at least five times heartbeat-interval");
+    int heartbeatTicks = Math.max(1, (int) heartbeat.dividedBy(tick));
+    int electionTicks = (int) election.dividedBy(tick);
+    return longEnough
+        ? new RaftOptions.Timing(electionTicks, heartbeatTicks)
+        : RaftOptions.Timing.DEFAULT;
+  }
+
+  private static Restarts restarts(SettingsReader reader) {
+    Duration least = Duration.ofMillis(1);
+    Duration most = Duration.ofHours(1);
+    Duration min = reader.duration("restarts.backoff-min", least, most);
+    Duration max = reader.duration("restarts.backoff-max", least, most);
+    reader.check(
+        max.compareTo(min) >= 0, "restarts.backoff-max", "must not be less than backoff-min");
+    return new Restarts(
+        reader.integer("restarts.max", 0, 1000),
+        min,
+        max,
+        reader.duration("restarts.reset-after", least, most));
+  }
+}

@@ -1,0 +1,139 @@
+package io.conclave.member;
+
+import static io.conclave.member.peer.PeerLane.BULK;
+import static io.conclave.member.peer.PeerLane.SNAPSHOT_RECEIVER;
+import static io.conclave.member.peer.PeerLane.SNAPSHOT_SENDER;
+
+import io.conclave.keyspace.KeySpaceActor;
+import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.Origin;
+import io.conclave.member.peer.PeerDirectory;
+import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerStreams;
+import io.conclave.member.peer.SnapshotTransferActor;
+import io.conclave.watch.WatchFeed;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Spawns and holds the actors of one start of the Raft subtree, except its journal. They run at the
+ * paths to which other members send ({@link io.conclave.member.peer.PeerLane}).
+ */
+final class RaftSubtree {
+  private final ActorRef<KeySpaceActor.Command> keySpace;
+  private final ActorRef<Object> member;
+  private final ActorRef<PeerEnvelope> greetings;
+  private final ActorRef<Void> bulk;
+  private final ActorRef<Void> snapshots;
+
+  RaftSubtree(
+      ActorContext<RaftSupervisor.Command> context,
+      MemberSetup setup,
+      WatchFeed feed,
+      JournalFactory journals,
+      ActorRef<Journal.Command> journal,
+      Boot boot,
+      RecoveryOutcome.Run start) {
+    Executor files =
+        context
+            .getSystem()
+            .dispatchers()
+            .lookup(DispatcherSelector.fromConfig(RaftSettings.FILES_DISPATCHER));
+    DispatcherSelector dispatcher = DispatcherSelector.fromConfig(RaftSettings.DISPATCHER);
+    PeerDirectory directory =
+        new PeerDirectory(
+            new Origin(
+                setup.identity().clusterId(),
+                setup.identity().self(),
+                setup.peers().incarnation(),
+                boot,
+                start.durableSeq()));
+    keySpace =
+        context.spawn(
+            KeySpaceActor.create(
+                start.tree(), start.recovered().covered(), setup.published().tree(), feed),
+            "keyspace",
+            dispatcher);
+    RaftMember.Environment environment =
+        new RaftMember.Environment(
+            setup, journals, journal, keySpace, files, directory, context.getSelf());
+    member =
+        context.spawn(
+            RaftMember.create(environment, start), PeerLane.MEMBER.name(boot), dispatcher);
+    greetings = context.spawn(forward(member, greeting -> greeting), "peers", dispatcher);
+    PeerStreams streams = setup.streams();
+    streams.receive(boot, PeerLane.MEMBER, member.narrow());
+    bulk =
+        context.spawn(
+            lanes(boot, streams, dispatcher, _ -> forward(member, RaftMember.Bulk::new), BULK),
+            "bulk");
+    snapshots =
+        context.spawn(
+            lanes(
+                boot,
+                streams,
+                DispatcherSelector.fromConfig(RaftSettings.FILES_DISPATCHER),
+                lane -> SnapshotTransferActor.create(directory, lane, journals.snapshots(), member),
+                SNAPSHOT_RECEIVER,
+                SNAPSHOT_SENDER),
+            "snapshots",
+            dispatcher);
+  }
+
+  /** Returns an actor that forwards the envelopes arriving at its own path to the member. */
+  private static Behavior<PeerEnvelope> forward(
+      ActorRef<Object> member, Function<PeerEnvelope, Object> as) {
+    return Behaviors.receiveMessage(
+        envelope -> {
+          member.tell(as.apply(envelope));
+          return Behaviors.same();
+        });
+  }
+
+  /**
+   * Returns the parent of the receiving actors of these lanes. They can be restarted without loss:
+   * a snapshot transfer resumes at the end of its file.
+   */
+  private static Behavior<Void> lanes(
+      Boot boot,
+      PeerStreams streams,
+      DispatcherSelector dispatcher,
+      Function<PeerLane, Behavior<PeerEnvelope>> receiver,
+      PeerLane... lanes) {
+    return Behaviors.setup(
+        context -> {
+          for (PeerLane lane : lanes) {
+            var restarting =
+                Behaviors.supervise(receiver.apply(lane)).onFailure(SupervisorStrategy.restart());
+            streams.receive(boot, lane, context.spawn(restarting, lane.name(boot), dispatcher));
+          }
+          return Behaviors.empty();
+        });
+  }
+
+  List<ActorRef<?>> actors() {
+    return List.of(member, keySpace, greetings, bulk, snapshots);
+  }
+
+  /**
+   * Stops one actor. The member and the key space stop by message, so that they first handle their
+   * mailbox; the others stop at once.
+   */
+  void stop(ActorRef<?> actor, ActorContext<?> context) {
+    if (actor.equals(member)) {
+      member.tell(RaftMember.Stop.NOW);
+    } else if (actor.equals(keySpace)) {
+      keySpace.tell(KeySpaceActor.Stop.NOW);
+    } else {
+      context.stop(actor);
+    }
+  }
+}

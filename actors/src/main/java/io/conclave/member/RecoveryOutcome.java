@@ -1,0 +1,166 @@
+package io.conclave.member;
+
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.BootstrapEntry;
+import io.conclave.raft.core.HardState;
+import io.conclave.raft.core.JournalEvent;
+import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.RecoveredState;
+import io.conclave.raft.core.RequestId;
+import io.conclave.raft.core.Stamp;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What to do after the journal has been recovered: run, write initial entries first, or refuse to
+ * start. {@link #after} makes that decision.
+ */
+sealed interface RecoveryOutcome {
+  /**
+   * The member can start.
+   *
+   * @param begun whether it already has a log
+   */
+  record Run(RecoveredState recovered, long durableSeq, KeySpace tree, boolean begun)
+      implements RecoveryOutcome {
+    Run at(long newDurableSeq) {
+      return new Run(recovered, newDurableSeq, tree, begun);
+    }
+  }
+
+  /**
+   * Append {@code first}, which founds a new or forced cluster, and then start the member with
+   * {@code then}.
+   */
+  record WriteFirst(JournalEvent.Appended first, Run then) implements RecoveryOutcome {}
+
+  record Refuse(ExitCode code, String reason) implements RecoveryOutcome {}
+
+  static RecoveryOutcome after(Journal.Recovered recovered, MemberSetup setup) {
+    RecoveredState state = recovered.state();
+    boolean empty =
+        state.snapshot().isEmpty()
+            && state.entries().isEmpty()
+            && state.hardState().equals(HardState.INITIAL);
+    if (empty) {
+      return ofEmptyJournal(setup);
+    }
+    if (isOfOtherFounders(state, setup.founding())) {
+      return new Refuse(
+          ExitCode.IDENTITY_REFUSED,
+          "The data directory holds the log of a cluster with other initial members than"
+              + " --initial-cluster says; use another directory or the flags it was begun with.");
+    }
+    KeySpace tree =
+        recovered
+            .tree()
+            .map(found -> found.withHistory(setup.keySpace().history()))
+            .orElseGet(() -> emptyTree(setup));
+    Run run = new Run(state, recovered.durableSeq(), tree, true);
+    return setup.founding().forcesNewCluster()
+        ? forceNewCluster(run, setup.identity().self())
+        : run;
+  }
+
+  /**
+   * Implements {@code --force-new-cluster}. The other members are lost for good and can't vote on
+   * their removal, so it is written as if they had. The whole local log then counts as committed,
+   * because any of it may have been acknowledged (spec v2-cluster §17).
+   */
+  private static RecoveryOutcome forceNewCluster(Run run, MemberId self) {
+    RecoveredState state = run.recovered();
+    Membership membership = state.membership();
+    if (!membership.members().containsKey(self)) {
+      return new Refuse(
+          ExitCode.START_REFUSED,
+          "--force-new-cluster: this member is not one of its cluster any more; take a backup of"
+              + " its data directory and restore that.");
+    }
+    List<Membership.Change> changes = new ArrayList<>();
+    if (membership.isLearner(self)) {
+      changes.add(new Membership.Change.Promote(self));
+    }
+    membership.members().keySet().stream()
+        .filter(member -> !member.equals(self))
+        .forEach(other -> changes.add(new Membership.Change.Remove(other)));
+    if (changes.isEmpty()) {
+      return run;
+    }
+    logForcedCluster(membership, run.tree(), self);
+    LogPosition last = state.newest();
+    Stamp stamp =
+        state.entries().isEmpty()
+            ? state.snapshot().orElseThrow().stamp()
+            : state.entries().getLast().stamp();
+    long term = state.hardState().term() + 1;
+    List<LogEntry> entries = new ArrayList<>();
+    for (Membership.Change change : changes) {
+      membership = membership.after(change);
+      entries.add(
+          new LogEntry(
+              new LogPosition(term, last.index() + entries.size() + 1),
+              RequestId.NONE,
+              stamp,
+              new LogEntry.Payload.Reconfigure(membership, change)));
+    }
+    var event =
+        new JournalEvent.Appended(new HardState(term, MemberId.NONE, last.index()), last, entries);
+    List<LogEntry> log = new ArrayList<>(state.entries());
+    log.addAll(entries);
+    var changed =
+        new RecoveredState(
+            event.hardState(), state.snapshot(), state.before(), log, state.clusterTime());
+    return new WriteFirst(event, new Run(changed, run.durableSeq(), run.tree(), true));
+  }
+
+  private static void logForcedCluster(Membership before, KeySpace tree, MemberId self) {
+    var known = new ReachabilityMonitor.KnownState(self, 0, before, tree.members(), _ -> 0);
+    List<MemberId> others = new ArrayList<>(before.members().keySet());
+    others.remove(self);
+    LoggerFactory.getLogger(RecoveryOutcome.class)
+        .atWarn()
+        .addKeyValue("member", known.name(self))
+        .addKeyValue("dropped", known.names(others))
+        .log("forced a new cluster of this member alone");
+  }
+
+  private static RecoveryOutcome ofEmptyJournal(MemberSetup setup) {
+    return switch (setup.founding().beginning()) {
+      case Founding.Beginning.NewCluster(Membership initial) -> {
+        JournalEvent.Appended first = BootstrapEntry.event(initial.members().values());
+        var state =
+            new RecoveredState(
+                first.hardState(), Optional.empty(), first.before(), first.entries());
+        yield new WriteFirst(first, new Run(state, 0, emptyTree(setup), true));
+      }
+      case Founding.Beginning.Join() -> new Run(RecoveredState.NOTHING, 0, emptyTree(setup), false);
+      case Founding.Beginning.AlreadyBegun() ->
+          new Refuse(
+              ExitCode.DAMAGED_DATA,
+              "The journal is empty though this member has had data: restore the whole data"
+                  + " directory, or remove the member from its cluster and add it again with an"
+                  + " empty one.");
+    };
+  }
+
+  /**
+   * Whether the log has other initial members than the flags. The flags apply only as long as the
+   * data dir does not record that the log has begun.
+   */
+  private static boolean isOfOtherFounders(RecoveredState state, Founding founding) {
+    return !state.entries().isEmpty()
+        && state.entries().getFirst().payload()
+            instanceof LogEntry.Payload.Bootstrap(Membership founders)
+        && founding.beginning() instanceof Founding.Beginning.NewCluster(Membership expected)
+        && !expected.equals(founders);
+  }
+
+  private static KeySpace emptyTree(MemberSetup setup) {
+    return KeySpace.initial(setup.keySpace().history());
+  }
+}

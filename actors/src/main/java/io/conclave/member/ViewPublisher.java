@@ -1,0 +1,168 @@
+package io.conclave.member;
+
+import io.conclave.keyspace.Published;
+import io.conclave.member.loop.MemberLoop;
+import io.conclave.member.peer.PeerDirectory;
+import io.conclave.member.peer.PeerLink;
+import io.conclave.raft.core.Effect;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.RaftMessage.AppendEntries;
+import io.conclave.raft.core.RaftMessage.AppendEntriesRejected;
+import io.conclave.raft.core.RaftMessage.AppendEntriesResponse;
+import io.conclave.raft.core.Role;
+import java.util.List;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Observes the core's inputs and effects, and updates the member's {@link Publications}: its view,
+ * progress, reachability and replication statistics. It also logs changes of roles and members.
+ */
+final class ViewPublisher {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
+
+  private final MemberSetup setup;
+  private final PeerDirectory directory;
+  private final ReachabilityMonitor reachability;
+  private final Published<MemberView> published;
+  private final ReplicationStats stats;
+  private final long recoveredCommit;
+  private final boolean joins;
+  private int ticks;
+
+  /**
+   * @param loop the member loop, just after its start
+   */
+  ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
+    this.setup = setup;
+    this.directory = directory;
+    this.reachability = new ReachabilityMonitor(setup.identity().self(), nanos());
+    this.published = setup.published().view();
+    this.stats = setup.published().replication();
+    RaftCore core = loop.core();
+    this.recoveredCommit = core.commitIndex();
+    // Until the log reaches the entry that added this member, its commit index is no measure of
+    // having caught up.
+    this.joins =
+        core.lastPosition().index() == 0 || core.membership().member(core.self()).isEmpty();
+  }
+
+  void stepped(Input input, RaftCore core) {
+    switch (input) {
+      case Input.PeerMessage(MemberId _, AppendEntries append) when !append.entries().isEmpty() ->
+          stats.received(append, nanos());
+      case Input.PeerMessage(MemberId from, AppendEntriesResponse response)
+          when response.term() == core.term() && core.role() == Role.LEADER ->
+          stats.acknowledged(from, response.matchIndex(), nanos());
+      case Input.PeerMessage(MemberId from, AppendEntriesRejected response)
+          when response.term() == core.term() && core.role() == Role.LEADER ->
+          stats.failed(from);
+      case Input.Tick() -> {
+        if (++ticks % setup.raft().core().timing().heartbeatTicks() == 0) {
+          setup.published().progress().set(core.peers());
+        }
+        if (reachability.isCheckDue(nanos())) {
+          setup.published().reachable().set(reachability.check(known(core), nanos()));
+        }
+      }
+      default -> {}
+    }
+  }
+
+  /**
+   * Observes drained effects and publishes the view. It runs before entries go to the key space, so
+   * a client that gets a response also sees its commit index.
+   */
+  void drained(List<Effect> effects, MemberLoop loop) {
+    for (Effect effect : effects) {
+      switch (effect) {
+        case Effect.RoleChanged change -> onRoleChanged(change, loop.core());
+        case Effect.MembershipChanged(Membership membership) ->
+            reachability.changed(known(loop.core()), membership);
+        case Effect.Send(MemberId to, AppendEntries append) when !append.entries().isEmpty() ->
+            stats.sent(to, append, nanos());
+        default -> {}
+      }
+    }
+    publish(loop);
+  }
+
+  private void onRoleChanged(Effect.RoleChanged change, RaftCore core) {
+    if (change.role() == Role.LEADER) {
+      stats.lead();
+    }
+    reachability.leader(known(core));
+    LOG.atDebug()
+        .addKeyValue("member", setup.identity().self())
+        .addKeyValue("term", change.term())
+        .addKeyValue("role", change.role())
+        .addKeyValue("leader", change.leader())
+        .log("role changed");
+  }
+
+  private ReachabilityMonitor.KnownState known(RaftCore core) {
+    return new ReachabilityMonitor.KnownState(
+        core.leader(),
+        core.term(),
+        core.membership(),
+        setup.published().tree().get().members(),
+        peer -> directory.peer(peer).map(PeerLink::receivedCount).orElse(-1L));
+  }
+
+  private long nanos() {
+    return setup.clocks().nanos().getAsLong();
+  }
+
+  private void publish(MemberLoop loop) {
+    RaftCore core = loop.core();
+    long appliedIndex = loop.applied().position().index();
+    boolean ready = loop.isReady();
+    if (joins ? ready : appliedIndex >= recoveredCommit) {
+      setup.published().caughtUp().complete(null);
+      if (!loop.isFounding()) {
+        setup.published().founded().complete(null);
+      }
+    }
+    MemberView old = published.get();
+    boolean isNewLeader = !core.leader().equals(old.leader()) && !core.leader().isNone();
+    if (isNewLeader) {
+      stats.leaderSeen();
+    }
+    MemberView view =
+        new MemberView(
+            core.self(),
+            setup.identity().clusterId(),
+            core.role(),
+            core.term(),
+            core.leader(),
+            isNewLeader ? setup.clocks().wallMillis().getAsLong() : old.leaderSinceMillis(),
+            core.commitIndex(),
+            appliedIndex,
+            ready);
+    if (!view.equals(old)) {
+      published.set(view);
+    }
+  }
+
+  /** Publishes the view of a stopped member, which has no leader and no reachable peers. */
+  void stopped() {
+    setup.published().progress().set(List.of());
+    setup.published().reachable().set(new TreeSet<>());
+    MemberView old = published.get();
+    published.set(
+        new MemberView(
+            old.self(),
+            old.clusterId(),
+            Role.FOLLOWER,
+            old.term(),
+            MemberId.NONE,
+            old.leaderSinceMillis(),
+            old.commitIndex(),
+            old.appliedIndex(),
+            false));
+  }
+}

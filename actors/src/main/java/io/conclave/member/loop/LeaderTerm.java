@@ -1,0 +1,111 @@
+package io.conclave.member.loop;
+
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.Proposal;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.RequestId;
+import io.conclave.raft.core.Role;
+import java.util.function.Consumer;
+
+/**
+ * The decisions of a leader that are only valid in its own term. Unlike proposals, their commands
+ * are appended at once or not at all, and are never forwarded to a later leader.
+ */
+final class LeaderTerm implements LeaseKeeper.Leader {
+  private final RaftCore core;
+  private final Consumer<Input> step;
+  private final Consumer<Request.Reader> reads;
+  private final long term;
+  private final LeaseKeeper leases;
+  private LogPosition applied = LogPosition.ORIGIN;
+  private long appendedIndex;
+
+  /**
+   * @param core the core, which must be the leader now
+   * @param step passes an input to {@code core}
+   * @param reads starts a linearizable read
+   */
+  LeaderTerm(
+      RaftCore core, Consumer<Input> step, Consumer<Request.Reader> reads, LeaseTiming timing) {
+    this.core = core;
+    this.step = step;
+    this.reads = reads;
+    this.term = core.term();
+    this.leases = new LeaseKeeper(this, timing);
+  }
+
+  /** Whether the member still leads this term. */
+  boolean isCurrent() {
+    return core.role() == Role.LEADER && core.term() == term;
+  }
+
+  LeaseKeeper leases() {
+    return leases;
+  }
+
+  /** Appends what is due. Call it at each tick and after entries were applied. */
+  void advance(MemberLoop.Applied now) {
+    applied = now.position();
+    if (hasAppliedOwnEntries() && now.tree().wantsVersion(CommandCodec.VERSION)) {
+      append(new Command.RaiseVersion(CommandCodec.VERSION));
+    }
+    leases.advance(now.tree());
+  }
+
+  @Override
+  public long now() {
+    return core.now().clusterTime();
+  }
+
+  /** A read that outlives the term is dropped: another leader may have confirmed it. */
+  @Override
+  public void read(Request.Reader reader) {
+    reads.accept(
+        new Request.Reader() {
+          @Override
+          public void applied(KeySpace tree, LogPosition position) {
+            if (isCurrent()) {
+              reader.applied(tree, position);
+            }
+          }
+
+          @Override
+          public void failed(Failure why) {
+            reader.failed(why);
+          }
+        });
+  }
+
+  @Override
+  public boolean append(Command command) {
+    long before = core.lastPosition().index();
+    step.accept(
+        new Input.Propose(term, new Proposal(RequestId.NONE, CommandCodec.encode(command))));
+    boolean accepted = core.lastPosition().index() > before;
+    if (accepted) {
+      appendedIndex = core.lastPosition().index();
+    }
+    return accepted;
+  }
+
+  @Override
+  public long lastIndex() {
+    return core.lastPosition().index();
+  }
+
+  @Override
+  public long appliedIndex() {
+    return applied.index();
+  }
+
+  /** Includes the empty entry that began the term, and so all entries of earlier terms. */
+  @Override
+  public boolean hasAppliedOwnEntries() {
+    return applied.term() == term && applied.index() >= appendedIndex;
+  }
+}

@@ -1,0 +1,543 @@
+package io.conclave.member.loop;
+
+import io.conclave.base.MalformedData;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.BulkIntake;
+import io.conclave.member.peer.Introduction;
+import io.conclave.member.peer.PeerDirectory;
+import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerHandshakes;
+import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerMessage;
+import io.conclave.member.peer.PeerMessage.LeaseRequest;
+import io.conclave.member.peer.PeerMessage.LeaseResponse;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.member.peer.Pins;
+import io.conclave.raft.core.Effect;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.JournalEvent;
+import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.PeerProgress;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.RaftMessage;
+import io.conclave.raft.core.RaftOptions;
+import io.conclave.raft.core.RecoveredState;
+import io.conclave.raft.core.Role;
+import io.conclave.raft.core.SnapshotMeta;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+
+/**
+ * The single-threaded logic of a cluster member: the {@link RaftCore} with the requests,
+ * handshakes, leases and snapshots around it. It uses no actors, system clocks or files, so the
+ * process runs it in an actor and the simulator runs it in virtual time.
+ *
+ * <p>Input methods only update state. The core's effects are carried out by {@link #flush}, which
+ * the owner calls after the inputs that were already queued, so that they share one journal event
+ * and one sync.
+ *
+ * @see "docs/architecture.md: The rules of order"
+ */
+public final class MemberLoop {
+  private final PeerDirectory directory;
+  private final MemberPort port;
+  private final MemberClock clock;
+  private final RaftCore core;
+  private final Requests requests;
+  private final OwnProposals own;
+  private final LeaseTiming leaseTiming;
+  private final LeaseRequests leases;
+  private final MemberSnapshots snapshots;
+  private final HistoryLimits history;
+  private final PeerHandshakes handshakes;
+  private final BulkIntake bulk = new BulkIntake();
+  private final Interval heartbeats;
+  private final Interval greetings;
+  private final Interval notes;
+  private final List<Request.HandOver> handOvers = new ArrayList<>();
+  private Applied applied;
+  private Optional<LeaderTerm> leaderTerm = Optional.empty();
+  private Membership inForce = Membership.EMPTY;
+  private Set<MemberId> removed = Set.of();
+  private long notedCommit;
+  private boolean stepped;
+
+  /**
+   * The settings of the loop.
+   *
+   * @param proposalBytesMax limit on the total size of commands that are pending or still being
+   *     sent to the leader
+   * @param history limits of this member's event history; also applied to trees from other members'
+   *     snapshots
+   */
+  public record Settings(
+      MemberIdentity identity,
+      RaftOptions core,
+      long proposalBytesMax,
+      HistoryLimits history,
+      Intervals intervals) {}
+
+  /**
+   * Intervals, in nanoseconds.
+   *
+   * @param tick length of one tick of the core
+   * @param greeting interval between two checks for silent peers
+   * @param note minimum interval between two writes of the commit index to the witness note
+   * @param ownProposalTimeout timeout of the member's own proposals
+   */
+  public record Intervals(long tick, long greeting, long note, long ownProposalTimeout) {}
+
+  /**
+   * The state that the member starts with.
+   *
+   * @param tree the tree of the log's snapshot
+   * @param pins the saved identities of the peers
+   * @param address the address at which other members reach this process
+   */
+  public record Start(RecoveredState log, KeySpace tree, Pins pins, String address) {}
+
+  /** A tree that has applied exactly up to {@code position}. */
+  public record Applied(KeySpace tree, LogPosition position) {}
+
+  /** A periodic timer that is polled: {@code isOver} returns true once per interval. */
+  private static final class Interval {
+    private final long nanos;
+    private long next;
+
+    private Interval(long nanos, long nowNanos) {
+      this.nanos = nanos;
+      this.next = nowNanos;
+    }
+
+    private boolean isOver(long nowNanos) {
+      if (nowNanos - next < 0) {
+        return false;
+      }
+      next = nowNanos + nanos;
+      return true;
+    }
+  }
+
+  /**
+   * @param directory the peer directory of this boot; only this loop changes it
+   * @param handshakeEffects does the I/O of the handshakes
+   * @param random the source of randomized election timeouts
+   */
+  public MemberLoop(
+      Settings settings,
+      PeerDirectory directory,
+      Start start,
+      Clocks clocks,
+      MemberPort port,
+      PeerHandshakes.Effects handshakeEffects,
+      RandomGenerator random) {
+    Intervals intervals = settings.intervals();
+    this.directory = directory;
+    this.port = port;
+    this.clock = new MemberClock(clocks, intervals.tick());
+    this.core = new RaftCore(settings.identity().self(), settings.core(), start.log(), random);
+    this.applied = new Applied(start.tree(), start.log().covered());
+    this.requests =
+        new Requests(directory.origin(), settings.proposalBytesMax(), applied.position().index());
+    this.own = new OwnProposals(settings.identity(), intervals.ownProposalTimeout());
+    this.leaseTiming = LeaseTiming.of(settings.core().timing(), intervals.tick());
+    this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
+    this.snapshots = new MemberSnapshots(port, core, directory);
+    this.history = settings.history();
+    Introduction introduction =
+        new Introduction(
+            new Pins.Known(directory.origin().durableSeq(), core.lastPosition().index()),
+            core.bootstrapHash(),
+            start.address());
+    this.handshakes =
+        new PeerHandshakes(
+            directory, start.pins(), introduction, handshakeEffects, this::probePeer);
+    this.heartbeats =
+        new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
+    this.greetings = new Interval(intervals.greeting(), clock.nanos());
+    this.notes = new Interval(intervals.note(), clock.nanos());
+    updatePeers();
+  }
+
+  public void take(Request request) {
+    switch (request) {
+      case Request.Propose propose -> requests.propose(propose, applied.tree());
+      case Request.Read read -> requests.read(read);
+      case Request.Leases leaseRequest -> leases.take(leaseRequest, applied.tree(), clock.nanos());
+      case Request.HandOver transfer -> handOver(transfer);
+      case Request.PeerSilent(MemberId peer) -> probePeer(peer);
+      case Request.ConnectionLost() -> connectionLost();
+    }
+  }
+
+  private void sendLeaseRequest(MemberId leader, LeaseRequest request) {
+    if (leader.equals(core.self())) {
+      leading().ifPresent(term -> term.leases().serve(request, leases::received));
+    } else {
+      send(leader, request);
+    }
+  }
+
+  private void send(MemberId to, PeerMessage message) {
+    directory.peer(to).ifPresent(peer -> peer.send(PeerLane.MEMBER, message));
+  }
+
+  /** The term that this member leads now, if any. */
+  private Optional<LeaderTerm> leading() {
+    leaderTerm = leaderTerm.filter(LeaderTerm::isCurrent);
+    if (leaderTerm.isEmpty() && leads()) {
+      leaderTerm =
+          Optional.of(new LeaderTerm(core, this::stepCore, this::readAsLeader, leaseTiming));
+    }
+    return leaderTerm;
+  }
+
+  private void readAsLeader(Request.Reader reader) {
+    long timeoutNanos = leaseTiming.electionMillis() * LeaseTiming.NANOS_PER_MILLI;
+    requests.read(new Request.Read(clock.nanos() + timeoutNanos, reader));
+  }
+
+  /**
+   * Starts a leadership transfer. It ends at once if this member does not lead or is the only
+   * voter.
+   */
+  private void handOver(Request.HandOver transfer) {
+    if (!leads() || core.membership().voters().equals(List.of(core.self()))) {
+      transfer.ended().run();
+      return;
+    }
+    handOvers.add(transfer);
+    step(new Input.TransferLeadership(transfer.to()));
+  }
+
+  private void endHandOvers(Predicate<Request.HandOver> over) {
+    handOvers.stream().filter(over).forEach(transfer -> transfer.ended().run());
+    handOvers.removeIf(over);
+  }
+
+  /** Checks whether the leader is still alive, after a connection from some peer broke. */
+  private void connectionLost() {
+    if (!core.leader().isNone() && !leads()) {
+      handshakes.greet(core.leader());
+      step(new Input.LeaderSuspected());
+    }
+  }
+
+  /** Makes a leader probe this peer, because messages to it may have been lost. */
+  private void probePeer(MemberId peer) {
+    step(new Input.PeerUnreachable(peer));
+  }
+
+  /**
+   * Handles an unchecked envelope from another member. Except for handshakes, it is dropped unless
+   * it comes from a trusted boot.
+   */
+  public void received(PeerEnvelope envelope) {
+    if (envelope.message() instanceof LeaseRequest request) {
+      if (directory.accept(PeerLane.MEMBER, envelope)) {
+        MemberId from = envelope.origin().member();
+        leading().ifPresent(term -> term.leases().serve(request, response -> send(from, response)));
+      }
+    } else if (envelope.message() instanceof LeaseResponse response) {
+      if (directory.accept(PeerLane.MEMBER, envelope)) {
+        leases.received(response);
+      }
+    } else if (!(envelope.message() instanceof PeerMessage.Raft raft)) {
+      handshakes.received(envelope, core.leader());
+    } else if (directory.accept(PeerLane.MEMBER, envelope)) {
+      if (!raft.knownPeers().isEmpty()) {
+        handshakes.mergeKnownPeers(raft.knownPeers());
+      }
+      step(new Input.PeerMessage(envelope.origin().member(), raft.message()));
+    }
+  }
+
+  /**
+   * Like {@link #received}, for an envelope that arrived on {@link PeerLane#BULK}.
+   *
+   * @return false if it completed no message, like a piece or a keepalive, so that there is nothing
+   *     to flush
+   * @throws MalformedData if it was the last piece of an invalid message
+   */
+  public boolean receivedBulk(PeerEnvelope envelope) {
+    if (!directory.accept(PeerLane.BULK, envelope)) {
+      return false;
+    }
+    Optional<RaftMessage> whole = bulk.add(envelope);
+    whole.ifPresent(message -> step(new Input.PeerMessage(envelope.origin().member(), message)));
+    return whole.isPresent();
+  }
+
+  /** Reports the result of {@link PeerHandshakes.Effects#save}. */
+  public void pinsSaved(boolean durable) {
+    handshakes.saved(durable);
+  }
+
+  /**
+   * Reports that {@link MemberPort#append} has completed.
+   *
+   * @param durableSeq highest sequence number of the journal whose sync is confirmed
+   */
+  public void persisted(long durableSeq) {
+    directory.persisted(durableSeq);
+    step(new Input.Persisted());
+  }
+
+  /** Reports that {@link MemberPort#save} has succeeded. */
+  public void snapshotSaved(long sizeBytes) {
+    step(new Input.SnapshotSaved(snapshots.ended(), sizeBytes));
+  }
+
+  /** Reports that {@link MemberPort#save} has failed. */
+  public void snapshotFailed() {
+    snapshots.ended();
+    step(new Input.SnapshotFailed());
+  }
+
+  /** A snapshot from another member is on disk and checked. */
+  public void snapshotReceived(SnapshotOffer offer) {
+    step(new Input.SnapshotReceived(offer.meta(), offer.sizeBytes()));
+  }
+
+  /** Reports that a peer requested a chunk of a snapshot. */
+  public void snapshotChunkFetched(MemberId by) {
+    snapshots.fetched(by);
+  }
+
+  /**
+   * Reports the result of {@link MemberPort#findSnapshot}.
+   *
+   * @param offer empty if the snapshot's file is gone or damaged
+   */
+  public void snapshotFound(Optional<SnapshotOffer> offer, MemberId to) {
+    snapshots.found(offer, to);
+    if (offer.isEmpty()) {
+      step(new Input.SnapshotGone(to));
+    }
+  }
+
+  /** The published tree has applied exactly up to {@code position}. */
+  public void applied(KeySpace tree, LogPosition position) {
+    applied = new Applied(tree, position);
+    step(new Input.Applied(position.index()));
+    updatePeers();
+    requests.applied(tree);
+    introduce();
+    expire(); // one Sync expires a limited number of keys; the rest follow at once
+    leading().ifPresent(term -> term.advance(applied));
+  }
+
+  private void introduce() {
+    own.introduce(applied, leads(), clock.nanos())
+        .ifPresent(proposal -> requests.propose(proposal, applied.tree()));
+  }
+
+  /**
+   * Proposes a Sync on the leader if keys have expired or the log needs a new time stamp; see
+   * {@link KeySpace#wantsSync}.
+   */
+  public void expire() {
+    reportTime();
+    if (leads()) {
+      own.sync(applied, core.now().clusterTime(), clock.nanos())
+          .ifPresent(proposal -> requests.propose(proposal, applied.tree()));
+    }
+  }
+
+  private boolean leads() {
+    return core.role() == Role.LEADER;
+  }
+
+  /** Handles the timer: ticks the core, and does the periodic work. */
+  public void tick() {
+    reportTime();
+    if (clock.takeTick()) {
+      stepCore(new Input.Tick());
+    }
+    long now = clock.nanos();
+    boolean hasSpace = port.diskHasSpace();
+    step(new Input.DiskSpace(hasSpace));
+    if (!hasSpace) {
+      requests.failReadsForLackOfSpace(core.lastPosition().index());
+    }
+    requests.expire(now);
+    leases.tick(applied.tree(), now);
+    leading().ifPresent(term -> term.advance(applied));
+    introduce();
+    endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
+    note(now);
+    if (greetings.isOver(now)) {
+      handshakes.tick();
+    }
+    if (heartbeats.isOver(now)) {
+      onHeartbeatInterval();
+    }
+  }
+
+  private void note(long now) {
+    long commit = core.durableCommit();
+    if (commit != notedCommit && notes.isOver(now)) {
+      notedCommit = commit;
+      port.noteCommit(commit);
+    }
+  }
+
+  private void onHeartbeatInterval() {
+    requests.retry();
+    updatePeers();
+    if (leads()) {
+      core.peers().forEach(this::recordDurableIndex);
+      applied.tree().members().stream()
+          .filter(each -> inForce.isLearner(each.id()) && !each.clientUrls().isEmpty())
+          .map(ClusterMember::id)
+          .forEach(each -> step(new Input.MemberPublished(each)));
+    }
+  }
+
+  /**
+   * Records how much of the log a peer has on disk, so that a handshake can detect lost writes in
+   * its data dir.
+   */
+  private void recordDurableIndex(PeerProgress progress) {
+    long known = Math.min(progress.matchIndex(), core.commitIndex());
+    directory
+        .peer(progress.peer())
+        .filter(_ -> known > 0)
+        .ifPresent(peer -> handshakes.committed(progress.peer(), peer.boot(), known));
+  }
+
+  /**
+   * Passes the current members and the removed ones to the handshakes. Removals are taken from the
+   * applied tree, because only those are certainly committed.
+   */
+  private void updatePeers() {
+    Set<MemberId> gone = applied.tree().membership().removed();
+    if (core.membership() != inForce || !gone.equals(removed)) {
+      if (gone.contains(core.self()) && !removed.contains(core.self())) {
+        port.removed();
+      }
+      inForce = core.membership();
+      removed = gone;
+      handshakes.configured(inForce, gone);
+    }
+    handshakes.joined(core.bootstrapHash());
+  }
+
+  /**
+   * Steps the core. The elapsed time is reported first, so that an entry's stamp is accurate to the
+   * millisecond. So is an overdue tick: otherwise a leader that was paused would respond for a term
+   * that the others have long left.
+   */
+  private void step(Input input) {
+    reportTime();
+    if (clock.takeLateTick()) {
+      stepCore(new Input.Tick());
+    }
+    stepCore(input);
+  }
+
+  private void reportTime() {
+    clock.passed().ifPresent(this::stepCore);
+  }
+
+  private void stepCore(Input input) {
+    stepped = true;
+    core.step(input);
+    port.stepped(input, core);
+  }
+
+  /** Carries out the core's effects, and completes the reads that are ready. */
+  public void flush() {
+    do {
+      requests.attempt(this::step);
+      reportTime();
+      List<Effect> effects = core.drain();
+      port.drained(effects, core);
+      stepped = false;
+      effects.forEach(this::carryOut);
+    } while (stepped);
+    requests.completeReads(applied);
+  }
+
+  private void carryOut(Effect effect) {
+    switch (effect) {
+      case Effect.Persist(JournalEvent event) -> port.append(event);
+      case Effect.Send(MemberId to, RaftMessage message) -> port.send(to, message);
+      case Effect.Apply(List<LogEntry> entries) -> port.apply(requests.attachReplies(entries));
+      case Effect.RoleChanged change -> onRoleChanged(change);
+      case Effect.MembershipChanged _ -> updatePeers();
+      case Effect.ReadConfirmed confirmed -> requests.confirmed(confirmed);
+      case Effect.ProposalRefused refused -> requests.refused(refused);
+      case Effect.TakeSnapshot() -> {
+        if (!snapshots.take(applied)) {
+          step(new Input.SnapshotFailed());
+        }
+      }
+      case Effect.InstallSnapshot(SnapshotMeta meta) -> install(meta);
+      case Effect.DropSnapshot(SnapshotMeta meta) -> port.discard(meta);
+      case Effect.OfferSnapshot(MemberId peer, SnapshotMeta meta) -> snapshots.offer(meta, peer);
+    }
+  }
+
+  private void install(SnapshotMeta meta) {
+    port.replace(port.receivedTree(meta).withHistory(history), meta.position());
+    port.discard(meta);
+    requests.snapshotInstalled();
+  }
+
+  private void onRoleChanged(Effect.RoleChanged change) {
+    requests.roleChanged(change);
+    leases.roleChanged(change);
+    stepped = true; // held proposals can be attempted now
+    if (change.role() != Role.LEADER) {
+      endHandOvers(_ -> !change.leader().isNone());
+    }
+  }
+
+  /**
+   * Fails all pending requests. It must be called however the member stops, and no method may be
+   * called afterwards.
+   */
+  public void stop() {
+    requests.abandon();
+    leases.abandon();
+    endHandOvers(_ -> true);
+  }
+
+  /** Returns the core, which callers must only read. */
+  public RaftCore core() {
+    return core;
+  }
+
+  /** The tree and position that the key space reported last. */
+  public Applied applied() {
+    return applied;
+  }
+
+  /**
+   * Whether the member has published its attributes and the versions of the cluster are decided.
+   */
+  public boolean isReady() {
+    return own.isIntroduced(applied.tree()) && !isFounding();
+  }
+
+  /** The cluster is new, and waits for a quorum of its founders before it takes v3 commands. */
+  public boolean isFounding() {
+    return applied.tree().isFounding(CommandCodec.VERSION);
+  }
+
+  /** Cluster time as far as this member knows. */
+  public ClusterNow now() {
+    return clock.now(core.now(), !core.leader().isNone());
+  }
+}

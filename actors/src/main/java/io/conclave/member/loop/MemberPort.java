@@ -1,0 +1,95 @@
+package io.conclave.member.loop;
+
+import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.Effect;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.JournalEvent;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.ProposalTracker.Attached;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.RaftMessage;
+import io.conclave.raft.core.SnapshotMeta;
+import java.util.List;
+
+/**
+ * The interface through which a {@link MemberLoop} reaches its disk, its key space and its peers.
+ * The process implements it with actors, the simulator in virtual time.
+ *
+ * <p>It is called on the loop's thread only. Every call returns at once and never calls back. Its
+ * result is reported later, through the loop's method that its comment names.
+ */
+public interface MemberPort {
+  /**
+   * Makes {@code event} durable; {@link MemberLoop#persisted} follows, before the next call. A
+   * failure is never reported: the process ends.
+   */
+  void append(JournalEvent event);
+
+  /**
+   * Saves a snapshot beside the running journal; {@link MemberLoop#snapshotSaved} or {@link
+   * MemberLoop#snapshotFailed} follows, before the next call.
+   */
+  void save(Snapshot snapshot);
+
+  /**
+   * A snapshot to save.
+   *
+   * @param tree the tree as of {@code meta.position()}
+   * @param firstKept the lowest log index that the journal must retain, for followers that are a
+   *     little behind
+   */
+  record Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept) {
+    public LogPosition position() {
+      return meta.position();
+    }
+  }
+
+  /**
+   * Returns the tree of a snapshot received from another member. It stays in memory until {@link
+   * #discard}.
+   */
+  KeySpace receivedTree(SnapshotMeta meta);
+
+  /** Releases a received snapshot that has been installed or is not needed. */
+  void discard(SnapshotMeta arrived);
+
+  /**
+   * Finds and checks the file of a saved snapshot, which may take long; {@link
+   * MemberLoop#snapshotFound} follows.
+   *
+   * @param to the member to which it will be offered
+   */
+  void findSnapshot(SnapshotMeta saved, MemberId to);
+
+  /**
+   * Writes the commit index to the witness note, unsynced. Recovery treats it as committed, so it
+   * must not cover entries that are not durable here.
+   */
+  void noteCommit(long commit);
+
+  /** Whether the disk has enough free space for appends. Returns within microseconds. */
+  boolean diskHasSpace();
+
+  /**
+   * Applies the next entries of the log, publishes the tree, then notifies their proposers; {@link
+   * MemberLoop#applied} follows, once or several times.
+   */
+  void apply(List<Attached<Proposer>> entries);
+
+  /** Replaces the tree with that of an installed snapshot; {@link MemberLoop#applied} follows. */
+  void replace(KeySpace tree, LogPosition position);
+
+  /** Sends to the currently trusted boot of that member. The message may be lost. */
+  void send(MemberId to, RaftMessage message);
+
+  /** Reports that this member has applied its own removal. Called once. */
+  void removed();
+
+  /** Observes an input after the core has processed it. It must not change the core. */
+  void stepped(Input input, RaftCore core);
+
+  /** Observes the drained effects before they are carried out. It must not change the core. */
+  void drained(List<Effect> effects, RaftCore core);
+}

@@ -1,0 +1,78 @@
+package io.conclave.member.loop;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.member.peer.PeerDirectory;
+import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.SnapshotMeta;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Carries out the core's snapshot effects: saves the member's own tree, one snapshot at a time, and
+ * offers saved snapshots to followers that are far behind.
+ */
+final class MemberSnapshots {
+  private final MemberPort port;
+  private final RaftCore core;
+  private final PeerDirectory directory;
+  private Optional<SnapshotMeta> saving = Optional.empty();
+
+  /** Followers for which a snapshot file is being looked up and checked, which may take long. */
+  private final Set<MemberId> finding = new HashSet<>();
+
+  /**
+   * Followers that have fetched a chunk since the last offer, so that the next offer is skipped.
+   */
+  private final Set<MemberId> fetching = new HashSet<>();
+
+  MemberSnapshots(MemberPort port, RaftCore core, PeerDirectory directory) {
+    this.port = port;
+    this.core = core;
+    this.directory = directory;
+  }
+
+  /**
+   * Starts saving this tree. Returns false if the log now begins after it, which makes it obsolete.
+   */
+  boolean take(MemberLoop.Applied now) {
+    long index = now.position().index();
+    Optional<SnapshotMeta> described = core.describeSnapshot(index);
+    described.ifPresent(
+        meta -> {
+          require(saving.isEmpty(), "snapshot %s while another is being saved", meta);
+          saving = described;
+          port.save(new MemberPort.Snapshot(meta, now.tree(), core.firstKept(index)));
+        });
+    return described.isPresent();
+  }
+
+  /** Ends the current save, whether it succeeded or failed, and returns its metadata. */
+  SnapshotMeta ended() {
+    SnapshotMeta done = saving.orElseThrow();
+    saving = Optional.empty();
+    return done;
+  }
+
+  /** Starts to offer a snapshot, unless the follower is fetching or its lookup is still running. */
+  void offer(SnapshotMeta meta, MemberId to) {
+    if (!fetching.remove(to) && finding.add(to)) {
+      port.findSnapshot(meta, to);
+    }
+  }
+
+  void found(Optional<SnapshotOffer> offer, MemberId to) {
+    finding.remove(to);
+    offer.ifPresent(
+        found ->
+            directory.peer(to).ifPresent(peer -> peer.send(PeerLane.SNAPSHOT_RECEIVER, found)));
+  }
+
+  void fetched(MemberId by) {
+    fetching.add(by);
+  }
+}

@@ -1,0 +1,101 @@
+package io.conclave.member.loop;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.member.peer.PeerMessage.LeaseResponse;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Proposal;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.util.List;
+
+/** A request to the member from within its own process. Deadlines are on its monotonic clock. */
+public sealed interface Request {
+  /** Fails this request without processing it, for example because the member is stopping. */
+  default void failed(Failure why) {}
+
+  /**
+   * Replicates a command or a single-step configuration change, and reports the outcome once this
+   * member has applied it. It is forwarded to the leader if necessary, and proposed again only if
+   * it certainly can't have been committed. A change waits for an earlier one that is in progress.
+   *
+   * @param content a command, or a change that adds a learner, removes a member or replaces its
+   *     peer URLs; the leader promotes learners by itself
+   * @param deadlineNanos the time at which the request fails, possibly with an unknown outcome
+   */
+  record Propose(Proposal.Content content, long deadlineNanos, Proposer proposer)
+      implements Request {
+    /**
+     * @param command encoded by the key space's command codec
+     */
+    public Propose(Bytes command, long deadlineNanos, Proposer proposer) {
+      this(new Proposal.Command(command), deadlineNanos, proposer);
+    }
+
+    @Override
+    public void failed(Failure why) {
+      proposer.failed(why);
+    }
+  }
+
+  /** Requests a tree that holds every write that any member has acknowledged before now. */
+  record Read(long deadlineNanos, Reader reader) implements Request {
+    @Override
+    public void failed(Failure why) {
+      reader.failed(why);
+    }
+  }
+
+  /** Receives the result of a linearizable read, exactly once, on the member's thread. */
+  interface Reader {
+    /** {@code tree} has applied exactly up to {@code position}. */
+    void applied(KeySpace tree, LogPosition position);
+
+    void failed(Failure why);
+  }
+
+  /**
+   * Renew leases, or ask the leader how long they last. Renewals also succeed while disks are full.
+   * Only a cluster at {@link KeySpaceBatch#LEASE_CLOCK_VERSION} responds to the question.
+   *
+   * @param renews true to renew them, false to ask
+   * @param leases at most {@link Command.KeepAlive#LEASES_MAX}
+   */
+  record Leases(boolean renews, List<Long> leases, long deadlineNanos, LeaseCaller caller)
+      implements Request {
+    @Override
+    public void failed(Failure why) {
+      caller.failed(why);
+    }
+  }
+
+  /** Receives exactly one result of {@link Leases}, on the member's or the key space's thread. */
+  interface LeaseCaller {
+    void responded(LeaseResponse response);
+
+    void failed(Failure why);
+  }
+
+  /**
+   * Transfers leadership, if this member leads.
+   *
+   * @param to the target, or {@link MemberId#NONE} for the most up-to-date voter
+   * @param ended runs when another member leads, or when the transfer is impossible or has timed
+   *     out
+   */
+  record HandOver(MemberId to, long deadlineNanos, Runnable ended) implements Request {
+    @Override
+    public void failed(Failure why) {
+      ended.run();
+    }
+  }
+
+  /** Pekko Cluster can't reach this peer, so a leader should probe it. */
+  record PeerSilent(MemberId peer) implements Request {}
+
+  /** A connection from another member broke. The member should check that its leader is alive. */
+  record ConnectionLost() implements Request {}
+}

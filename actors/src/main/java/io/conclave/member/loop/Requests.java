@@ -1,0 +1,182 @@
+package io.conclave.member.loop;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.Origin;
+import io.conclave.raft.core.Effect;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.Proposal;
+import io.conclave.raft.core.ProposalTracker;
+import io.conclave.raft.core.ProposalTracker.Attached;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.core.ReadBarrier;
+import io.conclave.raft.core.Refusal;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Tracks this member's pending proposals and linearizable reads, and makes sure that each gets a
+ * result.
+ */
+final class Requests {
+  private static final Failure TOO_MANY = new Failure.Refused(Refusal.OVERLOADED);
+
+  private final ProposalTracker<Proposer> proposals;
+  private final ReadBarrier<Request.Reader> reads;
+
+  /** Proposals that were passed to the key space, which completes them unless it fails. */
+  private final Deque<Applying> applying = new ArrayDeque<>();
+
+  /** Commands that a new cluster cannot take until a quorum of its founders has started. */
+  private final List<Request.Propose> awaitingFounders = new ArrayList<>();
+
+  private record Applying(long lastIndex, List<Proposer> waiting) {}
+
+  /**
+   * @param self this member, whose boot goes into the ids of attempts and the numbers of ReadIndex
+   *     requests
+   * @param proposalBytesMax limit on pending commands, including timed-out ones that are still
+   *     being sent to the leader; all other limits are enforced by the caller
+   * @param applied index of the last entry in the tree
+   */
+  Requests(Origin self, long proposalBytesMax, long applied) {
+    this.proposals = new ProposalTracker<>(self.member(), self.boot().nonce(), proposalBytesMax);
+    this.reads = new ReadBarrier<>(self.boot().counter(), applied);
+  }
+
+  /**
+   * @param tree the applied tree, which shows the command version that all members support
+   */
+  void propose(Request.Propose request, KeySpace tree) {
+    if (request.content() instanceof Proposal.Command(Bytes command)
+        && CommandCodec.awaitsFounders(command, tree)) {
+      awaitingFounders.add(request);
+      return;
+    }
+    Optional<String> refusal =
+        request.content() instanceof Proposal.Command(Bytes command)
+            ? CommandCodec.refusal(command, tree)
+            : Optional.empty();
+    if (refusal.isPresent()) {
+      request.failed(new Failure.NotYet(refusal.get()));
+    } else if (!proposals.propose(request.content(), request.proposer(), request.deadlineNanos())) {
+      request.failed(TOO_MANY);
+    }
+  }
+
+  /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */
+  void applied(KeySpace tree) {
+    if (!awaitingFounders.isEmpty() && !tree.isFounding(CommandCodec.VERSION)) {
+      for (Request.Propose request : takeAwaitingFounders(_ -> true)) {
+        if (request.proposer().isAbandoned()) {
+          request.failed(new Failure.NotTaken(false, false));
+        } else {
+          propose(request, tree);
+        }
+      }
+    }
+  }
+
+  private List<Request.Propose> takeAwaitingFounders(Predicate<Request.Propose> wanted) {
+    List<Request.Propose> taken = awaitingFounders.stream().filter(wanted).toList();
+    awaitingFounders.removeIf(wanted);
+    return taken;
+  }
+
+  void read(Request.Read request) {
+    reads.register(request.reader(), request.deadlineNanos());
+  }
+
+  /** Passes the proposal attempts and the ReadIndex request that are due to the core. */
+  void attempt(Consumer<Input> core) {
+    proposals.dropAbandoned(Proposer::isAbandoned).forEach(Requests::reportFailure);
+    proposals.attempts().forEach(core);
+    reads.nextRequest().ifPresent(core);
+  }
+
+  void roleChanged(Effect.RoleChanged change) {
+    proposals.roleChanged(change);
+    reads.roleChanged(change);
+  }
+
+  void refused(Effect.ProposalRefused refused) {
+    proposals.refused(refused).ifPresent(Requests::reportFailure);
+  }
+
+  private static void reportFailure(ProposalTracker.Failed<Proposer> failed) {
+    failed.reply().failed(failed.failure());
+  }
+
+  void confirmed(Effect.ReadConfirmed confirmed) {
+    reads.confirmed(confirmed);
+  }
+
+  /**
+   * Retries the proposals that the leader refused temporarily, and ReadIndex requests that may have
+   * been lost.
+   */
+  void retry() {
+    proposals.retry();
+    reads.retry();
+  }
+
+  /** Fails the attempted proposals, whose outcome is unknown after a snapshot replaced the tree. */
+  void snapshotInstalled() {
+    proposals.snapshotInstalled().forEach(Requests::reportFailure);
+  }
+
+  List<Attached<Proposer>> attachReplies(List<LogEntry> entries) {
+    List<Attached<Proposer>> attached = proposals.attachReplies(entries);
+    List<Proposer> waiting = attached.stream().flatMap(each -> each.reply().stream()).toList();
+    if (!waiting.isEmpty()) {
+      applying.add(new Applying(entries.getLast().index(), waiting));
+    }
+    return attached;
+  }
+
+  /** Completes the reads that this tree may serve. */
+  void completeReads(MemberLoop.Applied applied) {
+    long index = applied.position().index();
+    while (!applying.isEmpty() && applying.peek().lastIndex() <= index) {
+      applying.poll();
+    }
+    reads.applied(index);
+    reads.ready().forEach(reader -> reader.applied(applied.tree(), applied.position()));
+  }
+
+  /** Fails the requests whose deadline has passed. */
+  void expire(long nowNanos) {
+    proposals.expire(nowNanos).forEach(Requests::reportFailure);
+    takeAwaitingFounders(request -> nowNanos - request.deadlineNanos() >= 0)
+        .forEach(request -> request.failed(new Failure.NotTaken(false, false)));
+    reads.expire(nowNanos).forEach(reader -> reader.failed(new Failure.NotTaken(false, false)));
+  }
+
+  /**
+   * Fails the reads that need entries after {@code lastIndex}. The disk is nearly full, so this
+   * member accepts no more entries.
+   */
+  void failReadsForLackOfSpace(long lastIndex) {
+    reads
+        .abandonAfter(lastIndex)
+        .forEach(reader -> reader.failed(new Failure.Refused(Refusal.NO_SPACE)));
+  }
+
+  /** Fails all requests, because the member is stopping. */
+  void abandon() {
+    Failure stopped = new Failure.Stopped();
+    applying.forEach(batch -> batch.waiting().forEach(each -> each.failed(stopped)));
+    applying.clear();
+    takeAwaitingFounders(_ -> true).forEach(request -> request.failed(stopped));
+    proposals.abandon().forEach(each -> each.failed(stopped));
+    reads.abandon().forEach(reader -> reader.failed(stopped));
+  }
+}

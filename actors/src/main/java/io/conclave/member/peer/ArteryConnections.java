@@ -1,0 +1,61 @@
+package io.conclave.member.peer;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.remote.RemoteActorRefProvider;
+import org.apache.pekko.remote.artery.ArteryTransport;
+import org.apache.pekko.remote.artery.Association;
+import org.apache.pekko.remote.artery.AssociationState;
+
+/**
+ * Resets Artery's connections to another member. They have no timeout: data sent to a machine
+ * without power waits until the kernel gives up, after 15 minutes. Artery also never lifts a
+ * quarantine while both processes run. Pekko has no public API to change either, so this class uses
+ * its internals; {@code PeerTransportTest} checks that it works.
+ */
+final class ArteryConnections {
+  /**
+   * Artery's internal method that closes the connections to a peer. The next message opens new
+   * ones.
+   */
+  private static final Method END = method("abortQuarantined");
+
+  private ArteryConnections() {}
+
+  /**
+   * Lifts any quarantine of the peer at {@code address} and closes the connections to it, if there
+   * are any.
+   */
+  static void renew(ActorSystem system, String address) {
+    Address peer = AddressFromURIString.parse(PeerAddress.path(address, ""));
+    var remote = (RemoteActorRefProvider) ((ExtendedActorSystem) system).provider();
+    var artery = (ArteryTransport) remote.transport();
+    if (!artery.remoteAddresses().contains(peer)) {
+      return;
+    }
+    Association association = artery.association(peer);
+    AssociationState state = association.associationState();
+    while (state.isQuarantined() && !association.swapState(state, AssociationState.apply())) {
+      state = association.associationState();
+    }
+    try {
+      END.invoke(association);
+    } catch (IllegalAccessException | InvocationTargetException failed) {
+      throw new IllegalStateException(failed);
+    }
+  }
+
+  private static Method method(String name) {
+    try {
+      Method method = Association.class.getDeclaredMethod(name);
+      method.setAccessible(true);
+      return method;
+    } catch (NoSuchMethodException otherPekko) {
+      throw new IllegalStateException(otherPekko);
+    }
+  }
+}

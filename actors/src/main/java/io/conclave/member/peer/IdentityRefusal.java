@@ -1,0 +1,37 @@
+package io.conclave.member.peer;
+
+/**
+ * Why a greeting is refused. It is sent between members as its ordinal, so only append constants
+ * and never reorder them.
+ */
+public enum IdentityRefusal {
+  /** The greeting names another cluster. */
+  OTHER_CLUSTER(false),
+  /** The cluster ids are equal, but the bootstrap entries differ. */
+  OTHER_FIRST_ENTRY(false),
+  /** The member was removed; its process ends by itself with exit code 0. */
+  REMOVED(true),
+  /** The data dir was wiped, or swapped with another member's. */
+  OTHER_DATA_DIR(true),
+  /** The data dir is a copy made before a start that a peer has already seen. */
+  OLD_COPY(true),
+  /** Two processes run on copies of one data dir. */
+  CLONE(true),
+  /** Data that the member is known to have had on disk is gone. */
+  LOST_WRITES(true),
+  /** The receiver already knows more member ids than any cluster can have. */
+  TOO_MANY_MEMBERS(false);
+
+  private final boolean endsProcess;
+
+  IdentityRefusal(boolean endsProcess) {
+    this.endsProcess = endsProcess;
+  }
+
+  /**
+   * Whether a process must exit when its current incarnation and boot are refused for this reason.
+   */
+  public boolean endsProcess() {
+    return endsProcess;
+  }
+}

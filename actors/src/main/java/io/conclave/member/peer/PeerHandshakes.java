@@ -1,0 +1,355 @@
+package io.conclave.member.peer;
+
+import io.conclave.member.peer.PeerIdentity.Verdict;
+import io.conclave.member.peer.PeerMessage.Greeting;
+import io.conclave.member.peer.PeerMessage.Refused;
+import io.conclave.member.peer.PeerMessage.Welcome;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Runs the handshakes with other members: which peers to greet, which boot of each to trust, and
+ * how to respond (architecture, "Peers"). A greeting takes effect, and gets its response, only
+ * after everything known about its sender is on disk.
+ *
+ * <p>This class only makes decisions. Sending and saving are left to its {@link Effects}, and it
+ * never blocks. Not thread-safe.
+ */
+public final class PeerHandshakes {
+  private final PeerDirectory directory;
+  private final PeerIdentity identity;
+  private final Effects effects;
+  private final Consumer<MemberId> onTrusted;
+  private final Map<MemberId, PeerContact> contacts = new TreeMap<>();
+  private Set<MemberId> removed = Set.of();
+  private Introduction introduction;
+
+  /**
+   * The latest accepted {@code Greeting} or {@code Welcome} of each member, waiting for the pins to
+   * be saved.
+   */
+  private final Map<MemberId, PeerEnvelope> pendingHandshakes = new LinkedHashMap<>();
+
+  /** Whether the pins have changed since the last save began. */
+  private boolean unsaved;
+
+  private boolean saving;
+
+  /** Whether the last save failed. The next tick retries it. */
+  private boolean retrying;
+
+  /** The I/O that the handshakes need. */
+  public interface Effects {
+    /** Sends a greeting, or the response to one, to the process at {@code address}. */
+    void send(String address, Boot receiver, PeerMessage message);
+
+    /** Closes the connections to {@code address}. The next message opens new ones. */
+    void reconnect(String address);
+
+    /**
+     * Makes {@code pins} durable, and then calls {@link PeerHandshakes#saved}. Only one save runs
+     * at a time.
+     */
+    void save(Pins pins);
+
+    /**
+     * Connects to a boot that is trusted from now on. Returns the function that sends an envelope
+     * to it on a lane.
+     */
+    BiConsumer<PeerLane, PeerEnvelope> connect(MemberId member, Boot boot, String address);
+
+    /** Reports that this member refused a greeting from {@code peer}. */
+    void refused(MemberId peer, IdentityRefusal why, String text);
+
+    /**
+     * Reports that {@code peer} refused the current boot of this member.
+     *
+     * @param mustExit whether the process has to exit
+     */
+    void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean mustExit);
+  }
+
+  /**
+   * @param recovered the pins that were saved last
+   * @param introduction the introduction of this boot
+   * @param onTrusted called whenever a new boot of a peer becomes trusted
+   */
+  public PeerHandshakes(
+      PeerDirectory directory,
+      Pins recovered,
+      Introduction introduction,
+      Effects effects,
+      Consumer<MemberId> onTrusted) {
+    this.directory = directory;
+    this.introduction = introduction;
+    this.effects = effects;
+    this.onTrusted = onTrusted;
+    this.identity = new PeerIdentity(directory.origin(), introduction.bootstrapHash(), recovered);
+    directory.publish(identity.knownPeers());
+  }
+
+  /**
+   * Handles greetings and their responses, and ignores other messages.
+   *
+   * @param leader the current leader, as far as it is known
+   */
+  public void received(PeerEnvelope envelope, MemberId leader) {
+    Optional<PeerContact> contact = Optional.ofNullable(contacts.get(envelope.origin().member()));
+    switch (envelope.message()) {
+      case Greeting(Introduction theirs) -> {
+        contact.ifPresent(PeerContact::greeted);
+        if (envelope.number() > 0 && envelope.receiver().equals(directory.origin().boot())) {
+          contact.ifPresent(this::reconnect); // a greeting on a lane requests a reconnect
+        }
+        introduced(envelope, theirs);
+      }
+      case Welcome(Introduction theirs) -> {
+        if (envelope.receiver().equals(directory.origin().boot())) {
+          contact.ifPresent(PeerContact::responded);
+          introduced(envelope, theirs);
+        }
+      }
+      case Refused refused -> {
+        contact.ifPresent(PeerContact::responded);
+        refusedBy(envelope.origin(), refused, leader);
+      }
+      default -> {}
+    }
+  }
+
+  private void introduced(PeerEnvelope envelope, Introduction theirs) {
+    if (!PeerAddress.isAddress(theirs.address())) {
+      return;
+    }
+    Origin origin = envelope.origin();
+    learnDurable();
+    switch (identity.greeted(origin, theirs, removed)) {
+      case Verdict.Ignored() -> {}
+      case Verdict.Refused(IdentityRefusal why, String text) -> {
+        effects.refused(origin.member(), why, text);
+        Refused response = new Refused(origin.incarnation(), origin.boot(), why, text);
+        effects.send(theirs.address(), Boot.NONE, response);
+      }
+      case Verdict.Accepted(boolean pinsChanged) -> {
+        pendingHandshakes.put(origin.member(), envelope);
+        unsaved |= pinsChanged;
+        saveThenRespond();
+      }
+    }
+  }
+
+  /**
+   * Handles a refusal of this member. A member that was forced to form a new cluster considers all
+   * others removed, so a {@code REMOVED} does not end the process while a leader other than the
+   * sender is known.
+   */
+  private void refusedBy(Origin origin, Refused refused, MemberId leader) {
+    boolean current =
+        refused.incarnation().equals(directory.origin().incarnation())
+            && refused.boot().equals(directory.origin().boot());
+    if (current) {
+      boolean sameCluster = origin.clusterId() == directory.origin().clusterId();
+      boolean isDoubtful =
+          refused.why() == IdentityRefusal.REMOVED
+              && !leader.isNone()
+              && !leader.equals(origin.member());
+      boolean mustExit = sameCluster && refused.why().endsProcess() && !isDoubtful;
+      effects.refusedBy(origin.member(), refused.why(), refused.text(), mustExit);
+    }
+  }
+
+  /**
+   * Updates the set of peers after a membership change.
+   *
+   * @param inForce the current configuration, whose members are greeted
+   * @param gone ids whose removal is committed
+   */
+  public void configured(Membership inForce, Set<MemberId> gone) {
+    gone.stream().filter(member -> !removed.contains(member)).forEach(this::forget);
+    removed = gone;
+    contacts.keySet().retainAll(inForce.members().keySet());
+    for (Membership.Member member : inForce.members().values()) {
+      if (!member.id().equals(directory.origin().member())) {
+        boolean isNew = !contacts.containsKey(member.id());
+        contacts.computeIfAbsent(member.id(), _ -> new PeerContact()).configure(member.peerUrls());
+        if (isNew) {
+          greet(member.id());
+        }
+      }
+    }
+    saveThenRespond();
+  }
+
+  private void forget(MemberId member) {
+    identity.removed(member);
+    directory.removed(member);
+    pendingHandshakes.remove(member);
+    unsaved = true;
+  }
+
+  /** Sends a greeting to the next of the member's addresses. */
+  public void greet(MemberId member) {
+    Optional.ofNullable(contacts.get(member))
+        .flatMap(PeerContact::nextAddress)
+        .ifPresent(address -> effects.send(address, Boot.NONE, new Greeting(introduction)));
+  }
+
+  /** Merges what the leader's heartbeat reports about the members into the pins. */
+  public void mergeKnownPeers(List<KnownPeer> knownPeers) {
+    for (KnownPeer reported : knownPeers) {
+      if (!removed.contains(reported.member())) {
+        unsaved |= identity.merge(reported);
+        distrustIfSuperseded(reported);
+      }
+    }
+    saveThenRespond();
+  }
+
+  /**
+   * Drops the link to a peer if another member has seen a later boot of it. The boot known here has
+   * then ended, or runs on a copy.
+   */
+  private void distrustIfSuperseded(KnownPeer reported) {
+    directory
+        .peer(reported.member())
+        .filter(peer -> !isPinned(reported.member(), peer.boot()))
+        .ifPresent(_ -> directory.removed(reported.member()));
+  }
+
+  private boolean isPinned(MemberId member, Boot boot) {
+    return identity.pins().of(member).filter(pin -> pin.boot().equals(boot)).isPresent();
+  }
+
+  /**
+   * Records, on the leader, that {@code member} has acknowledged the log up to {@code index} and
+   * that this much is committed.
+   */
+  public void committed(MemberId member, Boot boot, long index) {
+    identity.committed(member, boot, index);
+  }
+
+  /** Sets the hash of the bootstrap entry, which a joining member learns only after its start. */
+  public void joined(long bootstrapHash) {
+    if (bootstrapHash == introduction.bootstrapHash()) {
+      return;
+    }
+    identity.joined(bootstrapHash);
+    introduction =
+        new Introduction(introduction.recovered(), bootstrapHash, introduction.address());
+  }
+
+  /**
+   * Does the periodic work: retries a failed save, publishes the known peers for heartbeats, and
+   * greets each peer that was silent since the last call. If a peer has not responded for some
+   * time, it reconnects first.
+   */
+  public void tick() {
+    if (retrying) {
+      retrying = false;
+      saveThenRespond();
+    }
+    learnDurable();
+    directory.publish(identity.knownPeers());
+    contacts.forEach(
+        (member, contact) -> {
+          long acceptedCount = directory.peer(member).map(PeerLink::accepted).orElse(-1L);
+          boolean silent = contact.isSilent(acceptedCount);
+          directory.peer(member).ifPresent(peer -> checkLargeConnection(peer, contact, silent));
+          if (contact.isCutOff(silent)) {
+            reconnect(contact);
+          }
+          if (silent) {
+            greet(member);
+          }
+        });
+  }
+
+  /**
+   * Sends a keepalive on the connection for large messages, and asks the peer to reconnect if its
+   * keepalives are missing.
+   */
+  private void checkLargeConnection(PeerLink peer, PeerContact contact, boolean silent) {
+    peer.send(PeerLane.BULK, new Greeting(introduction));
+    if (contact.isLargeConnectionLost(silent, peer.acceptedLarge())) {
+      peer.send(PeerLane.MEMBER, new Greeting(introduction));
+    }
+  }
+
+  private void reconnect(PeerContact contact) {
+    contact.addresses().forEach(effects::reconnect);
+  }
+
+  private void learnDurable() {
+    contacts
+        .keySet()
+        .forEach(
+            member ->
+                directory
+                    .peer(member)
+                    .ifPresent(p -> identity.durable(member, p.boot(), p.durableSeq())));
+  }
+
+  /**
+   * Saves the pins if they have changed, and otherwise completes the pending handshakes. No peer is
+   * trusted or gets a response before everything known about it is on disk.
+   */
+  private void saveThenRespond() {
+    if (saving || retrying) {
+      return;
+    }
+    if (!unsaved) {
+      List.copyOf(pendingHandshakes.values()).forEach(this::completeHandshake);
+      pendingHandshakes.clear();
+      return;
+    }
+    saving = true;
+    unsaved = false;
+    effects.save(identity.pins());
+  }
+
+  /**
+   * Reports the result of {@link Effects#save}. Pending handshakes complete only after a successful
+   * save.
+   */
+  public void saved(boolean durable) {
+    saving = false;
+    unsaved |= !durable;
+    retrying = !durable;
+    saveThenRespond();
+  }
+
+  private void completeHandshake(PeerEnvelope envelope) {
+    Origin origin = envelope.origin();
+    if (!isPinned(origin.member(), origin.boot())) {
+      return;
+    }
+    switch (envelope.message()) {
+      case Greeting(Introduction theirs) -> {
+        trust(origin, theirs.address());
+        effects.send(theirs.address(), origin.boot(), new Welcome(introduction));
+      }
+      case Welcome(Introduction theirs) -> trust(origin, theirs.address());
+      default -> throw new IllegalStateException("no introduction: " + envelope);
+    }
+  }
+
+  private void trust(Origin origin, String address) {
+    MemberId member = origin.member();
+    Optional.ofNullable(contacts.get(member)).ifPresent(contact -> contact.introducedAs(address));
+    boolean known =
+        directory.peer(member).filter(peer -> peer.boot().equals(origin.boot())).isPresent();
+    if (!known) {
+      directory.trust(origin, effects.connect(member, origin.boot(), address));
+      onTrusted.accept(member);
+    }
+    directory.peer(member).ifPresent(PeerLink::greeted);
+  }
+}

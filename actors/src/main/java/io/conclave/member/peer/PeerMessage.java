@@ -1,0 +1,102 @@
+package io.conclave.member.peer;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.base.Bytes;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.RaftMessage;
+import io.conclave.raft.core.SnapshotMeta;
+import java.util.List;
+
+/** A message between members; the content of a {@link PeerEnvelope}. */
+public sealed interface PeerMessage {
+  /**
+   * A message for the Raft core.
+   *
+   * @param knownPeers empty except with heartbeats
+   */
+  record Raft(RaftMessage message, List<KnownPeer> knownPeers) implements PeerMessage {
+    public Raft {
+      knownPeers = List.copyOf(knownPeers);
+    }
+  }
+
+  /**
+   * Starts a handshake. The response is {@link Welcome} or {@link Refused}.
+   *
+   * <p>On {@link PeerLane#BULK} it is only a keepalive. On {@link PeerLane#MEMBER} it also means
+   * that the receiver's keepalives are not arriving, so the receiver has to reconnect.
+   */
+  record Greeting(Introduction introduction) implements PeerMessage {}
+
+  /** The greeting was accepted and recorded on disk. Introduces the responding member. */
+  record Welcome(Introduction introduction) implements PeerMessage {}
+
+  /**
+   * The greeting was refused. This concerns only a process with the given incarnation and boot.
+   *
+   * @param incarnation the incarnation that was refused
+   * @param boot the boot that was refused
+   */
+  record Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text)
+      implements PeerMessage {}
+
+  /**
+   * A part of an encoded {@link RaftMessage} too large for one frame of the ordinary lane.
+   *
+   * @param transmission identifies the message among those of the sender's boot
+   * @param part index of this piece, from 0
+   */
+  record Piece(long transmission, int part, int parts, Bytes bytes) implements PeerMessage {
+    public Piece {
+      require(part >= 0 && part < parts, "part %d of %d", part, parts);
+    }
+  }
+
+  /**
+   * Offers a snapshot, which the receiver may then fetch.
+   *
+   * @param sizeBytes size of the transferable part of its file
+   * @param crc32c checksum of those bytes
+   */
+  record SnapshotOffer(SnapshotMeta meta, long sizeBytes, int crc32c) implements PeerMessage {}
+
+  /** Asks for the bytes of a snapshot from {@code offset} on, at most a chunk. */
+  record FetchChunk(LogPosition snapshot, long offset) implements PeerMessage {}
+
+  record Chunk(LogPosition snapshot, long offset, Bytes bytes) implements PeerMessage {}
+
+  /** The requested snapshot no longer exists. The receiver has to wait for another offer. */
+  record SnapshotGone(LogPosition snapshot) implements PeerMessage {}
+
+  /**
+   * Asks the leader about leases, without an entry in the log. Members send it only when all of
+   * them read command version 6.
+   *
+   * @param id unique within the sender's boot
+   * @param renews true to renew the leases, false to ask for their remaining time
+   */
+  record LeaseRequest(long id, boolean renews, List<Long> leases) implements PeerMessage {
+    public LeaseRequest {
+      leases = List.copyOf(leases);
+    }
+  }
+
+  /**
+   * The response to a {@link LeaseRequest}.
+   *
+   * @param seconds for each lease its remaining time, {@link #NOT_FOUND} or {@link #UNCONFIRMED}
+   * @param revision of the store
+   */
+  record LeaseResponse(long id, List<Long> seconds, long revision) implements PeerMessage {
+    /** The lease does not exist. */
+    public static final long NOT_FOUND = -1;
+
+    /** The lease may be expiring; only an entry in the log can decide whether it is renewed. */
+    public static final long UNCONFIRMED = -2;
+
+    public LeaseResponse {
+      seconds = List.copyOf(seconds);
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.conclave.member.peer;
+
+import io.conclave.raft.core.MemberId;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorRefResolver;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Does the I/O for {@link PeerHandshakes}: sends messages to peers and saves the pins. Messages go
+ * over {@link PeerStreams}, or over Artery where no stream is connected. Greetings are sent by
+ * actor selection, because Artery's plain messages don't reach the successor of a peer that stopped
+ * gracefully (architecture, "What it rests on").
+ */
+public final class PeerTransport implements PeerHandshakes.Effects {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
+
+  private final ActorContext<Object> context;
+  private final PeerDirectory directory;
+  private final PinStore pins;
+  private final PeerStreams streams;
+  private final Executor files;
+  private final Consumer<SelfRefused> onSelfRefused;
+  private final Set<String> warned = new HashSet<>();
+
+  /**
+   * Whether the last save failed. Saves run one at a time, so only one thread writes it at once.
+   */
+  private volatile boolean failing;
+
+  /** The result of saving the pins, sent to the actor that owns the context. */
+  public record PinsSaved(boolean durable) {}
+
+  /** A peer refuses this very process, which must end (exit code 13, or 0 if it was removed). */
+  public record SelfRefused(MemberId by, IdentityRefusal why, String text) {}
+
+  /**
+   * @param files the executor for the blocking calls to {@code pins}
+   * @param onSelfRefused called when the process has to exit
+   */
+  public PeerTransport(
+      ActorContext<Object> context,
+      PeerDirectory directory,
+      PinStore pins,
+      PeerStreams streams,
+      Executor files,
+      Consumer<SelfRefused> onSelfRefused) {
+    this.context = context;
+    this.directory = directory;
+    this.pins = pins;
+    this.streams = streams;
+    this.files = files;
+    this.onSelfRefused = onSelfRefused;
+  }
+
+  /**
+   * Sends to the member at {@code address}, whatever its boot. This also lifts the quarantine of an
+   * earlier boot.
+   */
+  @Override
+  public void send(String address, Boot receiver, PeerMessage message) {
+    Adapter.toClassic(context)
+        .actorSelection(PeerAddress.path(address, PeerLane.GREETINGS_PATH))
+        .tell(
+            new PeerEnvelope(directory.origin(), receiver, 0, message),
+            org.apache.pekko.actor.ActorRef.noSender());
+  }
+
+  @Override
+  public void reconnect(String address) {
+    ArteryConnections.renew(Adapter.toClassic(context.getSystem()), address);
+    streams.reconnect(address);
+  }
+
+  @Override
+  public BiConsumer<PeerLane, PeerEnvelope> connect(MemberId member, Boot boot, String address) {
+    LOG.atDebug()
+        .addKeyValue("peer", member)
+        .addKeyValue("address", PeerAddress.forDisplay(address))
+        .addKeyValue("boot", boot.counter())
+        .log("met a peer");
+    ActorRefResolver resolver = ActorRefResolver.get(context.getSystem());
+    Map<PeerLane, ActorRef<PeerEnvelope>> targets = new EnumMap<>(PeerLane.class);
+    for (PeerLane lane : PeerLane.values()) {
+      targets.put(lane, resolver.resolveActorRef(PeerAddress.path(address, lane.path(boot))));
+    }
+    streams.connect(address, boot);
+    return (lane, envelope) -> {
+      if (!streams.send(address, lane, envelope)) {
+        targets.get(lane).tell(envelope);
+      }
+    };
+  }
+
+  @Override
+  public void save(Pins changed) {
+    ActorRef<Object> self = context.getSelf();
+    files.execute(() -> self.tell(new PinsSaved(trySave(changed))));
+  }
+
+  /**
+   * Saves the pins and returns whether that succeeded. Only the first of consecutive failures is
+   * logged, since a full disk causes one each second.
+   */
+  private boolean trySave(Pins changed) {
+    try {
+      pins.save(changed);
+      failing = false;
+    } catch (IOException failed) {
+      if (!failing) {
+        LOG.atWarn()
+            .addKeyValue("reason", failed)
+            .log("the identities of peers can't be saved: no other is believed until they are");
+      }
+      failing = true;
+    }
+    return !failing;
+  }
+
+  @Override
+  public void refused(MemberId peer, IdentityRefusal why, String text) {
+    warnOnce(peer, why, "refused a greeting: " + text);
+  }
+
+  @Override
+  public void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean isFinal) {
+    warnOnce(peer, why, "a peer refuses this member: " + text);
+    if (isFinal) {
+      onSelfRefused.accept(new SelfRefused(peer, why, text));
+    }
+  }
+
+  /** Logs each distinct refusal once. Refusals repeat every second until the cause is fixed. */
+  private void warnOnce(MemberId peer, IdentityRefusal why, String text) {
+    if (warned.size() >= Pins.MEMBERS_MAX) {
+      warned.clear();
+    }
+    if (warned.add(peer + text)) {
+      LOG.atWarn().addKeyValue("peer", peer).addKeyValue("reason", why).log(text);
+    }
+  }
+}

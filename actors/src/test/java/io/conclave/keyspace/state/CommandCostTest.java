@@ -1,0 +1,197 @@
+package io.conclave.keyspace.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.management.ThreadMXBean;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.raft.core.Stamp;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * What a command takes to be applied, counted in allocated bytes: never much more than what came in
+ * with it and what it removes. A command that is in the log is applied by every member, and at each
+ * start again, whatever their heaps.
+ */
+final class CommandCostTest {
+  private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+  private static final int DEPTH = HostileCommands.DEPTH;
+  private static final String DEEP = ("/" + "d".repeat(99)).repeat(DEPTH);
+
+  /** For each component of a key: the directory and the arrays that lead to it, a few times. */
+  private static final long COMPONENT_BYTES = 2_000;
+
+  /** For each byte of a key: copies one after the other. */
+  private static final long KEY_COPIES = 20;
+
+  /** For each node that is removed: what the index of deadlines copies to forget it. */
+  private static final long REMOVED_BYTES = 3_000;
+
+  private static final long COMMAND_BYTES = 20_000;
+
+  private KeySpace tree = KeySpace.initial(new HistoryLimits(1_000, 1 << 20));
+  private Stamp now = new Stamp(1_000, V2Store.WALL_OFFSET);
+
+  /** The first of each kind loads classes. */
+  @BeforeAll
+  static void allKindsOnce() {
+    RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(0);
+    CommandCostTest other = new CommandCostTest();
+    for (int i = 0; i < 300; i++) {
+      other.apply(HostileCommands.random(random));
+    }
+  }
+
+  /** Of this thread, while {@code work} runs. */
+  private static long allocated(Runnable work) {
+    long before = THREADS.getCurrentThreadAllocatedBytes();
+    work.run();
+    return THREADS.getCurrentThreadAllocatedBytes() - before;
+  }
+
+  private Outcome apply(Command command) {
+    KeySpace.Result result = tree.apply(command, now);
+    tree = result.after();
+    return result.outcome();
+  }
+
+  private static long deepBytes() {
+    return COMMAND_BYTES + DEPTH * COMPONENT_BYTES + DEEP.length() * KEY_COPIES;
+  }
+
+  private void assertCheap(Runnable work) {
+    long bytes = allocated(work);
+    assertTrue(bytes <= deepBytes(), bytes + " bytes, allowed are " + deepBytes());
+  }
+
+  @Test
+  void aDeepKeyCostsNoMoreThanItsLength() {
+    apply(V2Store.set("/other", "x", 3_600));
+    assertCheap(() -> apply(V2Store.set(DEEP, "x", 3_600)));
+    assertCheap(() -> apply(V2Store.update(DEEP, "y", 3_600)));
+    assertCheap(() -> apply(V2Store.create(DEEP + "/below/a/file", "z")));
+    assertCheap(() -> tree.growth(V2Store.set(DEEP + "d/new", "z")));
+    assertCheap(() -> apply(V2Store.deleteAll("/" + "d".repeat(99))));
+    assertTrue(tree.nextExpiry().isPresent(), "the other key still has its deadline");
+  }
+
+  @Test
+  void anExpiredDeepDirectoryCostsNoMoreThanItsLength() {
+    apply(V2Store.mkdir("/" + "d".repeat(99), 1));
+    apply(V2Store.set(DEEP, "x", 3_600));
+    now = new Stamp(now.clusterTime() + 1_000, now.wallOffset());
+    assertCheap(() -> apply(new Command.Sync()));
+    assertTrue(tree.nextExpiry().isEmpty());
+  }
+
+  @Test
+  void aDeepTreeIsListedAndRestoredAtTheCostOfItsLength() {
+    apply(V2Store.set(DEEP, "x"));
+    for (int i = 0; i < 10; i++) {
+      apply(V2Store.set(DEEP + "/below/" + i, "x", 3_600));
+    }
+    assertCheap(() -> tree.get(KeyPath.ROOT, true, false, 0));
+    KeySpace restored = KeySpaceProperties.madeAtOnce(tree);
+    assertCheap(() -> KeySpaceProperties.madeAtOnce(tree));
+    assertEquals(tree.treeBytes(), restored.treeBytes());
+  }
+
+  @Test
+  void aLargeValueIsSharedByAllThatTellOfIt() {
+    Command set =
+        new Command.Set(KeyPath.of("/a"), HostileCommands.LARGE, false, Ttl.PERMANENT, false);
+    Command swap = V2Store.swap("/a", "new", V2Store.value("old"));
+    for (Command command :
+        List.of(
+            set,
+            set,
+            V2Store.refresh("/a", 5),
+            swap,
+            V2Store.deleteIf("/a", V2Store.value("old")),
+            V2Store.delete("/a"))) {
+      long bytes = allocated(() -> apply(command));
+      assertTrue(bytes < COMMAND_BYTES, bytes + " bytes for " + command);
+    }
+  }
+
+  @Test
+  void aListingTakesWhatItIsSaidToTake() {
+    for (int i = 0; i < 300; i++) {
+      apply(V2Store.set("/l/" + i + "/" + "n".repeat(i) + "/file", "v".repeat(3 * i)));
+    }
+    apply(
+        new Command.Set(
+            KeyPath.of("/l/large"), HostileCommands.LARGE, false, Ttl.PERMANENT, false));
+    for (boolean recursive : List.of(true, false)) {
+      KeyPath key = KeyPath.of("/l");
+      long said = tree.listedBytes(key, recursive, false);
+      long taken = allocated(() -> tree.get(key, recursive, false, 0));
+      assertTrue(taken / 2 < said && said < 2 * taken, "said " + said + ", taken " + taken);
+    }
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void noCommandCostsMoreThanWhatItBringsAndRemoves(long seed) {
+    RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
+    for (int i = 0; i < 1_500; i++) {
+      now = new Stamp(now.clusterTime() + random.nextInt(400), now.wallOffset());
+      Command command = HostileCommands.random(random);
+      long nodes = nodes();
+      long bytes = allocated(() -> apply(command));
+      long removed = Math.max(0, nodes - nodes());
+      KeyPath key = keyOf(command);
+      long allowed =
+          COMMAND_BYTES
+              + key.depth() * COMPONENT_BYTES
+              + key.length() * KEY_COPIES
+              + removed * (REMOVED_BYTES + key.length());
+      Supplier<String> context =
+          () ->
+              "seed %d: %d bytes, allowed are %d, %s of a key of %d components with %d bytes"
+                  .formatted(
+                      seed,
+                      bytes,
+                      allowed,
+                      command.getClass().getSimpleName(),
+                      key.depth(),
+                      key.length());
+      assertTrue(bytes <= allowed, context);
+    }
+  }
+
+  private long nodes() {
+    long nodes = 0;
+    for (var all = tree.storedNodes(); all.hasNext(); all.next()) {
+      nodes++;
+    }
+    return nodes;
+  }
+
+  private static KeyPath keyOf(Command command) {
+    return switch (command) {
+      case Command.Set set -> set.key();
+      case Command.Update update -> update.key();
+      case Command.CreateInOrder create -> create.parent();
+      case Command.CompareAndSwap swap -> swap.key();
+      case Command.CompareAndDelete delete -> delete.key();
+      case Command.Delete delete -> delete.key();
+      case Command other -> KeyPath.of(DEEP); // a Sync may expire one
+    };
+  }
+}

@@ -1,0 +1,65 @@
+package io.conclave.member.loop;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.Incarnation;
+import io.conclave.member.peer.Origin;
+import io.conclave.raft.core.Effect;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.core.Role;
+import io.conclave.raft.core.Stamp;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Writes that wait for the founders of a new cluster. */
+final class RequestsTest {
+  private static final MemberId SELF = new MemberId(1);
+
+  private record Client(boolean isAbandoned, List<Failure> failures) implements Proposer {
+    @Override
+    public void applied(Outcome outcome, LogPosition position) {
+      throw new AssertionError("nothing is applied in this test");
+    }
+
+    @Override
+    public void failed(Failure why) {
+      failures.add(why);
+    }
+  }
+
+  @Test
+  void aWriteIsDroppedIfItsClientLeftBeforeTheClusterWasFounded() {
+    KeySpaceBatch batch = KeySpace.initial(10).batch();
+    var member = new Membership.Member(SELF, "one", List.of("http://a:2380"), false);
+    batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
+    KeySpace founding = batch.seal();
+    Requests requests =
+        new Requests(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1), 1 << 20, 0);
+    requests.roleChanged(new Effect.RoleChanged(Role.LEADER, 2, SELF));
+    List<Failure> failures = new ArrayList<>();
+    for (boolean gone : List.of(true, false)) {
+      var grant = CommandCodec.encode(new Command.Grant(1, 60));
+      requests.propose(new Request.Propose(grant, 100, new Client(gone, failures)), founding);
+    }
+
+    Command publish = new Command.Publish(SELF, "one", List.of(), CommandCodec.VERSION);
+    requests.applied(founding.apply(publish, Stamp.ZERO).after());
+
+    List<Input> attempts = new ArrayList<>();
+    requests.attempt(attempts::add);
+    assertEquals(1, attempts.size());
+    assertEquals(List.of(new Failure.NotTaken(false, false)), failures);
+  }
+}

@@ -1,0 +1,60 @@
+package io.conclave.member.loop;
+
+import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.Effect;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.JournalEvent;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.ProposalTracker.Attached;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.RaftMessage;
+import io.conclave.raft.core.SnapshotMeta;
+import java.util.List;
+
+/** Nothing happens here but what a test says. */
+class StillPort implements MemberPort {
+  @Override
+  public void append(JournalEvent event) {}
+
+  @Override
+  public void save(Snapshot snapshot) {}
+
+  @Override
+  public KeySpace receivedTree(SnapshotMeta meta) {
+    throw new AssertionError("nothing arrives here");
+  }
+
+  @Override
+  public void discard(SnapshotMeta arrived) {}
+
+  @Override
+  public void findSnapshot(SnapshotMeta saved, MemberId to) {}
+
+  @Override
+  public void noteCommit(long commit) {}
+
+  @Override
+  public boolean diskHasSpace() {
+    return true;
+  }
+
+  @Override
+  public void apply(List<Attached<Proposer>> entries) {}
+
+  @Override
+  public void replace(KeySpace tree, LogPosition position) {}
+
+  @Override
+  public void send(MemberId to, RaftMessage message) {}
+
+  @Override
+  public void removed() {}
+
+  @Override
+  public void stepped(Input input, RaftCore core) {}
+
+  @Override
+  public void drained(List<Effect> effects, RaftCore core) {}
+}

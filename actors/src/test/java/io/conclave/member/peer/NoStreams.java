@@ -1,0 +1,20 @@
+package io.conclave.member.peer;
+
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** Artery carries everything, as to a member of an earlier release. */
+public final class NoStreams implements PeerStreams {
+  @Override
+  public void receive(Boot boot, PeerLane lane, ActorRef<PeerEnvelope> receiver) {}
+
+  @Override
+  public void connect(String address, Boot boot) {}
+
+  @Override
+  public void reconnect(String address) {}
+
+  @Override
+  public boolean send(String address, PeerLane lane, PeerEnvelope envelope) {
+    return false;
+  }
+}

@@ -1,0 +1,76 @@
+package io.conclave.api;
+
+import io.conclave.keyspace.Published;
+import io.conclave.keyspace.TreeLimit;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberAccess;
+import io.conclave.member.Publications;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.watch.WatchRequest;
+import io.conclave.watch.WatchStats;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.slf4j.event.Level;
+
+/**
+ * Everything that the HTTP layer needs from the member behind it.
+ *
+ * @param published the published state from which reads are served
+ * @param member the entry point for writes and linearizable reads
+ * @param treeLimit the limit on the memory that the keys may use on this member
+ * @param watchers the actor with which watches are registered
+ * @param watchStats the statistics published by the watcher hub
+ * @param requestTimeout timeout of a write or a linearizable read; 5 s + 2 election timeouts in
+ *     etcd
+ * @param electionTimeout the election timeout of this member
+ * @param strictReconfigCheck whether to refuse membership changes that leave too few started
+ *     members
+ * @param name the name of this member
+ * @param startedAt when the process started
+ * @param logLevels sets the log level, for {@code /config/local/log}
+ * @param hasDiskSpace false while writes are refused for lack of disk space
+ * @param backups creates the files that {@code /v2/backup} sends
+ */
+public record MemberGateways(
+    Publications published,
+    MemberAccess member,
+    TreeLimit treeLimit,
+    ActorRef<WatchRequest> watchers,
+    Published<WatchStats> watchStats,
+    Duration requestTimeout,
+    Duration electionTimeout,
+    boolean strictReconfigCheck,
+    String name,
+    Instant startedAt,
+    Consumer<Level> logLevels,
+    BooleanSupplier hasDiskSpace,
+    Backups backups) {
+
+  /** Returns the latest command version that all members support. */
+  public int commandVersion() {
+    return published.tree().get().commandVersion();
+  }
+
+  /** Returns the deadline for a request that arrives now, for {@link MemberAccess}. */
+  public long deadlineNanos() {
+    return System.nanoTime() + requestTimeout.toNanos();
+  }
+
+  /** Writes a point-in-time backup of the keys. */
+  @FunctionalInterface
+  public interface Backups {
+    /**
+     * Writes a backup file, and blocks until it has been written and read back.
+     *
+     * @param position the log position of the newest entry applied to {@code tree}
+     * @return the file, open for reading and already unlinked, so that closing it deletes it
+     * @throws IOException with a message for the client
+     */
+    FileChannel take(KeySpace tree, LogPosition position) throws IOException;
+  }
+}

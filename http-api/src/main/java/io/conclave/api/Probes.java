@@ -1,0 +1,235 @@
+package io.conclave.api;
+
+import io.conclave.member.MemberReply;
+import io.conclave.member.Publications;
+import io.conclave.net.http.HttpServer;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.RequestTarget;
+import io.conclave.net.http.Responses;
+import io.conclave.raft.core.Membership;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * Serves {@code /health}, {@code /livez} and {@code /readyz}, with the sub-paths and the query
+ * parameters of etcd 3.5: {@code verbose}, {@code exclude} and {@code serializable}.
+ *
+ * <p>The metrics URLs follow etcd 3.5, for which the probes of Kubernetes are written. The client
+ * URLs keep the {@code /health} of etcd 2.3.8, which v2 clients parse (spec v2-cluster §9), and a
+ * {@code /readyz} for load balancers, which also fails when the disk is full.
+ */
+public final class Probes implements RequestHandler {
+  public static final String LIVE = HttpServer.LIVENESS_PATH;
+  private static final String READY = "/readyz";
+  private static final String HEALTH = "/health";
+
+  /** A member that takes longer to confirm its leader is of no use to a client. */
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(1);
+
+  private static final String PASSED = "";
+
+  /** The checks that each path below {@code /livez} and {@code /readyz} runs. */
+  private static final Map<String, Check> SUB_PATHS = new HashMap<>();
+
+  static {
+    SUB_PATHS.put(LIVE + "/" + Check.RUNNING.label(), Check.RUNNING);
+    for (Check check : Check.values()) {
+      if (check != Check.RUNNING) {
+        SUB_PATHS.put(READY + "/" + check.label(), check);
+      }
+    }
+  }
+
+  private final MemberGateways gateways;
+  private final Publications published;
+  private final BooleanSupplier hasSpaceAlarm;
+  private final boolean followsEtcd3;
+
+  private enum Check {
+    /** Always passes: a restart would not help a member that responds, even one that starts. */
+    RUNNING,
+    /** Always passes: a member that finds damaged data exits. */
+    DATA_CORRUPTION,
+    SERIALIZABLE_READ,
+    LINEARIZABLE_READ,
+    NON_LEARNER,
+    DISK_SPACE;
+
+    /** The name in paths and responses. etcd calls its liveness check a serializable read. */
+    String label() {
+      return (this == RUNNING ? SERIALIZABLE_READ : this).name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private Probes(MemberGateways gateways, BooleanSupplier hasSpaceAlarm, boolean followsEtcd3) {
+    this.gateways = gateways;
+    this.published = gateways.published();
+    this.hasSpaceAlarm = hasSpaceAlarm;
+    this.followsEtcd3 = followsEtcd3;
+  }
+
+  public static Probes atClientUrls(MemberGateways gateways) {
+    return new Probes(gateways, () -> false, false);
+  }
+
+  /**
+   * @param hasSpaceAlarm whether the alarm NOSPACE is raised
+   */
+  public static Probes atMetricsUrls(MemberGateways gateways, BooleanSupplier hasSpaceAlarm) {
+    return new Probes(gateways, hasSpaceAlarm, true);
+  }
+
+  public static boolean serves(String path) {
+    return path.equals(HEALTH) || isLiveOrReady(path);
+  }
+
+  static boolean isLiveOrReady(String path) {
+    return path.equals(LIVE) || path.equals(READY) || SUB_PATHS.containsKey(path);
+  }
+
+  /** The path must be one that this class {@linkplain #serves serves}. */
+  @Override
+  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
+    return Responses.onlyGet(request, () -> probe(target));
+  }
+
+  private CompletionStage<HttpResponse> probe(RequestTarget target) {
+    String path = target.pathText();
+    // The names and values that mean something here never need escaping.
+    List<String> query = Arrays.asList(target.rawQuery().split("&"));
+    if (path.equals(HEALTH)) {
+      return healthProblem(query).thenApply(this::healthResponse);
+    }
+    List<Check> checks =
+        checksOf(path).stream()
+            .filter(check -> !query.contains("exclude=" + check.label()))
+            .toList();
+    boolean verbose = query.stream().anyMatch(p -> p.equals("verbose") || p.startsWith("verbose="));
+    CompletionStage<String> quorum =
+        checks.contains(Check.LINEARIZABLE_READ)
+            ? quorumProblem()
+            : CompletableFuture.completedFuture(PASSED);
+    return quorum.thenApply(problem -> checksResponse(checks, problem, verbose));
+  }
+
+  private List<Check> checksOf(String path) {
+    return switch (path) {
+      case LIVE -> List.of(Check.RUNNING);
+      case READY ->
+          followsEtcd3
+              ? List.of(
+                  Check.DATA_CORRUPTION,
+                  Check.SERIALIZABLE_READ,
+                  Check.LINEARIZABLE_READ,
+                  Check.NON_LEARNER)
+              : List.of(Check.SERIALIZABLE_READ, Check.LINEARIZABLE_READ, Check.DISK_SPACE);
+      default -> List.of(SUB_PATHS.get(path));
+    };
+  }
+
+  private HttpResponse checksResponse(List<Check> checks, String quorumProblem, boolean verbose) {
+    StringBuilder list = new StringBuilder();
+    Optional<String> firstProblem = Optional.empty();
+    for (Check check : checks) {
+      String problem = problemOf(check, quorumProblem);
+      if (problem.equals(PASSED)) {
+        list.append("[+]%s ok\n".formatted(check.label()));
+      } else {
+        list.append("[-]%s failed: %s\n".formatted(check.label(), problem));
+        firstProblem = firstProblem.or(() -> Optional.of(problem));
+      }
+    }
+    if (firstProblem.isEmpty()) {
+      return Responses.of(200, Responses.TEXT, (verbose ? list : "") + "ok\n");
+    }
+    return Responses.plainError(503, (verbose || followsEtcd3 ? list : firstProblem.get()) + "\n");
+  }
+
+  private String problemOf(Check check, String quorumProblem) {
+    return switch (check) {
+      case RUNNING, DATA_CORRUPTION -> PASSED;
+      case SERIALIZABLE_READ -> startProblem();
+      case LINEARIZABLE_READ -> quorumProblem;
+      case NON_LEARNER ->
+          membership().isVoter(published.view().get().self())
+              ? PASSED
+              : "this member does not vote yet";
+      case DISK_SPACE ->
+          gateways.hasDiskSpace().getAsBoolean()
+              ? PASSED
+              : "writes are refused, reads go on: the disk is nearly full, or the data directory"
+                  + " gone";
+    };
+  }
+
+  private String startProblem() {
+    return published.caughtUp().isDone()
+        ? PASSED
+        : "starting: what was acknowledged before is still being read";
+  }
+
+  /**
+   * Asks a majority to confirm the leader, which takes a round of messages and no entry in the log
+   * (divergence 9). Completes also when the member's own thread is blocked by its disk.
+   */
+  private CompletionStage<String> quorumProblem() {
+    if (!startProblem().equals(PASSED)) {
+      return CompletableFuture.completedFuture(startProblem());
+    }
+    if (!published.view().get().hasLeader()) {
+      return CompletableFuture.completedFuture(
+          "no leader: %d of %d members have to reach each other"
+              .formatted(membership().quorum(), membership().voters().size()));
+    }
+    if (!published.founded().isDone()) {
+      return CompletableFuture.completedFuture(
+          "starting: a quorum of the new cluster has yet to start");
+    }
+    String unconfirmed = "no majority has confirmed the leader within a second";
+    return gateways
+        .member()
+        .read(System.nanoTime() + CONFIRMATION_TIMEOUT.toNanos())
+        .thenApply(reply -> reply instanceof MemberReply.Done ? PASSED : unconfirmed)
+        .toCompletableFuture()
+        .completeOnTimeout(unconfirmed, 2 * CONFIRMATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** With {@code serializable=true} it is the liveness probe of kubeadm before 1.31. */
+  private CompletionStage<String> healthProblem(List<String> query) {
+    if (!query.contains("exclude=NOSPACE") && hasSpaceAlarm.getAsBoolean()) {
+      return CompletableFuture.completedFuture("ALARM NOSPACE");
+    }
+    if (query.contains("serializable=true")) {
+      return CompletableFuture.completedFuture(PASSED);
+    }
+    return published.view().get().hasLeader()
+        ? quorumProblem()
+        : CompletableFuture.completedFuture("RAFT NO LEADER");
+  }
+
+  private HttpResponse healthResponse(String problem) {
+    boolean healthy = problem.equals(PASSED);
+    String json =
+        followsEtcd3
+            ? "{\"health\":\"%s\",\"reason\":\"%s\"}".formatted(healthy, problem)
+            : "{\"health\": \"%s\"}".formatted(healthy);
+    return healthy
+        ? Responses.of(200, Responses.TEXT, json)
+        : Responses.plainError(503, json + "\n");
+  }
+
+  private Membership membership() {
+    return published.tree().get().membership();
+  }
+}

@@ -1,0 +1,77 @@
+package io.conclave.api;
+
+import io.conclave.log.LogInterval;
+import io.conclave.member.MemberView;
+import io.conclave.net.http.RequestTarget;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs slow requests, together with the member state that may explain the delay. It logs at most
+ * one line a second: when all requests stall, one line is as informative as many. Thread-safe.
+ */
+public final class SlowRequests {
+  private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
+  private static final int PATH_CHARS_MAX = 200;
+
+  /**
+   * Monitoring paths, which are never logged: the first scrape after a start loads classes, and no
+   * user waits for it.
+   */
+  private static final Set<String> MONITORING_PATHS = Set.of("/metrics", "/v2/stats/cluster");
+
+  private final MemberGateways gateways;
+  private final long slowNanos;
+  private final LogInterval lines = new LogInterval(Duration.ofSeconds(1));
+  private final AtomicLong suppressed = new AtomicLong();
+
+  /**
+   * @param slow the duration from which a request is logged
+   */
+  public SlowRequests(MemberGateways gateways, Duration slow) {
+    this.gateways = gateways;
+    this.slowNanos = slow.toNanos();
+  }
+
+  /** Logs the request if its response is slow. A response that is already complete is not timed. */
+  public CompletionStage<HttpResponse> timed(
+      HttpRequest request, RequestTarget target, CompletionStage<HttpResponse> pending) {
+    boolean isWork = !MONITORING_PATHS.contains(target.pathText());
+    if (isWork && !pending.toCompletableFuture().isDone()) {
+      long begunNanos = System.nanoTime();
+      pending.thenAccept(
+          response -> {
+            long nanos = System.nanoTime() - begunNanos;
+            if (nanos >= slowNanos) {
+              log(request, target, response, nanos);
+            }
+          });
+    }
+    return pending;
+  }
+
+  private void log(HttpRequest request, RequestTarget target, HttpResponse response, long nanos) {
+    if (!lines.isDue()) {
+      suppressed.incrementAndGet();
+      return;
+    }
+    String path = target.pathText();
+    MemberView view = gateways.published().view().get();
+    LOG.atWarn()
+        .addKeyValue("method", request.method().value())
+        .addKeyValue("path", path.substring(0, Math.min(path.length(), PATH_CHARS_MAX)))
+        .addKeyValue("status", response.status().intValue())
+        .addKeyValue("millis", Duration.ofNanos(nanos).toMillis())
+        .addKeyValue("leader", view.hasLeader() ? view.leader() : "none")
+        .addKeyValue("waitingWrites", gateways.member().proposals())
+        .addKeyValue("notApplied", Math.max(0, view.commitIndex() - view.appliedIndex()))
+        .addKeyValue("others", suppressed.getAndSet(0))
+        .log("a request was slow");
+  }
+}

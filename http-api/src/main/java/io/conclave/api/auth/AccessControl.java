@@ -1,0 +1,469 @@
+package io.conclave.api.auth;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.auth.AccessRule;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthState;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.log.Causes;
+import io.conclave.member.MemberReply;
+import io.conclave.metrics.Metrics;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ClientAddress;
+import io.conclave.net.http.MessageErrors;
+import io.conclave.net.http.Responses;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * Authenticates the caller of a request and authorizes it, for all APIs: HTTP requests by the
+ * {@link AccessRule}, v3 calls by the permissions in the tree. While authentication is off, a check
+ * costs only a read of the published state.
+ */
+public final class AccessControl {
+  /** The message of the 401 response that the HTTP APIs send for a denied request. */
+  public static final String DENIED_TEXT = "Insufficient credentials";
+
+  /** The error that the v1 and v2 keys APIs send for a denied request. */
+  public static final V2Error REFUSED = V2Error.of(V2Error.Code.UNAUTHORIZED, DENIED_TEXT, 0);
+
+  private static final Caller GUEST = new Caller.Guest();
+  private static final Caller OWNER = new Caller.Owner();
+  private static final Caller STRANGER = new Caller.InvalidCredentials();
+  private static final Command ANY_AUTH_CHANGE =
+      new Command.ChangeAuth(new AuthChange.Switch(true));
+
+  private static final Verdict DENIED = new Verdict.Denied();
+
+  private static final Verdict.Unknown CUT_OFF =
+      new Verdict.Unknown(
+          "this member has lost its cluster too long ago to know what you may do: ask another one");
+
+  private final MemberGateways gateways;
+  private final boolean applies;
+  private final long validNanos;
+  private final LongSupplier nanoTime;
+
+  /** The last time at which this member is known to have had the cluster's current permissions. */
+  private volatile long freshNanos;
+
+  private final AtomicBoolean refreshing = new AtomicBoolean();
+
+  private final boolean certificatesNameUsers;
+  private final FairQueue queue = new FairQueue();
+  private final Passwords passwords = new Passwords(queue);
+  private final Tokens tokens;
+
+  /**
+   * @param applies false to allow every request
+   * @param valid how long a member that is cut off from its cluster keeps trusting its permissions
+   * @param certificatesNameUsers whether a verified client certificate authenticates a user without
+   *     a password
+   * @param tokenTtl time after its last use at which a token expires
+   * @param nanoTime the monotonic clock that measures {@code valid}
+   */
+  public AccessControl(
+      MemberGateways gateways,
+      boolean applies,
+      Duration valid,
+      boolean certificatesNameUsers,
+      Duration tokenTtl,
+      LongSupplier nanoTime) {
+    this.gateways = gateways;
+    this.applies = applies;
+    this.validNanos = valid.toNanos();
+    this.nanoTime = nanoTime;
+    this.freshNanos = nanoTime.getAsLong();
+    this.certificatesNameUsers = certificatesNameUsers;
+    this.tokens = new Tokens(tokenTtl);
+    gateways.published().caughtUp().thenRun(passwords::warm);
+  }
+
+  public void showIn(Metrics metrics) {
+    metrics.passwordsWaiting.read(queue::waiting);
+    metrics.passwordsRefused.read(queue::refused);
+  }
+
+  /**
+   * A caller and the operation it requests, kept so that it can be checked again after permissions
+   * change.
+   *
+   * @param auth the users and roles against which it was last checked
+   */
+  public record Access(
+      AuthState auth, Caller caller, String method, Bytes path, boolean recursive) {
+    private boolean isAllowed(AuthState by) {
+      return AccessRule.allows(by, caller, method, path, recursive);
+    }
+
+    private Access in(AuthState other) {
+      return new Access(other, caller, method, path, recursive);
+    }
+
+    private Access by(Caller other) {
+      return new Access(auth, other, method, path, recursive);
+    }
+  }
+
+  /** The result of an access check. */
+  public sealed interface Verdict {
+    record Allowed(Access access) implements Verdict {}
+
+    /** The request is not allowed, and gets status 401. */
+    record Denied() implements Verdict {}
+
+    /**
+     * The credentials could not be checked. The request gets the same response as under overload.
+     *
+     * @param cause the message for the client
+     */
+    record Unknown(String cause) implements Verdict {}
+  }
+
+  /**
+   * Authenticates and authorizes an HTTP request.
+   *
+   * @param path the path, in the form that {@link AccessRule} expects
+   * @param recursive whether the request has the recursive flag
+   * @return a stage that always completes with a verdict, and at once unless a password is checked
+   *     for the first time
+   */
+  public CompletionStage<Verdict> check(HttpRequest request, Bytes path, boolean recursive) {
+    AuthState auth = auth();
+    String method = request.method().value();
+    if (!applies || !AccessRule.requiresAuth(auth, method, path)) {
+      Caller anybody = applies ? GUEST : OWNER;
+      Access access = new Access(auth, anybody, method, path, recursive);
+      return CompletableFuture.completedFuture(new Verdict.Allowed(access));
+    }
+    if (isCutOff()) {
+      return CompletableFuture.completedFuture(CUT_OFF);
+    }
+    return caller(request, auth)
+        .handle(
+            (caller, failure) ->
+                failure == null
+                    ? verdict(caller, method, path, recursive)
+                    : new Verdict.Unknown(cause(failure)));
+  }
+
+  /** Authenticates a request without authorizing it. */
+  public CompletionStage<Caller> caller(HttpRequest request) {
+    return applies ? caller(request, auth()) : CompletableFuture.completedFuture(OWNER);
+  }
+
+  private CompletionStage<Caller> caller(HttpRequest request, AuthState auth) {
+    String credentials = request.getHeader("authorization").map(HttpHeader::value).orElse("");
+    return credentials.isEmpty()
+        ? CompletableFuture.completedFuture(withoutPassword(request, auth))
+        : passwords.check(credentials, auth, ClientAddress.from(request).address());
+  }
+
+  /**
+   * Proposes a command on behalf of its caller. The command is authorized again when it is applied.
+   * If it is forbidden there, this member's permissions may have been stale, so it makes a
+   * linearizable read, repeats the check, and retries once.
+   *
+   * @param by encodes and proposes a command
+   */
+  public CompletionStage<MemberReply<Outcome>> propose(
+      HttpRequest request,
+      Access access,
+      Command command,
+      Function<Command, CompletionStage<MemberReply<Outcome>>> by) {
+    return by.apply(withCaller(access, command))
+        .thenCompose(
+            reply ->
+                reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition at)
+                    ? proposeAgain(request, access, command, by, reply)
+                    : CompletableFuture.completedFuture(reply));
+  }
+
+  private CompletionStage<MemberReply<Outcome>> proposeAgain(
+      HttpRequest request,
+      Access access,
+      Command command,
+      Function<Command, CompletionStage<MemberReply<Outcome>>> by,
+      MemberReply<Outcome> forbidden) {
+    return confirm(request, access)
+        .thenCompose(
+            verdict ->
+                switch (verdict) {
+                  case Verdict.Allowed(Access now) -> by.apply(withCaller(now, command));
+                  case Verdict.Denied() -> CompletableFuture.completedFuture(forbidden);
+                  case Verdict.Unknown(String cause) ->
+                      CompletableFuture.completedFuture(
+                          new MemberReply.Failed<>(new Failure.NotYet(cause)));
+                });
+  }
+
+  /** Authenticates a v3 call against the users in {@code tree}. */
+  public Caller caller(Credentials from, KeySpace tree) {
+    if (!applies) {
+      return OWNER;
+    }
+    return tree.auth().isEnabled() && !from.token().isEmpty()
+        ? tokens.check(from.token(), tree.auth(), clusterTime())
+        : GUEST;
+  }
+
+  /** Issues the token that a v3 client sends from now on instead of its password. */
+  public String token(Caller.Known user) {
+    return tokens.issue(user, clusterTime());
+  }
+
+  /**
+   * Returns why a v3 call is refused, in etcd's words, or empty if it is allowed.
+   *
+   * @param command the call's read or write, in the form that {@link KeySpace#allows} expects
+   */
+  public Optional<Status> refusal(Caller caller, KeySpace tree, Command command) {
+    return refusal(caller, tree, tree.allows(caller, command));
+  }
+
+  /**
+   * Returns why a v3 call is refused, given the verdict of the rules in {@code tree}. Empty if the
+   * rules allow it, the token is valid, and this member knows the current rules.
+   */
+  public Optional<Status> refusal(Caller caller, KeySpace tree, boolean allowedByRules) {
+    if (!caller.equals(STRANGER) && allowedByRules) {
+      return cutOffRefusal(tree);
+    }
+    return Optional.of(refusal(caller));
+  }
+
+  /**
+   * Authenticates a v3 call, and returns why {@code command} is refused, or empty if it is allowed.
+   */
+  public Optional<Status> refusal(Credentials from, KeySpace tree, Command command) {
+    return refusal(caller(from, tree), tree, command);
+  }
+
+  /**
+   * Returns why a v3 call that needs root (for members, users or roles) is refused, or empty if it
+   * is allowed.
+   */
+  public Optional<Status> rootRefusal(Credentials from, KeySpace tree) {
+    return rootRefusal(caller(from, tree), tree);
+  }
+
+  public Optional<Status> rootRefusal(Caller caller, KeySpace tree) {
+    return refusal(caller, tree, ANY_AUTH_CHANGE);
+  }
+
+  /** Returns the error status for a denied call from {@code caller}. */
+  public static Status refusal(Caller caller) {
+    return switch (caller) {
+      case Caller.Guest() -> new Status(Code.INVALID_ARGUMENT, "etcdserver: user name is empty");
+      case Caller.InvalidCredentials() ->
+          new Status(Code.UNAUTHENTICATED, "etcdserver: invalid auth token");
+      default -> new Status(Code.PERMISSION_DENIED, "etcdserver: permission denied");
+    };
+  }
+
+  /** Refuses a v3 call if this member has been cut off for too long to know the current rights. */
+  public Optional<Status> cutOffRefusal(KeySpace tree) {
+    return applies && tree.auth().isEnabled() && isCutOff()
+        ? Optional.of(new Status(Code.UNAVAILABLE, CUT_OFF.cause()))
+        : Optional.empty();
+  }
+
+  private long clusterTime() {
+    return gateways.published().now().get().at(System.nanoTime()).clusterTime();
+  }
+
+  private Command withCaller(Access access, Command command) {
+    Bytes path = access.path();
+    return withCaller(
+        access.caller(), path.at(path.length() - 1) == '/', access.recursive(), command);
+  }
+
+  /** Prepares a v3 command for proposal by attaching its caller, if needed. */
+  public Command withCaller(Caller caller, Command command) {
+    return withCaller(caller, false, false, command);
+  }
+
+  /** Attaches the caller to a command if it can matter when the command is applied. */
+  private Command withCaller(Caller caller, boolean slash, boolean recursive, Command command) {
+    KeySpace tree = gateways.published().tree().get();
+    return tree.auth().hasBegun() && tree.commandVersion() >= KeySpaceBatch.WITH_CALLER_VERSION
+        ? new Command.WithCaller(caller, slash, recursive, command)
+        : command;
+  }
+
+  /** Repeats an access check after a linearizable read, so that it sees all committed changes. */
+  public CompletionStage<Verdict> confirm(HttpRequest request, Access access) {
+    return read()
+        .thenCompose(
+            reply ->
+                switch (reply) {
+                  case MemberReply.Done<KeySpace> ready ->
+                      check(request, access.path(), access.recursive());
+                  case MemberReply.Failed(Failure why) ->
+                      CompletableFuture.completedFuture(new Verdict.Unknown(why.cause()));
+                });
+  }
+
+  /**
+   * Repeats an access check, which may have preceded the arrival of the request body, and runs
+   * {@code allowed} if it still passes.
+   */
+  public CompletionStage<HttpResponse> recheck(
+      HttpRequest request, Access access, Supplier<CompletionStage<HttpResponse>> allowed) {
+    return check(request, access.path(), access.recursive())
+        .thenCompose(
+            verdict ->
+                switch (verdict) {
+                  case Verdict.Allowed let -> allowed.get();
+                  case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
+                  case Verdict.Unknown(String cause) -> Responses.now(refusal(503, cause));
+                });
+  }
+
+  private static HttpResponse refusal(int status, String message) {
+    return MessageErrors.of(status, message, List.of());
+  }
+
+  private CompletionStage<MemberReply<KeySpace>> read() {
+    return gateways.member().read(gateways.deadlineNanos());
+  }
+
+  /**
+   * Runs {@code allowed} if the request is authorized, and otherwise responds with 401 or 503. Used
+   * by the HTTP APIs other than those for keys.
+   */
+  public CompletionStage<HttpResponse> guard(
+      HttpRequest request, Bytes path, Function<Access, CompletionStage<HttpResponse>> allowed) {
+    return check(request, path, false)
+        .thenCompose(
+            verdict ->
+                switch (verdict) {
+                  case Verdict.Allowed(Access access) -> allowed.apply(access);
+                  case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
+                  case Verdict.Unknown(String cause) -> Responses.now(refusal(503, cause));
+                });
+  }
+
+  /**
+   * Whether {@code access} is also allowed in {@code tree}, from which its response will be read.
+   */
+  public boolean holds(Access access, KeySpace tree) {
+    return access.auth() == tree.auth() || !applies || access.isAllowed(tree.auth());
+  }
+
+  /**
+   * Returns a check of whether a watch is still allowed, which is cheap unless users or roles have
+   * changed. A watch that was opened with valid credentials while authentication was off belongs to
+   * that user, and can continue when authentication is switched on.
+   */
+  public BooleanSupplier stillAllowed(HttpRequest request, Access access) {
+    AtomicReference<Access> last = new AtomicReference<>(access);
+    if (applies && !access.auth().isEnabled() && !access.auth().users().isEmpty()) {
+      caller(request, access.auth())
+          .whenComplete(
+              (caller, failure) -> {
+                if (caller instanceof Caller.Known) {
+                  last.updateAndGet(opened -> opened.by(caller));
+                }
+              });
+    }
+    return () -> {
+      KeySpace tree = gateways.published().tree().get();
+      if (!holds(last.get(), tree) || tree.auth().isEnabled() && applies && isCutOff()) {
+        return false;
+      }
+      if (last.get().auth() != tree.auth()) {
+        last.updateAndGet(before -> before.in(tree.auth()));
+      }
+      return true;
+    };
+  }
+
+  /**
+   * Keeps this member's permissions fresh with an occasional linearizable read. Must be called
+   * every second. Having a leader is not enough: a member whose disk is full receives heartbeats
+   * but applies no changes.
+   */
+  public void refreshRights() {
+    long now = nanoTime.getAsLong();
+    if (!applies || !auth().isEnabled()) {
+      freshNanos = now;
+    } else if (now - freshNanos > validNanos / 4
+        && gateways.published().view().get().hasLeader()
+        && refreshing.compareAndSet(false, true)) {
+      read()
+          .thenAccept(
+              reply -> {
+                if (reply instanceof MemberReply.Done<KeySpace>) {
+                  freshNanos = now;
+                }
+                refreshing.set(false);
+              });
+    }
+  }
+
+  /**
+   * Whether permissions have been unconfirmed for so long that this member may have missed a
+   * revocation.
+   */
+  private boolean isCutOff() {
+    return nanoTime.getAsLong() - freshNanos > validNanos;
+  }
+
+  /** Returns the users and roles in the published tree. */
+  public AuthState auth() {
+    return gateways.published().tree().get().auth();
+  }
+
+  public Passwords passwords() {
+    return passwords;
+  }
+
+  /**
+   * Identifies a caller by its client certificate. As in v2 of etcd 3.1, a name that matches no
+   * user is a guest. A proxy's certificate is ignored, because it does not identify the proxy's
+   * client.
+   */
+  private Caller withoutPassword(HttpRequest request, AuthState auth) {
+    Bytes name = Bytes.utf8(ClientAddress.from(request).commonName());
+    return certificatesNameUsers
+            && request.getHeader("X-Forwarded-For").isEmpty()
+            && auth.user(name).isPresent()
+        ? new Caller.Known(name, Bytes.EMPTY)
+        : GUEST;
+  }
+
+  /** Decides by the newest users and roles, which may have changed during the password check. */
+  private Verdict verdict(Caller caller, String method, Bytes path, boolean recursive) {
+    AuthState now = auth();
+    Caller counts = now.isEnabled() ? caller : GUEST; // authentication was switched off meanwhile
+    Access access = new Access(now, counts, method, path, recursive);
+    return access.isAllowed(now) ? new Verdict.Allowed(access) : DENIED;
+  }
+
+  public static String cause(Throwable failure) {
+    return Causes.unwrapped(failure).getMessage();
+  }
+}

@@ -1,0 +1,274 @@
+package io.conclave.api.keys;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.api.ReadCounters;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.Lookup;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ResultSize;
+import io.conclave.member.MemberReply;
+import io.conclave.member.MemberView;
+import io.conclave.metrics.Metrics;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.core.Refusal;
+import io.prometheus.metrics.model.snapshots.Unit;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Executes reads and writes of keys for all API versions. Reads are served from the published tree,
+ * either at once or after the cluster has confirmed that the tree is current. Writes are encoded
+ * once, here, and passed to the member, which replicates and applies them.
+ */
+public final class KeyGateway {
+  /**
+   * Largest read, in bytes, that runs on the connection's thread: about 100 µs of work. That thread
+   * also serves other connections, so larger reads run elsewhere.
+   */
+  private static final long QUICK_BYTES_MAX = 64 << 10;
+
+  /**
+   * Largest linearizable read or write result, in bytes, that is handled on the thread that
+   * completes it. That is the member's thread or, after a sync, the journal's, and it completes the
+   * requests of many clients at a time.
+   */
+  private static final long CONFIRMED_QUICK_BYTES_MAX = 4 << 10;
+
+  /** Cost of responding to one lease renewal, as an equivalent number of response bytes. */
+  private static final long RENEWAL_BYTES = 64;
+
+  /** The response to a longer command may repeat a long key, and needs memory of the budget. */
+  private static final int SHORT_COMMAND_BYTES = 256;
+
+  private final MemberGateways gateways;
+  private final Metrics metrics;
+  private final ResponseBudget budget;
+  private final ReadCounters counters;
+  private final Executor largeReads;
+
+  /**
+   * @param budget the budget in which a listing reserves memory while it is built
+   * @param counters the counters of successful and failed reads
+   * @param largeReads runs the reads that may take long
+   */
+  public KeyGateway(
+      MemberGateways gateways,
+      Metrics metrics,
+      ResponseBudget budget,
+      ReadCounters counters,
+      Executor largeReads) {
+    this.gateways = gateways;
+    this.metrics = metrics;
+    this.budget = budget;
+    this.counters = counters;
+    this.largeReads = largeReads;
+  }
+
+  /** Returns this member's published tree, which may be stale. No actor is involved. */
+  public KeySpace newest() {
+    return gateways.published().tree().get();
+  }
+
+  /** Returns a tree that contains every write that any member acknowledged before this call. */
+  public CompletionStage<MemberReply<KeySpace>> linearizable() {
+    return gateways.member().read(gateways.deadlineNanos());
+  }
+
+  /**
+   * Runs a v1 or v2 read and builds its response: at once, or on another thread if there may be
+   * much to read.
+   */
+  public <A> CompletionStage<A> read(
+      KeySpace tree, KeyRequest.Get get, Function<Lookup, A> toResponse) {
+    long quick = get.quorum() ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
+    long bytes = tree.treeBytes(get.key());
+    if (bytes <= ResponseBudget.SMALL_BYTES) {
+      return CompletableFuture.completedFuture(toResponse.apply(lookup(tree, get)));
+    }
+    if (bytes <= quick) {
+      return CompletableFuture.completedFuture(toResponse.apply(read(tree, get)));
+    }
+    long deadlineNanos = gateways.deadlineNanos();
+    return CompletableFuture.supplyAsync(
+        () -> toResponse.apply(System.nanoTime() - deadlineNanos < 0 ? read(tree, get) : tooLate()),
+        largeReads);
+  }
+
+  /**
+   * Runs a v3 read: at once, or on another thread if it has many keys to visit.
+   *
+   * @param confirmed the cluster has confirmed {@code tree}
+   * @param tooLate runs instead if no thread was free until the request timeout
+   */
+  public <A> CompletionStage<A> read(
+      KeySpace tree,
+      KeyOperation operation,
+      boolean confirmed,
+      Supplier<A> read,
+      Function<Failure, A> tooLate) {
+    long quick = confirmed ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
+    if (ResultSize.scannedBytes(tree, operation, quick) <= quick) {
+      return CompletableFuture.completedFuture(read.get());
+    }
+    long deadlineNanos = gateways.deadlineNanos();
+    return CompletableFuture.supplyAsync(
+        () ->
+            System.nanoTime() - deadlineNanos < 0
+                ? read.get()
+                : tooLate.apply(new Failure.NotTaken(false, false)),
+        largeReads);
+  }
+
+  /**
+   * Refuses a read that waited past its deadline. Its client has most likely gone, and every
+   * waiting read keeps an old tree alive.
+   */
+  private Lookup tooLate() {
+    counters.fail();
+    String cause = new Failure.NotTaken(false, false).cause();
+    return new Lookup.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, cause, 0));
+  }
+
+  /**
+   * Runs a read within the response budget, because a listing copies all its nodes before it is
+   * written. Returns error 300 if the budget is exhausted.
+   */
+  private Lookup read(KeySpace tree, KeyRequest.Get get) {
+    long copied = tree.listedBytes(get.key(), get.recursive(), get.hidden());
+    if (copied <= ResponseBudget.SMALL_BYTES) {
+      return lookup(tree, get);
+    }
+    Optional<ResponseBudget.Reservation> reservation = budget.reserve(copied);
+    if (reservation.isEmpty()) {
+      counters.fail();
+      return new Lookup.Refused(
+          V2Error.of(V2Error.Code.RAFT_INTERNAL, budget.refusalMessage(copied), 0));
+    }
+    try {
+      return lookup(tree, get);
+    } finally {
+      reservation.get().release();
+    }
+  }
+
+  /** Returns the current cluster time, in milliseconds. */
+  public long clusterTime() {
+    return gateways.published().now().get().at(System.nanoTime()).clusterTime();
+  }
+
+  private Lookup lookup(KeySpace tree, KeyRequest.Get get) {
+    Lookup found = tree.get(get.key(), get.recursive(), get.hidden(), clusterTime());
+    metrics.storeReads.labelValues(get.recursive() ? "getRecursive" : "get").inc();
+    switch (found) {
+      case Lookup.Found event -> counters.success();
+      case Lookup.Refused error -> counters.fail();
+    }
+    return found;
+  }
+
+  /**
+   * Returns the current term and commit index, for responses that have no log entry of their own.
+   */
+  public LogPosition raft() {
+    MemberView view = gateways.published().view().get();
+    return new LogPosition(view.term(), view.commitIndex());
+  }
+
+  /**
+   * Proposes a command. The stage always completes with a value; a failed proposal may still be
+   * applied later. The caller may build the response on the completing thread: a large result
+   * completes on a virtual thread of its own, because it must not wait behind large reads.
+   */
+  public CompletionStage<MemberReply<Outcome>> write(Command command) {
+    return write(command, () -> false);
+  }
+
+  /**
+   * Like {@link #write(Command)}, for a client that may disconnect.
+   *
+   * @param clientHasGone once this is true, a proposal that still waits for a leader is dropped
+   */
+  public CompletionStage<MemberReply<Outcome>> write(
+      Command command, BooleanSupplier clientHasGone) {
+    Optional<String> refusal = refusal(command);
+    if (refusal.isPresent()) {
+      metrics.proposalsFailed.inc();
+      return CompletableFuture.completedFuture(
+          new MemberReply.Failed<>(new Failure.NoRoom(refusal.get())));
+    }
+    Bytes encoded = CommandCodec.encode(command);
+    if (encoded.length() > SHORT_COMMAND_BYTES && budget.isOverdrawn()) {
+      return CompletableFuture.completedFuture(
+          new MemberReply.Failed<>(new Failure.Refused(Refusal.OVERLOADED)));
+    }
+    long begunNanos = System.nanoTime();
+    // Not thenCompose: it stays on the member's thread if the other thread finishes first.
+    CompletableFuture<MemberReply<Outcome>> result = new CompletableFuture<>();
+    gateways
+        .member()
+        .propose(encoded, gateways.deadlineNanos(), clientHasGone)
+        .thenAccept(
+            reply -> {
+              count(reply, System.nanoTime() - begunNanos);
+              if (bytesOf(reply) <= CONFIRMED_QUICK_BYTES_MAX) {
+                result.complete(reply);
+              } else {
+                Thread.startVirtualThread(() -> result.complete(reply));
+              }
+            })
+        .exceptionally(
+            bug -> {
+              result.completeExceptionally(bug);
+              return null;
+            });
+    return result;
+  }
+
+  /** Returns why the tree's memory limit rejects {@code command}, or empty if the command fits. */
+  private Optional<String> refusal(Command command) {
+    return gateways.treeLimit().refusal(newest(), command, gateways.member().proposalBytes());
+  }
+
+  /** Whether there is enough memory and disk space to accept {@code command}. */
+  public boolean hasSpaceFor(Command command) {
+    return gateways.hasDiskSpace().getAsBoolean() && refusal(command).isEmpty();
+  }
+
+  /** Estimates the size of the response to {@code reply}, in bytes. */
+  private static long bytesOf(MemberReply<Outcome> reply) {
+    return switch (reply) {
+      case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->
+          HistoryLimits.bytesOf(event);
+      case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) ->
+          error.causeParts().stream().mapToLong(Bytes::length).sum();
+      case MemberReply.Done(Outcome.Operated operated, LogPosition position) ->
+          operated.result().bytes() - HistoryLimits.EVENT_BYTES;
+      case MemberReply.Done(Outcome.Renewed renewed, LogPosition position) ->
+          RENEWAL_BYTES * renewed.seconds().size();
+      case MemberReply.Done<Outcome> other -> 0;
+      case MemberReply.Failed<Outcome> failure -> 0;
+    };
+  }
+
+  private void count(MemberReply<Outcome> reply, long nanos) {
+    switch (reply) {
+      case MemberReply.Done<Outcome> applied ->
+          metrics.proposals.observe(Unit.nanosToSeconds(nanos));
+      case MemberReply.Failed<Outcome> failure -> metrics.proposalsFailed.inc();
+    }
+  }
+}

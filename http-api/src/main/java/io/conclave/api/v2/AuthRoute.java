@@ -1,0 +1,331 @@
+package io.conclave.api.v2;
+
+import io.conclave.api.EtcdHeaders;
+import io.conclave.api.MemberGateways;
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.auth.AccessControl.Access;
+import io.conclave.api.auth.AuthLimits;
+import io.conclave.api.v2.AuthJsonReader.GivenRole;
+import io.conclave.api.v2.AuthJsonReader.GivenUser;
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthChange.Result;
+import io.conclave.auth.AuthState;
+import io.conclave.auth.Role;
+import io.conclave.auth.User;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.member.MemberReply;
+import io.conclave.net.http.ClientAddress;
+import io.conclave.net.http.JsonBytes;
+import io.conclave.net.http.MessageErrors;
+import io.conclave.net.http.RequestBodies;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.RequestTarget;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.Responses;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.util.ByteString;
+
+/**
+ * Serves {@code /v2/auth} and all paths below it (spec v2-auth §1 to §4). {@link AuthState} decides
+ * the effect of a change when it is applied.
+ */
+public final class AuthRoute implements RequestHandler {
+  private static final String PREFIX = "/v2/auth/";
+
+  /** Maximum body size for a role: enough for thousands of patterns. */
+  private static final int ROLE_BYTES_MAX = 512 << 10;
+
+  /**
+   * Maximum body size for a user. It is lower, because the request is held while its password is
+   * hashed.
+   */
+  private static final int USER_BYTES_MAX = 64 << 10;
+
+  private final MemberGateways gateways;
+  private final AccessControl access;
+  private final EtcdHeaders headers;
+  private final RequestBodies bodies;
+  private final ResponseBudget budget;
+
+  public AuthRoute(
+      MemberGateways gateways,
+      AccessControl access,
+      EtcdHeaders headers,
+      RequestBodies bodies,
+      ResponseBudget budget) {
+    this.gateways = gateways;
+    this.access = access;
+    this.headers = headers;
+    this.bodies = bodies;
+    this.budget = budget;
+  }
+
+  @Override
+  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
+    Bytes path = target.path();
+    String[] parts = target.pathText().substring(PREFIX.length()).split("/", 3);
+    boolean users = parts[0].equals("users");
+    boolean isSwitch = parts[0].equals("enable") && parts.length == 1;
+    if (!users && !parts[0].equals("roles") && !isSwitch) {
+      return Responses.now(Responses.notFound());
+    }
+    if (gateways.published().tree().get().clusterVersion().isEmpty()) {
+      return refuse(500, "Not capable of accessing auth feature during rolling upgrades.");
+    }
+    if (parts.length > 2 && !parts[2].isEmpty()) {
+      return refuse(400, "Invalid path");
+    }
+    boolean whole = !isSwitch && (parts.length == 1 || parts[1].isEmpty());
+    List<String> methods = whole ? List.of("GET") : List.of("GET", "PUT", "DELETE");
+    String method = request.method().value();
+    if (!methods.contains(method)) {
+      return Responses.now(Responses.methodNotAllowed(String.join(",", methods)));
+    }
+    Bytes name = whole || isSwitch ? Bytes.EMPTY : nameIn(path, parts[0].length());
+    return access.guard(
+        request,
+        path,
+        allowed ->
+            isSwitch
+                ? onSwitch(method, request, allowed)
+                : whole
+                    ? onAll(users, request, allowed)
+                    : users
+                        ? onUser(method, name, request, allowed)
+                        : onRole(method, name, request, allowed));
+  }
+
+  /**
+   * Returns the name after {@code /v2/auth/users/} or {@code /v2/auth/roles/}, without a trailing
+   * slash.
+   */
+  private static Bytes nameIn(Bytes path, int kindLength) {
+    int end = path.at(path.length() - 1) == '/' ? path.length() - 1 : path.length();
+    return path.slice(PREFIX.length() + kindLength + 1, end);
+  }
+
+  private CompletionStage<HttpResponse> onSwitch(
+      String method, HttpRequest request, Access allowed) {
+    return method.equals("GET")
+        ? Responses.now(
+            ok(new JsonBytes(32).raw("{\"enabled\":" + access.auth().isEnabled() + "}\n")))
+        : change(new AuthChange.Switch(method.equals("PUT")), request, allowed);
+  }
+
+  private CompletionStage<HttpResponse> onAll(boolean users, HttpRequest request, Access allowed) {
+    return read(
+        request,
+        allowed,
+        () ->
+            users
+                ? written(access.auth().users(), () -> AuthJson.users(access.auth()))
+                : written(
+                    AuthJson.bytesMax(access.auth().roles()), () -> AuthJson.roles(access.auth())));
+  }
+
+  private CompletionStage<HttpResponse> onUser(
+      String method, Bytes name, HttpRequest request, Access allowed) {
+    return switch (method) {
+      case "GET" -> read(request, allowed, () -> user(name));
+      case "DELETE" -> change(new AuthChange.DeleteUser(name), request, allowed);
+      default ->
+          withBody(
+              request,
+              USER_BYTES_MAX,
+              body -> GivenUser.read(body).map(given -> put(name, given, request, allowed)));
+    };
+  }
+
+  private CompletionStage<HttpResponse> onRole(
+      String method, Bytes name, HttpRequest request, Access allowed) {
+    return switch (method) {
+      case "GET" ->
+          read(
+              request,
+              allowed,
+              () ->
+                  access
+                      .auth()
+                      .role(name)
+                      .map(
+                          role ->
+                              written(AuthJson.bytesMax(List.of(role)), () -> AuthJson.role(role)))
+                      .orElseGet(() -> noSuchRole(name)));
+      case "DELETE" -> change(new AuthChange.DeleteRole(name), request, allowed);
+      default ->
+          withBody(
+              request,
+              ROLE_BYTES_MAX,
+              body -> GivenRole.read(body).map(given -> put(name, given, request, allowed)));
+    };
+  }
+
+  private CompletionStage<HttpResponse> read(
+      HttpRequest request, Access allowed, Supplier<HttpResponse> response) {
+    return access.recheck(request, allowed, () -> Responses.now(response.get()));
+  }
+
+  /**
+   * Builds the response for one user. As in etcd, it is an error if one of the user's roles does
+   * not exist.
+   */
+  private HttpResponse user(Bytes name) {
+    AuthState auth = access.auth();
+    Optional<User> user = auth.user(name);
+    if (user.isEmpty()) {
+      return error(404, "auth: User " + name.utf8() + " does not exist.");
+    }
+    List<Role> roles = new ArrayList<>();
+    for (Bytes roleName : user.get().roles().list()) {
+      Optional<Role> role = auth.role(roleName);
+      if (role.isEmpty()) {
+        return noSuchRole(roleName);
+      }
+      roles.add(role.get());
+    }
+    return written(List.of(user.get()), () -> AuthJson.user(user.get(), roles));
+  }
+
+  /**
+   * Builds a response with users, within the budget. A role is repeated for each user that has it,
+   * so the response can be many times the stored size.
+   */
+  private HttpResponse written(Collection<User> users, Supplier<JsonBytes> text) {
+    return written(AuthJson.bytesMax(access.auth(), users), text);
+  }
+
+  private HttpResponse written(long bytesMax, Supplier<JsonBytes> text) {
+    return budget.buildWithinBudget(bytesMax, () -> ok(text.get()), cause -> error(503, cause));
+  }
+
+  private HttpResponse noSuchRole(Bytes name) {
+    return error(404, "auth: Role " + name.utf8() + " does not exist.");
+  }
+
+  private CompletionStage<HttpResponse> put(
+      Bytes name, GivenUser given, HttpRequest request, Access allowed) {
+    if (!given.name.equals(name)) {
+      return Responses.now(error(400, "User JSON name does not match the name in the URL"));
+    }
+    if (given.password.isEmpty()) {
+      return change(putUser(given, Bytes.EMPTY), request, allowed);
+    }
+    return access
+        .passwords()
+        .hash(given.password, ClientAddress.from(request).address())
+        .handle(
+            (hash, failure) ->
+                failure == null
+                    ? change(putUser(given, hash), request, allowed)
+                    : Responses.now(error(503, AccessControl.cause(failure))))
+        .thenCompose(response -> response);
+  }
+
+  private static AuthChange putUser(GivenUser given, Bytes hash) {
+    return new AuthChange.PutUser(
+        given.name, hash, given.roles, given.grant.list(), given.revoke.list());
+  }
+
+  private CompletionStage<HttpResponse> put(
+      Bytes name, GivenRole given, HttpRequest request, Access allowed) {
+    return given.name.equals(name)
+        ? change(
+            new AuthChange.PutRole(name, given.permissions, given.grant, given.revoke),
+            request,
+            allowed)
+        : Responses.now(error(400, "Role JSON name does not match the name in the URL"));
+  }
+
+  /** Handles a request body. Returns empty if the body can't be parsed. */
+  @FunctionalInterface
+  private interface BodyHandler {
+    Optional<CompletionStage<HttpResponse>> of(Bytes body);
+  }
+
+  private CompletionStage<HttpResponse> withBody(
+      HttpRequest request, int bytesMax, BodyHandler use) {
+    return bodies
+        .read(request, bytesMax)
+        .thenCompose(
+            read -> {
+              if (read.isEmpty()) {
+                return Responses.now(MessageErrors.tooManyRequests());
+              }
+              if (read.get().length() > bytesMax) {
+                String tooLarge = "the request body is larger than %d bytes";
+                return Responses.now(error(413, tooLarge.formatted(bytesMax)));
+              }
+              return use.of(read.get().bytes())
+                  .orElseGet(() -> Responses.now(error(400, "Invalid JSON in request body.")));
+            });
+  }
+
+  private CompletionStage<HttpResponse> change(
+      AuthChange change, HttpRequest request, Access allowed) {
+    Optional<Result.Refused> refusal = AuthLimits.refusal(access.auth(), change);
+    return refusal.isPresent()
+        ? Responses.now(changed(refusal.get()))
+        : access
+            .propose(request, allowed, new Command.ChangeAuth(change), this::propose)
+            .thenApply(this::changed);
+  }
+
+  private CompletionStage<MemberReply<Outcome>> propose(Command command) {
+    return gateways.member().propose(CommandCodec.encode(command), gateways.deadlineNanos());
+  }
+
+  private HttpResponse changed(MemberReply<Outcome> reply) {
+    return switch (reply) {
+      case MemberReply.Done(Outcome.AuthChanged(Result result), LogPosition position) ->
+          changed(result);
+      case MemberReply.Done(Outcome.Forbidden(), LogPosition position) ->
+          MessageErrors.of(401, AccessControl.DENIED_TEXT, List.of());
+      case MemberReply.Done(Outcome other, LogPosition position) ->
+          throw new IllegalStateException("a change of users or roles ended as " + other);
+      case MemberReply.Failed(Failure why) -> error(500, why.cause());
+    };
+  }
+
+  private HttpResponse changed(Result result) {
+    return switch (result) {
+      case Result.Done() ->
+          Responses.of(200, Responses.JSON, ByteString.emptyByteString(), headers.cluster());
+      case Result.UserPut(User user, boolean isNew) ->
+          ok(isNew ? 201 : 200, AuthJson.changed(user));
+      case Result.RolePut(Role role, boolean isNew) -> ok(isNew ? 201 : 200, AuthJson.role(role));
+      case Result.Refused(int status, String message) -> error(status, message);
+    };
+  }
+
+  private HttpResponse ok(JsonBytes json) {
+    return ok(200, json);
+  }
+
+  private HttpResponse ok(int status, JsonBytes json) {
+    return Responses.of(status, Responses.JSON, json.toByteString(), headers.cluster());
+  }
+
+  private HttpResponse error(int status, String message) {
+    return MessageErrors.of(status, message, headers.cluster());
+  }
+
+  /**
+   * Returns an error without the cluster id header, for the checks that etcd makes before it sets
+   * that header.
+   */
+  private static CompletionStage<HttpResponse> refuse(int status, String message) {
+    return Responses.now(MessageErrors.of(status, message, List.of()));
+  }
+}

@@ -1,0 +1,116 @@
+package io.conclave.api.v2;
+
+import io.conclave.api.EtcdHeaders;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.Responses;
+import io.conclave.raft.core.LogPosition;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.HttpEntities;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.util.ByteString;
+
+/** Builds the responses of the v2 keys API, with their headers (spec v2-keys §7). */
+final class KeysResponses {
+  private final EtcdHeaders headers;
+  private final ResponseBudget budget;
+  private final Supplier<LogPosition> raft;
+
+  /**
+   * Cached status and headers of the last successful response. All reads between two writes share
+   * them.
+   */
+  private volatile Head last = new Head(0, 0, LogPosition.ORIGIN, HttpResponse.create());
+
+  private record Head(int status, long storeIndex, LogPosition raft, HttpResponse response) {
+    boolean isOf(int otherStatus, long otherIndex, LogPosition otherRaft) {
+      return status == otherStatus && storeIndex == otherIndex && raft.equals(otherRaft);
+    }
+  }
+
+  /**
+   * @param raft supplies the log position for responses that have none of their own
+   */
+  KeysResponses(EtcdHeaders headers, ResponseBudget budget, Supplier<LogPosition> raft) {
+    this.headers = headers;
+    this.budget = budget;
+    this.raft = raft;
+  }
+
+  /** Builds the response to a successful read. */
+  HttpResponse read(KeyEvent event, LogPosition position) {
+    return success(200, event, position);
+  }
+
+  /** Builds the response to a successful write. */
+  HttpResponse written(KeyEvent event, LogPosition position) {
+    return success(event.created() ? 201 : 200, event, position);
+  }
+
+  /** Builds an error response. The cause is omitted if it does not fit in the response budget. */
+  HttpResponse error(V2Error error) {
+    return budget.buildWithinBudget(
+        V2Json.bytesMax(error),
+        () -> error(error, headers),
+        why -> {
+          String cause = "the cause is left out: " + why;
+          return error(V2Error.of(error.code(), cause, error.index()), headers);
+        });
+  }
+
+  static HttpResponse error(V2Error error, EtcdHeaders headers) {
+    return Responses.of(
+        error.code().httpStatus(),
+        Responses.JSON,
+        V2Json.error(error),
+        headers.error(error.index()));
+  }
+
+  /**
+   * @param storeIndex the store index at the start of the watch
+   */
+  HttpResponse watching(long storeIndex, WatchBody lines) {
+    return Responses.streamed(head(200, storeIndex, raft.get()), Responses.JSON, lines);
+  }
+
+  private HttpResponse success(int status, KeyEvent event, LogPosition position) {
+    if (V2Json.isWithin(ResponseBudget.SMALL_BYTES, event)) {
+      return success(status, V2Json.event(event), event, position);
+    }
+    long bytesMax = V2Json.bytesMax(event);
+    return budget.buildWithinBudget(
+        bytesMax,
+        () -> success(status, V2Json.event(event, (int) bytesMax), event, position),
+        why -> overBudget(status, event, position, why));
+  }
+
+  private HttpResponse success(int status, ByteString body, KeyEvent event, LogPosition position) {
+    return head(status, event.index(), position)
+        .withEntity(HttpEntities.create(Responses.JSON, body));
+  }
+
+  private HttpResponse head(int status, long storeIndex, LogPosition position) {
+    Head known = last;
+    if (!known.isOf(status, storeIndex, position)) {
+      HttpResponse response =
+          HttpResponse.create()
+              .withStatus(status)
+              .withHeaders(headers.success(storeIndex, position));
+      known = new Head(status, storeIndex, position, response);
+      last = known;
+    }
+    return known.response;
+  }
+
+  /**
+   * Builds the response when the budget is exhausted. A read fails. A write succeeds with a
+   * shortened event, because it has been applied and clients would repeat it after an error.
+   */
+  private HttpResponse overBudget(int status, KeyEvent event, LogPosition position, String why) {
+    KeyEvent done = event.withoutValues();
+    return event.action() == KeyEvent.Action.GET
+        ? error(V2Error.of(V2Error.Code.RAFT_INTERNAL, why, event.index()))
+        : budget.countedAnyway(success(status, V2Json.event(done), event, position));
+  }
+}

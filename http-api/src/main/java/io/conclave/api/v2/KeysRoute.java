@@ -1,0 +1,232 @@
+package io.conclave.api.v2;
+
+import io.conclave.api.EtcdHeaders;
+import io.conclave.api.MeteredRequests;
+import io.conclave.api.ReadCounters;
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.auth.AccessControl.Access;
+import io.conclave.api.auth.AccessControl.Verdict;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.keys.KeyLimits;
+import io.conclave.api.keys.KeyRequest;
+import io.conclave.api.keys.KeyRequest.Method;
+import io.conclave.api.keys.OpenWatches;
+import io.conclave.api.keys.OpenWatches.Opened;
+import io.conclave.api.keys.WatchQueue;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.Lookup;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.command.V2Error.Code;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberAccess;
+import io.conclave.member.MemberReply;
+import io.conclave.metrics.Metrics;
+import io.conclave.net.http.ClientGone;
+import io.conclave.net.http.RequestBodies;
+import io.conclave.net.http.RequestBody;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.RequestTarget;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.Responses;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.http.javadsl.model.HttpEntity;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * Serves the v2 keys API, {@code /v2/keys} and all paths below it (spec v2-keys). It parses and
+ * authorizes a request, then passes it to {@link KeyGateway} or {@link OpenWatches}.
+ */
+public final class KeysRoute implements RequestHandler {
+  private static final String ALLOWED = "HEAD,GET,PUT,POST,DELETE";
+  private static final String QUORUM_GET = "QGET";
+  private static final Bytes PREFIX = Bytes.utf8("/v2/keys");
+
+  private final AccessControl access;
+  private final KeyRequestParser parser;
+  private final RequestBodies bodies;
+  private final ReadCounters counters;
+  private final KeyGateway keys;
+  private final OpenWatches watches;
+  private final Scheduler scheduler;
+  private final KeysResponses responses;
+  private final MeteredRequests metrics;
+
+  /**
+   * @param budget the memory budget for responses
+   */
+  public KeysRoute(
+      ActorSystem<?> system,
+      KeyLimits limits,
+      KeyGateway keys,
+      OpenWatches watches,
+      AccessControl access,
+      EtcdHeaders headers,
+      RequestBodies bodies,
+      ResponseBudget budget,
+      ReadCounters counters) {
+    this.access = access;
+    this.parser = new KeyRequestParser(limits);
+    this.bodies = bodies;
+    this.counters = counters;
+    this.keys = keys;
+    this.watches = watches;
+    this.scheduler = system.scheduler();
+    this.responses = new KeysResponses(headers, budget, keys::raft);
+    this.metrics = new MeteredRequests(Metrics.of(system));
+  }
+
+  /** True for {@code /v2/keys} and all below it. */
+  public static boolean serves(RequestTarget target) {
+    Bytes path = target.path();
+    int length = PREFIX.length();
+    return path.startsWith(PREFIX) && (path.length() == length || path.at(length) == '/');
+  }
+
+  /** Returns the 405 response, whose Allow header lists the methods of this API. */
+  public static HttpResponse methodNotAllowed() {
+    return Responses.methodNotAllowed(ALLOWED);
+  }
+
+  @Override
+  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
+    Optional<Method> method = Method.of(request.method().value());
+    if (method.isEmpty()) {
+      return Responses.now(methodNotAllowed());
+    }
+    counters.lookUpAuth();
+    return readsNoBody(method.get(), request)
+        ? respond(
+            method.get(),
+            request,
+            target,
+            parser.parse(method.get(), target, "", RequestBody.EMPTY))
+        : withBody(method.get(), request, target);
+  }
+
+  private static boolean readsNoBody(Method method, HttpRequest request) {
+    return !method.readsForm() && request.entity() instanceof HttpEntity.Strict;
+  }
+
+  private CompletionStage<HttpResponse> withBody(
+      Method method, HttpRequest request, RequestTarget target) {
+    String type = RequestBodies.contentType(request);
+    Function<Optional<RequestBody>, CompletionStage<HttpResponse>> use =
+        read ->
+            read.isEmpty()
+                ? Responses.now(failed(MemberAccess.TOO_MANY_REQUESTS))
+                : respond(method, request, target, parser.parse(method, target, type, read.get()));
+    return bodies.readForm(request, method.readsForm(), use);
+  }
+
+  /**
+   * Authorizes and executes a request. As in etcd, a malformed request gets its error without
+   * authorization.
+   */
+  private CompletionStage<HttpResponse> respond(
+      Method method, HttpRequest httpRequest, RequestTarget target, KeyRequest request) {
+    if (request instanceof KeyRequest.Invalid(V2Error error)) {
+      return Responses.now(responses.error(error));
+    }
+    return access
+        .check(httpRequest, target.path(), request.recursive())
+        .thenCompose(
+            verdict ->
+                switch (verdict) {
+                  case Verdict.Allowed(Access allowed) ->
+                      respond(method, httpRequest, request, allowed);
+                  case Verdict.Denied() -> Responses.now(responses.error(AccessControl.REFUSED));
+                  case Verdict.Unknown(String cause) -> Responses.now(failed(cause));
+                });
+  }
+
+  private CompletionStage<HttpResponse> respond(
+      Method method, HttpRequest httpRequest, KeyRequest request, Access allowed) {
+    return switch (request) {
+      case KeyRequest.Invalid(V2Error error) -> Responses.now(responses.error(error));
+      case KeyRequest.Watch(var query) ->
+          watches
+              .open(query, V2Json.LINES, access.stillAllowed(httpRequest, allowed), scheduler)
+              .thenApply(this::opened);
+      case KeyRequest.Get get when get.quorum() ->
+          metrics.metered(
+              QUORUM_GET,
+              () -> keys.linearizable().thenCompose(reply -> confirmed(reply, get, allowed)));
+      case KeyRequest.Get get ->
+          metrics.metered(method.name(), () -> read(keys.newest(), get, allowed, keys.raft()));
+      case KeyRequest.Write(Command command, boolean recursive) ->
+          metrics.metered(
+              method.name(),
+              () ->
+                  access
+                      .propose(
+                          httpRequest,
+                          allowed,
+                          command,
+                          proposal -> keys.write(proposal, ClientGone.of(httpRequest)))
+                      .thenApply(this::written));
+    };
+  }
+
+  private HttpResponse opened(Opened watch) {
+    return switch (watch) {
+      case Opened.Watching(long index, WatchQueue queue) ->
+          responses.watching(index, new WatchBody(queue, watches));
+      case Opened.Refused(V2Error error) -> responses.error(error);
+    };
+  }
+
+  private CompletionStage<HttpResponse> confirmed(
+      MemberReply<KeySpace> reply, KeyRequest.Get get, Access allowed) {
+    return switch (reply) {
+      case MemberReply.Done(var tree, LogPosition applied) -> read(tree, get, allowed, applied);
+      case MemberReply.Failed(Failure why) -> Responses.now(failed(why.cause()));
+    };
+  }
+
+  /**
+   * Reads from {@code tree}. Checks access again, because permissions may have changed since the
+   * first check.
+   */
+  private CompletionStage<HttpResponse> read(
+      KeySpace tree, KeyRequest.Get get, Access allowed, LogPosition raft) {
+    if (!access.holds(allowed, tree)) {
+      return Responses.now(responses.error(AccessControl.REFUSED));
+    }
+    return keys.read(
+        tree,
+        get,
+        found ->
+            switch (found) {
+              case Lookup.Found(KeyEvent event) -> responses.read(event, raft);
+              case Lookup.Refused(V2Error error) -> responses.error(error);
+            });
+  }
+
+  private HttpResponse written(MemberReply<Outcome> reply) {
+    return switch (reply) {
+      case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->
+          responses.written(event, position);
+      case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) ->
+          responses.error(error);
+      case MemberReply.Done(Outcome.Forbidden(), LogPosition position) ->
+          responses.error(AccessControl.REFUSED);
+      case MemberReply.Done(Outcome other, LogPosition position) ->
+          throw new IllegalStateException("a client's command ended as " + other);
+      case MemberReply.Failed(Failure why) -> failed(why.cause());
+    };
+  }
+
+  private HttpResponse failed(String cause) {
+    return responses.error(V2Error.of(Code.RAFT_INTERNAL, cause, 0));
+  }
+}

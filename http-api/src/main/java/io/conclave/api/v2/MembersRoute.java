@@ -1,0 +1,231 @@
+package io.conclave.api.v2;
+
+import io.conclave.api.EtcdHeaders;
+import io.conclave.api.MemberChanges;
+import io.conclave.api.MemberChanges.Result;
+import io.conclave.api.MemberGateways;
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.auth.AccessControl.Access;
+import io.conclave.api.auth.AccessControl.Verdict;
+import io.conclave.api.v2.UndecidedChanges.Attempt;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.MemberAccess;
+import io.conclave.net.http.MessageErrors;
+import io.conclave.net.http.RequestBodies;
+import io.conclave.net.http.RequestBody;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.RequestTarget;
+import io.conclave.net.http.Responses;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Membership.Change;
+import io.conclave.raft.core.Refusal;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.util.ByteString;
+
+/**
+ * Serves {@code /v2/members} and all paths below it, which list and change the members (spec
+ * v2-cluster §3).
+ */
+public final class MembersRoute implements RequestHandler {
+  private static final MemberRequest OVERLOADED =
+      new MemberRequest.Invalid(503, MemberAccess.TOO_MANY_REQUESTS);
+  private static final String PREFIX = "/v2/members";
+  private static final String ALLOWED = "GET,POST,DELETE,PUT";
+  private static final Set<String> METHODS = Set.of(ALLOWED.split(","));
+
+  private final MemberGateways gateways;
+  private final AccessControl access;
+  private final EtcdHeaders headers;
+  private final RequestBodies bodies;
+  private final MemberChanges changes;
+  private final UndecidedChanges undecided = new UndecidedChanges();
+
+  public MembersRoute(
+      MemberGateways gateways, AccessControl access, EtcdHeaders headers, RequestBodies bodies) {
+    this.gateways = gateways;
+    this.changes = new MemberChanges(gateways);
+    this.access = access;
+    this.headers = headers;
+    this.bodies = bodies;
+  }
+
+  @Override
+  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
+    return METHODS.contains(request.method().value())
+        ? access.guard(request, target.path(), allowed -> respond(request, target, allowed))
+        : Responses.now(Responses.methodNotAllowed(ALLOWED));
+  }
+
+  private CompletionStage<HttpResponse> respond(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    String below = target.pathText().substring(PREFIX.length());
+    boolean whole = below.isEmpty() || below.equals("/");
+    return switch (request.method().value()) {
+      case "GET" -> Responses.now(whole ? all() : one(below));
+      case "POST" ->
+          withBody(
+              request,
+              allowed,
+              body -> MemberRequest.add(RequestBodies.contentType(request), body));
+      case "PUT" -> whole ? notAllowed(request) : update(below.substring(1), request, allowed);
+      default -> whole ? notAllowed(request) : remove(below.substring(1), request, allowed);
+    };
+  }
+
+  private HttpResponse all() {
+    return ok(MembersJson.list(members()));
+  }
+
+  /** Responds to a GET of one member. Only the leader can be requested this way. */
+  private HttpResponse one(String below) {
+    if (!below.equals("/leader")) {
+      return error(404, "Not found");
+    }
+    MemberId leader = gateways.published().view().get().leader();
+    return members().stream()
+        .filter(member -> member.id().equals(leader))
+        .findFirst()
+        .map(member -> ok(MembersJson.one(member)))
+        .orElseGet(() -> error(503, "During election"));
+  }
+
+  /** Refuses a PUT or DELETE of the whole collection. etcd lists no allowed methods here. */
+  private CompletionStage<HttpResponse> notAllowed(HttpRequest request) {
+    return Responses.now(Responses.methodNotAllowed("").addHeaders(headers.cluster()));
+  }
+
+  private CompletionStage<HttpResponse> update(String id, HttpRequest request, Access allowed) {
+    return withBody(
+        request,
+        allowed,
+        body -> MemberRequest.update(id, RequestBodies.contentType(request), body));
+  }
+
+  private CompletionStage<HttpResponse> remove(String id, HttpRequest request, Access allowed) {
+    return change(MemberRequest.remove(id), request, allowed);
+  }
+
+  private CompletionStage<HttpResponse> withBody(
+      HttpRequest request, Access allowed, Function<RequestBody, MemberRequest> parser) {
+    return bodies
+        .read(request, MemberRequest.BODY_BYTES_MAX)
+        .thenCompose(body -> change(body.map(parser).orElse(OVERLOADED), request, allowed));
+  }
+
+  /**
+   * Makes a change. One that cannot be decided for lack of a quorum is retried in the background,
+   * as it would stay pending in etcd's log.
+   */
+  private CompletionStage<HttpResponse> change(
+      MemberRequest change, HttpRequest request, Access allowed) {
+    if (change instanceof MemberRequest.Invalid(int status, String message)) {
+      return access.recheck(request, allowed, () -> Responses.now(error(status, message)));
+    }
+    undecided.forgetOlderThan(change);
+    return attempt(change, request, allowed)
+        .thenApply(
+            attempt ->
+                switch (attempt) {
+                  case Attempt.Decided(HttpResponse response) -> response;
+                  case Attempt.Undecided(String cause) -> {
+                    undecided.add(
+                        new UndecidedChanges.RequestedChange(change, allowed.caller()),
+                        cause,
+                        () -> attempt(change, request, allowed));
+                    yield failed();
+                  }
+                });
+  }
+
+  /**
+   * Tries a change once. It is not authorized again when it is applied, so the current permissions
+   * are confirmed first.
+   */
+  private CompletionStage<Attempt> attempt(
+      MemberRequest change, HttpRequest request, Access allowed) {
+    return access
+        .confirm(request, allowed)
+        .thenCompose(
+            verdict ->
+                switch (verdict) {
+                  case Verdict.Allowed let -> propose(change);
+                  case Verdict.Denied() -> decided(error(401, AccessControl.DENIED_TEXT));
+                  case Verdict.Unknown(String cause) ->
+                      CompletableFuture.completedFuture(new Attempt.Undecided(cause));
+                });
+  }
+
+  private CompletionStage<Attempt> propose(MemberRequest request) {
+    HttpResponse done = Responses.empty(204).addHeaders(headers.cluster());
+    return switch (request) {
+      case MemberRequest.Invalid(int status, String message) -> decided(error(status, message));
+      case MemberRequest.Add(List<String> peerUrls) -> add(peerUrls);
+      case MemberRequest.Update(MemberId id, List<String> peerUrls) ->
+          propose(new Change.UpdatePeerUrls(id, peerUrls), done);
+      case MemberRequest.Remove(MemberId id) -> propose(new Change.Remove(id), done);
+    };
+  }
+
+  private CompletionStage<Attempt> add(List<String> peerUrls) {
+    Change.Add change = MemberChanges.adding(peerUrls);
+    ClusterMember added = new ClusterMember(change.id(), "", peerUrls, List.of());
+    return propose(
+        change, Responses.of(201, Responses.JSON, MembersJson.one(added), headers.cluster()));
+  }
+
+  private CompletionStage<Attempt> propose(Change change, HttpResponse done) {
+    return changes
+        .make(change)
+        .thenApply(
+            result ->
+                switch (result) {
+                  case Result.Done() -> new Attempt.Decided(done);
+                  case Result.TooFew(String problem) -> new Attempt.Decided(error(500, problem));
+                  case Result.Refused(Refusal why) -> new Attempt.Decided(refused(change, why));
+                  case Result.Undecided(String cause) -> new Attempt.Undecided(cause);
+                });
+  }
+
+  private static CompletionStage<Attempt> decided(HttpResponse response) {
+    return CompletableFuture.completedFuture(new Attempt.Decided(response));
+  }
+
+  private HttpResponse refused(Change change, Refusal why) {
+    return switch (why) {
+      case MEMBER_EXISTS -> error(409, "etcdserver: ID exists");
+      case PEER_URL_EXISTS -> error(409, "etcdserver: peerURL exists");
+      case MEMBER_UNKNOWN -> error(404, "No such member: " + change.id());
+      case MEMBER_REMOVED ->
+          change instanceof Change.Remove
+              ? error(410, "Member permanently removed: " + change.id())
+              : failed();
+      case TOO_MANY_MEMBERS ->
+          error(500, "a cluster has at most %d members".formatted(Membership.MEMBERS_MAX));
+      default -> failed();
+    };
+  }
+
+  private List<ClusterMember> members() {
+    return gateways.published().tree().get().members();
+  }
+
+  private HttpResponse ok(ByteString body) {
+    return Responses.of(200, Responses.JSON, body, headers.cluster());
+  }
+
+  private HttpResponse error(int status, String message) {
+    return MessageErrors.of(status, message, headers.cluster());
+  }
+
+  /** Returns the response for failures that have no specific message in etcd. */
+  private HttpResponse failed() {
+    return error(500, "Internal Server Error");
+  }
+}

@@ -1,0 +1,356 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.auth.AuthLimits;
+import io.conclave.api.auth.Passwords;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthChange.Result;
+import io.conclave.auth.AuthState;
+import io.conclave.auth.Role;
+import io.conclave.auth.Role.Names;
+import io.conclave.auth.Role.Permissions;
+import io.conclave.auth.Scope;
+import io.conclave.auth.User;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberReply;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Implements the v3 service {@code Auth} on the users and roles that it shares with v2. Error
+ * messages are those of etcd 3.4.
+ */
+public final class AuthCalls implements Calls {
+  /** Values of etcd's permission type. */
+  private static final long READ = 0;
+
+  private static final long WRITE = 1;
+  private static final long BOTH = 2;
+
+  /** Members below this command version reject every password for a hash with a secret. */
+  private static final int HASHED_PASSWORD_VERSION = 6;
+
+  private static final String NO_USER = "etcdserver: user name not found";
+  private static final String NO_ROLE = "etcdserver: role name not found";
+  private static final String NOT_FOR_ROOT = "etcdserver: invalid auth management";
+
+  private final MemberGateways gateways;
+  private final AccessControl access;
+  private final ReplyHeader header;
+
+  public AuthCalls(MemberGateways gateways, AccessControl access, ReplyHeader header) {
+    this.gateways = gateways;
+    this.access = access;
+    this.header = header;
+  }
+
+  @Override
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    return gateways
+        .member()
+        .read(gateways.deadlineNanos())
+        .thenCompose(
+            reply ->
+                switch (reply) {
+                  case MemberReply.Done(KeySpace tree, LogPosition applied) ->
+                      call.name().equals("Authenticate")
+                          ? authenticate(tree, request, from)
+                          : answer(
+                              new CallContext(
+                                  call, request, from, tree, access.caller(from, tree)));
+                  case MemberReply.Failed(Failure why) -> failed(Code.UNAVAILABLE, why.cause());
+                });
+  }
+
+  private static CompletionStage<Reply> failed(Code code, String message) {
+    return Reply.now(Reply.failed(code, message));
+  }
+
+  private CompletionStage<Reply> authenticate(KeySpace tree, Message request, Credentials from) {
+    if (!tree.auth().isEnabled()) {
+      return failed(Code.FAILED_PRECONDITION, "etcdserver: authentication is not enabled");
+    }
+    return access
+        .passwords()
+        .check(
+            request.bytes("name"), request.bytes("password"), tree.auth(), from.client().address())
+        .handle(
+            (caller, failure) -> {
+              if (failure != null) {
+                return Reply.failed(Code.UNAVAILABLE, AccessControl.cause(failure));
+              }
+              return caller instanceof Caller.Known known
+                  ? Reply.of(
+                      Message.of("AuthenticateResponse")
+                          .set("header", header.at(tree.revision()))
+                          .set("token", access.token(known)))
+                  : Reply.failed(
+                      Code.INVALID_ARGUMENT,
+                      "etcdserver: authentication failed, invalid user ID or password");
+            });
+  }
+
+  /**
+   * One call with its context.
+   *
+   * @param tree a tree at least as new as the arrival of the call
+   */
+  private record CallContext(
+      EtcdApi.Call call, Message request, Credentials from, KeySpace tree, Caller caller) {
+    private Bytes get(String field) {
+      return request.bytes(field);
+    }
+
+    /**
+     * Whether the call reads the caller's own user or one of its roles, which every user may do.
+     */
+    private boolean isAboutCaller() {
+      return caller instanceof Caller.Known known
+          && switch (call.name()) {
+            case "UserGet" -> get("name").equals(known.name());
+            case "RoleGet" ->
+                tree.auth()
+                    .user(known.name())
+                    .filter(user -> user.hasRole(get("role")))
+                    .isPresent();
+            default -> false;
+          };
+    }
+  }
+
+  private CompletionStage<Reply> answer(CallContext context) {
+    Optional<Status> refusal =
+        context.isAboutCaller()
+            ? Optional.empty()
+            : access.rootRefusal(context.caller, context.tree);
+    if (refusal.isPresent()) {
+      return Reply.now(new Reply.Failed(refusal.get()));
+    }
+    AuthState auth = context.tree.auth();
+    return switch (context.call.name()) {
+      case "AuthEnable" ->
+          auth.isEnabled() ? Reply.now(done(context)) : change(context, new AuthChange.Enable());
+      case "AuthDisable" ->
+          auth.isEnabled()
+              ? change(context, new AuthChange.Switch(false))
+              : Reply.now(done(context));
+      case "AuthStatus" -> Reply.now(Reply.of(status(context)));
+      case "UserList" -> names(context, "users", auth.users().stream().map(User::name));
+      case "RoleList" ->
+          names(
+              context,
+              "roles",
+              Stream.concat(Stream.of(Role.ROOT), auth.roles().stream().map(Role::name)).sorted());
+      case "UserGet" ->
+          auth.user(context.get("name"))
+              .map(user -> names(context, "roles", user.roles().list().stream().sorted()))
+              .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_USER));
+      case "RoleGet" ->
+          auth.role(context.get("role"))
+              .map(role -> Reply.now(Reply.of(response(context).setAll("perm", permissions(role)))))
+              .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_ROLE));
+      case "UserAdd" ->
+          context.get("name").isEmpty()
+              ? failed(Code.INVALID_ARGUMENT, "etcdserver: user name is empty")
+              : setPassword(context, true);
+      case "UserChangePassword" -> setPassword(context, false);
+      case "UserDelete" -> change(context, new AuthChange.DeleteUser(context.get("name")));
+      case "UserGrantRole" ->
+          auth.user(context.get("user")).isPresent() && auth.role(context.get("role")).isEmpty()
+              ? failed(Code.FAILED_PRECONDITION, NO_ROLE)
+              : change(
+                  context, roles(context.get("user"), List.of(context.get("role")), List.of()));
+      case "UserRevokeRole" ->
+          context.get("name").equals(User.ROOT) && context.get("role").equals(Role.ROOT)
+              ? failed(Code.INVALID_ARGUMENT, NOT_FOR_ROOT)
+              : change(
+                  context, roles(context.get("name"), List.of(), List.of(context.get("role"))));
+      case "RoleAdd" ->
+          context.get("name").isEmpty()
+              ? failed(Code.INVALID_ARGUMENT, "etcdserver: role name is empty")
+              : change(context, newRole(context.get("name")));
+      case "RoleDelete" -> change(context, new AuthChange.DropRole(context.get("role")));
+      case "RoleGrantPermission" -> permit(context);
+      default -> {
+        Scope keys = new Scope(context.get("key"), context.get("range_end"));
+        yield change(
+            context, new AuthChange.Permit(context.get("role"), keys.pattern(), false, false));
+      }
+    };
+  }
+
+  private Message response(CallContext context) {
+    long revision = gateways.published().tree().get().revision();
+    return Message.of(context.call.response().name()).set("header", header.at(revision));
+  }
+
+  /**
+   * Users and roles have no revision of their own. Every change of them advances the store index,
+   * so a client that compares two values of {@code authRevision} misses no change.
+   */
+  private Message status(CallContext context) {
+    return response(context)
+        .set("enabled", context.tree.auth().isEnabled())
+        .set("authRevision", context.tree.revision());
+  }
+
+  private Reply done(CallContext context) {
+    return Reply.of(response(context));
+  }
+
+  private CompletionStage<Reply> names(CallContext context, String field, Stream<Bytes> names) {
+    return Reply.now(Reply.of(response(context).setAllBytes(field, names.toList())));
+  }
+
+  private static List<Message> permissions(Role role) {
+    if (role.name().equals(Role.ROOT)) {
+      return List.of(); // root needs no permissions
+    }
+    Set<Scope> read = role.scopes(false).collect(Collectors.toSet());
+    Set<Scope> write = role.scopes(true).collect(Collectors.toSet());
+    return Stream.concat(read.stream(), write.stream())
+        .distinct()
+        .sorted(Comparator.comparing(Scope::key).thenComparing(Scope::end))
+        .map(
+            keys ->
+                Message.of("Permission")
+                    .set(
+                        "permType",
+                        !write.contains(keys) ? READ : read.contains(keys) ? BOTH : WRITE)
+                    .set("key", keys.key())
+                    .set("range_end", keys.end()))
+        .toList();
+  }
+
+  private CompletionStage<Reply> setPassword(CallContext context, boolean isNew) {
+    boolean noPassword =
+        isNew
+            && context
+                .request
+                .message("options")
+                .filter(set -> set.flag("no_password"))
+                .isPresent();
+    if (!noPassword
+        && context.get("password").isEmpty()
+        && !context.get("hashedPassword").isEmpty()) {
+      if (context.tree.commandVersion() < HASHED_PASSWORD_VERSION) {
+        return failed(
+            Code.UNAVAILABLE, context.tree.unsupportedVersionMessage(HASHED_PASSWORD_VERSION));
+      }
+      return Passwords.adopt(context.get("hashedPassword"))
+          .map(
+              hash -> change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew)))
+          .orElseGet(() -> failed(Code.INVALID_ARGUMENT, Passwords.UNUSABLE_HASH));
+    }
+    // A user without a password gets a random one, and logs in to v2 with a certificate.
+    Bytes password =
+        noPassword || context.get("password").isEmpty()
+            ? Bytes.utf8(UUID.randomUUID().toString())
+            : context.get("password");
+    return access
+        .passwords()
+        .hash(password, context.from.client().address())
+        .handle(
+            (hash, failure) ->
+                failure == null
+                    ? change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew))
+                    : failed(Code.UNAVAILABLE, AccessControl.cause(failure)))
+        .thenCompose(reply -> reply);
+  }
+
+  private static AuthChange roles(Bytes user, List<Bytes> grant, List<Bytes> revoke) {
+    return new AuthChange.PutUser(user, Bytes.EMPTY, Names.NULL, grant, revoke);
+  }
+
+  private static AuthChange newRole(Bytes name) {
+    Names none = Names.of(List.of());
+    return new AuthChange.PutRole(
+        name, new Permissions(true, none, none), Permissions.ABSENT, Permissions.ABSENT);
+  }
+
+  private CompletionStage<Reply> permit(CallContext context) {
+    Message wanted = context.request.message("perm").orElseGet(() -> Message.of("Permission"));
+    long type = wanted.number("permType");
+    if (wanted.bytes("key").isEmpty() || type < READ || type > BOTH) {
+      return failed(Code.INVALID_ARGUMENT, "etcdserver: permission not given");
+    }
+    Bytes pattern = new Scope(wanted.bytes("key"), wanted.bytes("range_end")).pattern();
+    return change(
+        context, new AuthChange.Permit(context.get("name"), pattern, type != WRITE, type != READ));
+  }
+
+  private CompletionStage<Reply> change(CallContext context, AuthChange change) {
+    Optional<Result.Refused> refusal = AuthLimits.refusal(context.tree.auth(), change);
+    if (refusal.isPresent()) {
+      return failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + refusal.get().message());
+    }
+    Command command = access.withCaller(context.caller, new Command.ChangeAuth(change));
+    return gateways
+        .member()
+        .propose(CommandCodec.encode(command), gateways.deadlineNanos())
+        .thenApply(reply -> changed(context, reply));
+  }
+
+  private Reply changed(CallContext context, MemberReply<Outcome> reply) {
+    return switch (reply) {
+      case MemberReply.Done(Outcome.AuthChanged(Result.Refused(int status, String why)), var at) ->
+          refused(context, status, why);
+      case MemberReply.Done(Outcome.Forbidden(), LogPosition at) ->
+          new Reply.Failed(AccessControl.refusal(context.caller));
+      case MemberReply.Done<Outcome> done -> done(context);
+      case MemberReply.Failed(Failure why) -> Reply.failed(Code.UNAVAILABLE, why.cause());
+    };
+  }
+
+  /**
+   * @param status the HTTP status that v2 returns for this refusal
+   */
+  private Reply refused(CallContext context, int status, String why) {
+    String call = context.call.name();
+    return switch (status) {
+      case 403 ->
+          switch (call) {
+            // root already has all permissions
+            case "RoleAdd", "RoleGrantPermission" -> done(context);
+            default -> Reply.failed(Code.INVALID_ARGUMENT, NOT_FOR_ROOT);
+          };
+      case 404 ->
+          Reply.failed(Code.FAILED_PRECONDITION, call.startsWith("User") ? NO_USER : NO_ROLE);
+      case 409 ->
+          switch (call) {
+            case "AuthEnable" -> conflict("root user does not exist");
+            case "UserAdd" -> conflict("user name already exists");
+            case "UserRevokeRole" -> conflict("role is not granted to the user");
+            case "RoleAdd" -> conflict("role name already exists");
+            case "RoleRevokePermission" -> conflict("permission is not granted to the role");
+            default -> done(context); // the user has this role already
+          };
+      default -> Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: " + why);
+    };
+  }
+
+  private static Reply conflict(String why) {
+    return Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: " + why);
+  }
+}

@@ -1,0 +1,60 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.member.MemberAccess;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import java.util.concurrent.CompletionStage;
+
+/** Dispatches each v3 call to its service, for both gRPC and the JSON gateway. */
+public record EtcdCalls(
+    MemberGateways gateways,
+    KeyCalls keys,
+    LeaseCalls leases,
+    WatchCalls watches,
+    LockCalls locks,
+    ElectionCalls elections,
+    ClusterCalls cluster,
+    MaintenanceCalls maintenance,
+    AuthCalls auth)
+    implements Calls {
+  @Override
+  public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+    if (!gateways.published().caughtUp().isDone()) {
+      return StreamedCall.failed(Code.UNAVAILABLE, MemberAccess.STARTING);
+    }
+    return switch (call.service()) {
+      case "Watch" -> watches.open(from, wakeUp);
+      case "Lease" -> leases.open(call, from, wakeUp);
+      case "Health" -> HealthCalls.watch();
+      case "Election" -> elections.open(call, from, wakeUp);
+      default -> throw new IllegalArgumentException(call.path() + " does not stream");
+    };
+  }
+
+  /**
+   * Refuses calls until the member has caught up: a tree that lacks writes acknowledged before the
+   * start must not be served.
+   */
+  @Override
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    if (!gateways.published().caughtUp().isDone()) {
+      return Reply.now(Reply.failed(Code.UNAVAILABLE, MemberAccess.STARTING));
+    }
+    return switch (call.service()) {
+      case "KV" -> keys.handle(call, request, from);
+      case "Lease" -> leases.handle(call, request, from);
+      case "Lock" -> locks.handle(call, request, from);
+      case "Election" -> elections.handle(call, request, from);
+      case "Cluster" -> cluster.handle(call, request, from);
+      case "Maintenance" -> maintenance.handle(call, request, from);
+      case "Health" -> Reply.now(HealthCalls.check(request));
+      default -> auth.handle(call, request, from);
+    };
+  }
+}

@@ -1,0 +1,206 @@
+package io.conclave.api.v3;
+
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LongReply;
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.MalformedMessage;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.MessageJson;
+import io.conclave.net.grpc.MessageJsonWriter;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import io.conclave.net.http.ClientAddress;
+import io.conclave.net.http.ClientGone;
+import io.conclave.net.http.JsonBytes;
+import io.conclave.net.http.RequestBodies;
+import io.conclave.net.http.RequestBody;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.RequestTarget;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.Responses;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * The JSON gateway: serves the v3 calls over HTTP/1.1 and WebSocket to clients without gRPC, as
+ * etcd's gateway does.
+ */
+public final class GatewayRoute implements RequestHandler {
+  /**
+   * Factor by which a JSON body may exceed the request limit, to allow for field names and base64.
+   */
+  private static final int JSON_GROWTH = 2;
+
+  private final Calls calls;
+  private final RequestBodies bodies;
+  private final ResponseBudget budget;
+  private final LongResponses longResponses;
+
+  /**
+   * Maximum size of a request in its protobuf encoding. Members cannot forward much larger ones.
+   */
+  private final int requestBytesMax;
+
+  /** The streaming responses that are currently open. */
+  private final Set<GatewayStream> open = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean stopped;
+
+  public GatewayRoute(
+      Calls calls,
+      RequestBodies bodies,
+      ResponseBudget budget,
+      LongResponses longResponses,
+      int requestBytesMax) {
+    this.longResponses = longResponses;
+    this.calls = calls;
+    this.bodies = bodies;
+    this.budget = budget;
+    this.requestBytesMax = requestBytesMax;
+  }
+
+  /** Returns the call that a path names, accepting every version prefix that etcd has used. */
+  public static Optional<EtcdApi.Call> call(String path) {
+    for (String version : new String[] {"/v3/", "/v3beta/", "/v3alpha/"}) {
+      if (path.startsWith(version)) {
+        return EtcdApi.ofGateway(path.substring(version.length()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
+    EtcdApi.Call call = call(target.pathText()).orElseThrow();
+    int bytesMax = JSON_GROWTH * requestBytesMax;
+    if (GatewaySocket.isHandshake(request)) {
+      GatewaySocket.Gateway gateway =
+          (body, sent, opened) -> budget.counted(respond(call, Optional.of(body), sent, opened));
+      return Responses.now(GatewaySocket.open(call, request, gateway, bodies.budget(), bytesMax));
+    }
+    // HTTP/1.1 has no response before the end of the request, so the body has all requests.
+    return request.method().value().equals("POST")
+        ? bodies.read(
+            request, bytesMax, body -> respond(call, body, request, StreamedCall::clientEnds))
+        : Responses.now(Responses.methodNotAllowed("POST"));
+  }
+
+  private static Credentials credentials(HttpRequest request) {
+    String token = request.getHeader("authorization").map(HttpHeader::value).orElse("");
+    return new Credentials(token, ClientAddress.from(request), ClientGone.of(request));
+  }
+
+  private CompletionStage<HttpResponse> respond(
+      EtcdApi.Call call,
+      Optional<RequestBody> body,
+      HttpRequest request,
+      Consumer<StreamedCall> opened) {
+    if (body.isEmpty()) {
+      return failed(Code.RESOURCE_EXHAUSTED, Status.TOO_MANY_REQUESTS.message());
+    }
+    if (body.get().length() > JSON_GROWTH * requestBytesMax) {
+      return tooLarge();
+    }
+    Credentials from = credentials(request);
+    try {
+      if (call.streams()) {
+        return Responses.now(
+            stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from, opened));
+      }
+      Message parsed = MessageJson.read(call.request(), body.get().bytes());
+      if (parsed.encodedBytes() > requestBytesMax) {
+        return tooLarge();
+      }
+      CompletionStage<Reply> reply = calls.handle(call, parsed, from);
+      if (reply instanceof LongReply longReply) {
+        request
+            .getAttribute(ClientGone.KEY)
+            .ifPresent(client -> client.onDisconnect(() -> longReply.cancel(false)));
+      }
+      return reply.thenApply(given -> response(call, given));
+    } catch (MalformedMessage malformed) {
+      return failed(Code.INVALID_ARGUMENT, malformed.getMessage());
+    }
+  }
+
+  private static CompletionStage<HttpResponse> tooLarge() {
+    return failed(Code.INVALID_ARGUMENT, "etcdserver: request is too large");
+  }
+
+  private static CompletionStage<HttpResponse> failed(Code code, String message) {
+    return Responses.now(error(new Status(code, message)));
+  }
+
+  private HttpResponse stream(
+      EtcdApi.Call call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
+    GatewayStream stream = new GatewayStream(budget, longResponses, open::remove);
+    StreamedCall streamed = calls.open(call, from, stream::wakeUp);
+    requests.forEach(streamed::receive);
+    opened.accept(streamed);
+    Optional<Status> failure = stream.attach(streamed);
+    if (failure.isPresent()) {
+      streamed.close();
+      return error(failure.get());
+    }
+    open.add(stream);
+    if (stopped) {
+      stream.stop();
+    }
+    return Responses.streamed(HttpResponse.create(), Responses.JSON, stream);
+  }
+
+  /** Ends all open streams and any opened later. Call this before stopping the server. */
+  public void stop() {
+    stopped = true;
+    open.forEach(GatewayStream::stop);
+  }
+
+  private HttpResponse response(EtcdApi.Call call, Reply reply) {
+    return switch (reply) {
+      case Reply.Done(Message message, Optional<ResponseBudget.Reservation> reservation) ->
+          (longResponses.needsPieces(message, reservation)
+                  ? longResponses
+                      .open(message, reservation, MessageJsonWriter.between("", ""))
+                      .map(body -> Responses.streamed(HttpResponse.create(), Responses.JSON, body))
+                  : whole(call, message, reservation))
+              .orElseGet(() -> error(Status.TOO_MANY_REQUESTS));
+      case Reply.Failed(Status status) -> error(status);
+    };
+  }
+
+  /**
+   * Encodes a response in one piece. Returns empty if the call is a read and no memory can be
+   * reserved for the response.
+   */
+  private Optional<HttpResponse> whole(
+      EtcdApi.Call call, Message message, Optional<ResponseBudget.Reservation> reserved) {
+    JsonBytes json = new JsonBytes(256);
+    MessageJsonWriter.write(json, message);
+    HttpResponse response = Responses.of(200, Responses.JSON, json.toByteString());
+    if (reserved.isEmpty() && (json.length() <= ResponseBudget.SMALL_BYTES || !call.isRead())) {
+      return Optional.of(budget.countedAnyway(response));
+    }
+    return reserved
+        .or(() -> budget.reserve(json.length()))
+        .map(reservation -> ResponseBudget.withReservation(response, reservation));
+  }
+
+  private static HttpResponse error(Status status) {
+    JsonBytes json = new JsonBytes(256);
+    json.raw("{\"error\":").string(status.message());
+    json.raw(",\"message\":").string(status.message());
+    json.raw(",\"code\":").number(status.code().number()).raw('}');
+    return Responses.of(status.code().http(), Responses.JSON, json.toByteString());
+  }
+}

@@ -1,0 +1,194 @@
+package io.conclave.api.v3;
+
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.MessageJsonWriter;
+import io.conclave.net.grpc.PiecewiseBody;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.StreamedCall;
+import io.conclave.net.http.JsonBytes;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.StreamedBody;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.pekko.util.ByteString;
+
+/** The HTTP body of a streaming call on the JSON gateway: one line of JSON for each response. */
+final class GatewayStream implements StreamedBody {
+  /**
+   * Initial delay before retrying a line for which no memory could be reserved. It doubles with
+   * each retry.
+   */
+  private static final int RETRY_MILLIS_MIN = 50;
+
+  private static final int RETRY_MILLIS_MAX = 3_200;
+
+  private static final String BEFORE = "{\"result\":";
+  private static final String AFTER = "}\n";
+
+  private final ResponseBudget budget;
+  private final LongResponses longResponses;
+  private final Consumer<GatewayStream> closed;
+  private StreamedCall call;
+
+  /** The reservation for the line that is being sent. */
+  private Optional<ResponseBudget.Reservation> reservation = Optional.empty();
+
+  /** The line that is being sent in pieces. */
+  private Optional<PiecewiseBody> longLine = Optional.empty();
+
+  private int retryMillis = RETRY_MILLIS_MIN;
+
+  private Optional<Status> end = Optional.empty();
+
+  /** Notifies the connection that there is more to send. Does nothing until sending has begun. */
+  private volatile Runnable wakeUp = () -> {};
+
+  private volatile boolean stopped;
+
+  /**
+   * @param closed called when the stream is closed
+   */
+  GatewayStream(
+      ResponseBudget budget, LongResponses longResponses, Consumer<GatewayStream> closed) {
+    this.longResponses = longResponses;
+    this.budget = budget;
+    this.closed = closed;
+  }
+
+  /**
+   * Attaches the call whose responses this stream sends.
+   *
+   * @param begun a call that has already received the client's requests
+   * @return the call's status, if it failed before its first response
+   */
+  Optional<Status> attach(StreamedCall begun) {
+    call = begun;
+    if (call.next().isPresent()) {
+      call.takeBack();
+      return Optional.empty();
+    }
+    return call.end().filter(GatewayStream::isFailure);
+  }
+
+  private static boolean isFailure(Status status) {
+    return status.code() != Status.Code.OK;
+  }
+
+  /** Signals that there is something to send. May be called from any thread. */
+  void wakeUp() {
+    wakeUp.run();
+  }
+
+  /**
+   * Ends the stream, so that the client retries at another member. May be called from any thread.
+   */
+  void stop() {
+    stopped = true;
+    wakeUp.run();
+  }
+
+  @Override
+  public long length() {
+    return -1;
+  }
+
+  @Override
+  public void begin(Runnable toSendMore) {
+    wakeUp = toSendMore;
+  }
+
+  @Override
+  public Optional<ByteBuffer> next() {
+    if (longLine.isPresent() && longLine.get().state() != State.WHOLE) {
+      return stopped ? Optional.empty() : longLine.get().next();
+    }
+    releaseLine();
+    if (stopped || end.isPresent()) {
+      return Optional.empty();
+    }
+    Optional<Message> message = call.next();
+    if (message.isEmpty()) {
+      end = call.end();
+      return end.filter(GatewayStream::isFailure).map(GatewayStream::error);
+    }
+    if (message.get().isLazy()) {
+      var encoding = MessageJsonWriter.between(BEFORE, AFTER);
+      longLine = longResponses.open(message.get(), Optional.empty(), encoding);
+      longLine.ifPresentOrElse(line -> line.begin(this::wakeUp), this::waitForBudget);
+      return Optional.empty();
+    }
+    JsonBytes json = new JsonBytes(256).raw(BEFORE);
+    MessageJsonWriter.write(json, message.get());
+    ByteString line = json.raw(AFTER).toByteString();
+    if (line.length() > ResponseBudget.SMALL_BYTES) {
+      reservation = budget.reserve(line.length());
+      if (reservation.isEmpty() && !budget.canEverFit(line.length())) {
+        end =
+            Optional.of(
+                new Status(Status.Code.RESOURCE_EXHAUSTED, budget.refusalMessage(line.length())));
+        return end.map(GatewayStream::error);
+      }
+      if (reservation.isEmpty()) {
+        waitForBudget();
+        return Optional.empty();
+      }
+    }
+    retryMillis = RETRY_MILLIS_MIN;
+    return Optional.of(line.asByteBuffer());
+  }
+
+  private void waitForBudget() {
+    call.takeBack();
+    CompletableFuture.delayedExecutor(retryMillis, TimeUnit.MILLISECONDS).execute(wakeUp);
+    retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
+  }
+
+  private static ByteBuffer error(Status status) {
+    return new JsonBytes(256)
+        .raw("{\"error\":{\"grpc_code\":")
+        .number(status.code().number())
+        .raw(",\"http_code\":")
+        .number(status.code().http())
+        .raw(",\"message\":")
+        .string(status.message())
+        .raw("}}\n")
+        .toByteString()
+        .asByteBuffer();
+  }
+
+  @Override
+  public State state() {
+    if (longLine.isPresent() && (stopped || longLine.get().state() == State.BROKEN)) {
+      return State.BROKEN;
+    }
+    return stopped || end.isPresent() ? State.WHOLE : State.GOING_ON;
+  }
+
+  @Override
+  public void onBlocked(int bytes, Runnable cut) {
+    reservation.ifPresent(held -> held.awaitReader(bytes, cut));
+  }
+
+  @Override
+  public void readerGone() {
+    stop();
+  }
+
+  @Override
+  public void close() {
+    releaseLine();
+    call.close();
+    closed.accept(this);
+  }
+
+  private void releaseLine() {
+    reservation.ifPresent(ResponseBudget.Reservation::release);
+    reservation = Optional.empty();
+    longLine.ifPresent(PiecewiseBody::close);
+    longLine = Optional.empty();
+  }
+}

@@ -1,0 +1,79 @@
+package io.conclave.api.v3;
+
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import java.util.Optional;
+
+/**
+ * The service {@code grpc.health.v1.Health}, for probes and load balancers. As in etcd, it needs no
+ * credentials, knows only the server as a whole (the empty service name), and reports a started
+ * member as serving even without a quorum, because a restart would not bring the quorum back.
+ */
+public final class HealthCalls {
+  private static final long SERVING = 1;
+  private static final long SERVICE_UNKNOWN = 3;
+
+  private HealthCalls() {}
+
+  public static Reply check(Message request) {
+    return isKnown(request)
+        ? Reply.of(response(SERVING))
+        : Reply.failed(Code.NOT_FOUND, "unknown service");
+  }
+
+  /** Sends the status once and stays open until the client cancels or the member stops. */
+  public static StreamedCall watch() {
+    return new Watch();
+  }
+
+  private static boolean isKnown(Message request) {
+    return request.bytes("service").isEmpty();
+  }
+
+  private static Message response(long status) {
+    return Message.of("HealthCheckResponse").set("status", status);
+  }
+
+  private static final class Watch implements StreamedCall {
+    private Optional<Message> response = Optional.empty();
+    private boolean sent;
+    private boolean clientEnded;
+
+    @Override
+    public void receive(Message request) {
+      if (response.isEmpty()) {
+        response = Optional.of(response(isKnown(request) ? SERVING : SERVICE_UNKNOWN));
+      }
+    }
+
+    @Override
+    public void clientEnds() {
+      clientEnded = true;
+    }
+
+    @Override
+    public Optional<Message> next() {
+      Optional<Message> next = sent ? Optional.empty() : response;
+      sent = response.isPresent();
+      return next;
+    }
+
+    @Override
+    public void takeBack() {
+      sent = false;
+    }
+
+    @Override
+    public Optional<Status> end() {
+      return clientEnded && response.isEmpty()
+          ? Optional.of(new Status(Code.INTERNAL, "the request has ended before its message"))
+          : Optional.empty();
+    }
+
+    @Override
+    public void close() {}
+  }
+}

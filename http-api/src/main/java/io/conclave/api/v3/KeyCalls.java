@@ -1,0 +1,267 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.keys.KeyLimits;
+import io.conclave.api.v3.Reads.Permission;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.PastReads;
+import io.conclave.keyspace.state.ResultSize;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ResponseBudget;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+
+/** The service {@code KV}: ranges, puts, deletes, transactions and compaction. */
+public final class KeyCalls implements Calls {
+  private final KeyGateway keys;
+  private final KeyLimits limits;
+  private final ResponseBudget budget;
+  private final Reads reads;
+  private final ReplyHeader header;
+  private final Writes writes;
+  private final OldTrees old = new OldTrees();
+  private final WaitingReads waiting = new WaitingReads();
+
+  public KeyCalls(
+      KeyGateway keys,
+      KeyLimits limits,
+      AccessControl access,
+      ResponseBudget budget,
+      ReplyHeader header) {
+    this.keys = keys;
+    this.limits = limits;
+    this.budget = budget;
+    this.reads = new Reads(keys, access);
+    this.header = header;
+    this.writes = new Writes(keys, access);
+  }
+
+  /** Frees the cached old tree if it is no longer read. Called periodically. */
+  public void sweep() {
+    old.sweep();
+  }
+
+  @Override
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    if (call.name().equals("Compact")) {
+      return writes.write(
+          from,
+          new Command.Compact(Math.max(0, request.number("revision"))),
+          outcome ->
+              Reply.of(
+                  Message.of("CompactionResponse")
+                      .set("header", header.at(((Outcome.Done) outcome).index()))));
+    }
+    KeyOperation operation;
+    try {
+      operation = new KeyRequests(limits).read(request);
+    } catch (KeyRequests.Refused refused) {
+      return Reply.now(new Reply.Failed(refused.status()));
+    }
+    if (!operation.isRead() && PastReads.revisions(operation).isEmpty()) {
+      return write(from, operation, writes.resultBytesMax(operation), result -> result);
+    }
+    boolean serializable =
+        operation instanceof KeyOperation.Range
+            ? request.flag("serializable")
+            : isSerializable(request);
+    Permission needed = Permission.toRun(operation);
+    return serializable
+        ? reads.serializable(from, needed, tree -> run(from, tree, request, operation, false))
+        : reads.linearizable(from, needed, tree -> run(from, tree, request, operation, true));
+  }
+
+  /**
+   * Runs an operation. A read whose response cannot reserve memory waits, and is then repeated on a
+   * newer tree.
+   */
+  private CompletionStage<Reply> run(
+      Credentials from, KeySpace tree, Message request, KeyOperation operation, boolean confirmed) {
+    CompletionStage<Reply> first = run(from, tree, operation, confirmed);
+    if (!operation.isRead() || request.encodedBytes() > ResponseBudget.SMALL_BYTES) {
+      return first;
+    }
+    long index = tree.index();
+    return waiting.retryIfOverBudget(
+        first,
+        () ->
+            reads.serializable(
+                from,
+                Permission.toRun(operation),
+                now ->
+                    now.index() < index
+                        ? Reply.now(WaitingReads.OVER_BUDGET)
+                        : run(from, now, operation, false)));
+  }
+
+  /** As in etcd, a transaction is serializable if all its operations are serializable reads. */
+  private static boolean isSerializable(Message txn) {
+    return isSerializable(txn.messages("success")) && isSerializable(txn.messages("failure"));
+  }
+
+  private static boolean isSerializable(List<Message> operations) {
+    return operations.stream()
+        .allMatch(
+            each -> each.message("request_range").filter(r -> r.flag("serializable")).isPresent());
+  }
+
+  /** Carries out a read, or a write that also reads older revisions. */
+  private CompletionStage<Reply> run(
+      Credentials from, KeySpace tree, KeyOperation operation, boolean confirmed) {
+    NavigableSet<Long> past = PastReads.revisions(operation);
+    if (past.isEmpty()) {
+      return keys.read(
+          tree,
+          operation,
+          confirmed,
+          () -> readReply(tree.read(operation), () -> ResultSize.sortBytes(tree, operation)),
+          why -> new Reply.Failed(Writes.unavailable(why.cause())));
+    }
+    if (past.last() > tree.revision()) {
+      return Reply.now(refused(Outcome.Rejected.FUTURE_REVISION));
+    }
+    // Building an old tree may take a second, so it does not happen on an event loop.
+    return CompletableFuture.supplyAsync(
+            () ->
+                old.at(tree, past)
+                    .map(trees -> runWithPast(from, tree, operation, trees))
+                    .orElseGet(() -> Reply.now(refused(Outcome.Rejected.COMPACTED))),
+            Thread::startVirtualThread)
+        .thenCompose(reply -> reply);
+  }
+
+  private CompletionStage<Reply> runWithPast(
+      Credentials from, KeySpace tree, KeyOperation operation, Map<Long, KeySpace> trees) {
+    long oldestRevision = Collections.min(trees.keySet());
+    KeySpace oldest = trees.get(oldestRevision);
+    long oldTreeBytes = ResultSize.oldTreeBytes(tree, oldestRevision, oldest);
+    if (operation instanceof KeyOperation.Range) {
+      return Reply.now(
+          readReply(
+              oldest.read(operation),
+              () -> oldTreeBytes + ResultSize.sortBytes(oldest, operation)));
+    }
+    KeyOperation present = PastReads.without(operation);
+    UnaryOperator<KeyResult> withPast = PastReads.read(operation, trees);
+    if (!present.isRead()) {
+      long bytes = oldTreeBytes + writes.resultBytesMax(operation);
+      return write(from, present, bytes, withPast);
+    }
+    Outcome outcome = tree.read(present);
+    return Reply.now(
+        readReply(
+            outcome instanceof Outcome.Operated operated
+                ? operated.withResult(withPast.apply(operated.result()))
+                : outcome,
+            () -> oldTreeBytes + ResultSize.sortBytes(oldest, operation)));
+  }
+
+  /**
+   * Reserves memory for the response to a read.
+   *
+   * @param lazyBytes the heap that the lazy parts of the result need while they are sent
+   */
+  private Reply readReply(Outcome outcome, LongSupplier lazyBytes) {
+    if (!(outcome instanceof Outcome.Operated operated)) {
+      return refused((Outcome.Rejected) outcome);
+    }
+    KeyResult result = operated.result();
+    Message message = KeyMessages.of(operated, header.at(operated.revision()));
+    if (result.bytes() <= ResponseBudget.SMALL_BYTES) {
+      return Reply.of(message);
+    }
+    long bytes =
+        result.copiedBytes()
+            + LongResponses.SEND_BYTES_MIN
+            + (message.isLazy() ? lazyBytes.getAsLong() : 0);
+    Optional<ResponseBudget.Reservation> reservation = budget.reserve(bytes);
+    return reservation.isPresent() ? new Reply.Done(message, reservation) : overBudget(bytes);
+  }
+
+  /**
+   * Proposes a write. If its response can be large, the memory for sending it is reserved first:
+   * once the write is applied it must not be refused, because clients would repeat it.
+   *
+   * @param resultBytes the heap that the result may take; 0 if it is always small
+   * @param complete adds the reads of older revisions to the result
+   */
+  private CompletionStage<Reply> write(
+      Credentials from,
+      KeyOperation operation,
+      long resultBytes,
+      UnaryOperator<KeyResult> complete) {
+    long bytes = resultBytes + LongResponses.SEND_BYTES_MIN;
+    Optional<ResponseBudget.Reservation> reservation =
+        resultBytes == 0 ? Optional.empty() : budget.reserve(bytes);
+    if (resultBytes > 0 && reservation.isEmpty()) {
+      return Reply.now(overBudget(bytes));
+    }
+    CompletionStage<Reply> reply =
+        writes.write(
+            from,
+            new Command.Operate(operation),
+            outcome -> {
+              Outcome.Operated done = (Outcome.Operated) outcome;
+              KeyResult result = complete.apply(done.result().resolved());
+              Message message = KeyMessages.of(done.withResult(result), header.at(done.revision()));
+              return new Reply.Done(message, reservation);
+            });
+    return reservation.isEmpty()
+        ? reply
+        : reply.whenComplete(
+            (given, bug) -> {
+              if (!(given instanceof Reply.Done)) {
+                reservation.get().release();
+              }
+            });
+  }
+
+  private Reply overBudget(long bytes) {
+    return budget.canEverFit(bytes)
+        ? WaitingReads.OVER_BUDGET
+        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
+  }
+
+  /** Converts a rejected operation to etcd's error code and message. */
+  public static Reply refused(Outcome.Rejected why) {
+    return switch (why) {
+      case KEY_NOT_FOUND -> Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: key not found");
+      case TOO_LARGE ->
+          Reply.failed(
+              Code.INVALID_ARGUMENT,
+              "etcdserver: request is too large: it visits too many keys; compare fewer or narrower"
+                  + " ranges, or finish upgrading all members");
+      case COMPACTED ->
+          Reply.failed(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted");
+      case FUTURE_REVISION ->
+          Reply.failed(
+              Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision");
+      case LEASE_NOT_FOUND -> Reply.failed(Code.NOT_FOUND, "etcdserver: requested lease not found");
+      case LEASE_EXISTS ->
+          Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: lease already exists");
+      case LEASE_FULL ->
+          Reply.failed(
+              Code.INVALID_ARGUMENT,
+              "etcdserver: request is too large: the lease has too many keys; the limit ends when"
+                  + " all members are upgraded");
+    };
+  }
+}

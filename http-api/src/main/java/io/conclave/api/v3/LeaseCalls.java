@@ -1,0 +1,184 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.v3.Reads.Permission;
+import io.conclave.collection.LazyList;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.member.MemberReply;
+import io.conclave.member.peer.PeerMessage.LeaseResponse;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LongReply;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+
+/** The {@code Lease} service: grants, revokes, renews, inspects and lists leases. */
+public final class LeaseCalls implements Calls {
+  private static final long SECONDS_MAX = 9_000_000_000L;
+
+  /** A client that may grant a lease may also list leases. */
+  private static final Permission TO_LIST =
+      (tree, caller) -> tree.allows(caller, new Command.Grant(0, 0));
+
+  /** The response for more leases is encoded while it is sent. */
+  private static final int COPIED_LEASES_MAX = 1_000;
+
+  private final MemberGateways gateways;
+  private final KeyGateway keys;
+  private final Writes writes;
+  private final Reads reads;
+  private final ReplyHeader header;
+  private final Renewals renewals;
+
+  /**
+   * The minimum TTL: one and a half election timeouts, rounded up, as in etcd. A lease must outlive
+   * an election.
+   */
+  private final long secondsMin;
+
+  public LeaseCalls(
+      MemberGateways gateways, KeyGateway keys, AccessControl access, ReplyHeader header) {
+    this.gateways = gateways;
+    this.secondsMin = Math.ceilDiv(gateways.electionTimeout().toMillis() * 3 / 2, 1000);
+    this.keys = keys;
+    this.writes = new Writes(keys, access);
+    this.reads = new Reads(keys, access);
+    this.header = header;
+    this.renewals = new Renewals(gateways);
+  }
+
+  /**
+   * Opens a {@code LeaseKeepAlive} stream. As in etcd, renewals need no permission: Patroni does
+   * not log in again when one is refused, and would lose its leader when its token expires.
+   */
+  @Override
+  public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+    return new KeepAlive(renewals, header, wakeUp);
+  }
+
+  @Override
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    return switch (call.name()) {
+      case "LeaseGrant" -> grant(request, from);
+      case "LeaseRevoke" ->
+          writes.write(
+              from,
+              new Command.Revoke(request.number("ID")),
+              outcome -> Reply.of(Message.of("LeaseRevokeResponse").set("header", at(outcome))));
+      case "LeaseTimeToLive" ->
+          read(from, toInspect(request), tree -> timeToLive(tree, request))
+              .thenCompose(this::withLeadersTime);
+      default -> read(from, TO_LIST, this::all);
+    };
+  }
+
+  private CompletionStage<Reply> grant(Message request, Credentials from) {
+    long seconds = Math.max(secondsMin, request.number("TTL"));
+    if (seconds > SECONDS_MAX) {
+      return Reply.now(Reply.failed(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"));
+    }
+    long wanted = request.number("ID");
+    long id = wanted == 0 ? ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE) : wanted;
+    return writes.write(
+        from,
+        new Command.Grant(id, seconds),
+        outcome ->
+            Reply.of(
+                Message.of("LeaseGrantResponse")
+                    .set("header", at(outcome))
+                    .set("ID", id)
+                    .set("TTL", seconds)));
+  }
+
+  private Message at(Outcome outcome) {
+    return header.at(((Outcome.Done) outcome).index());
+  }
+
+  /** A client that asks for the keys of a lease must be allowed to read them. */
+  private static Permission toInspect(Message request) {
+    long id = request.number("ID");
+    return (tree, caller) ->
+        request.flag("keys") && tree.lease(id).flatMap(Lease::span).isPresent()
+            ? tree.allowsKeysOf(caller, id)
+            : TO_LIST.isGranted(tree, caller);
+  }
+
+  /** There may be very many leases, or keys in one, so the response gets a thread of its own. */
+  private CompletionStage<Reply> read(
+      Credentials from, Permission needed, Function<KeySpace, Message> response) {
+    return reads.linearizable(
+        from,
+        needed,
+        tree -> LongReply.of(() -> response.apply(tree).set("header", header.at(tree.revision()))));
+  }
+
+  private Message timeToLive(KeySpace tree, Message request) {
+    long id = request.number("ID");
+    Message message = Message.of("LeaseTimeToLiveResponse").set("ID", id);
+    Optional<Lease> found = tree.lease(id);
+    if (found.isEmpty()) {
+      return message.set("TTL", -1);
+    }
+    Lease lease = found.get();
+    message
+        .set("TTL", Math.max(0, tree.leaseClock().deadline(lease) - keys.clusterTime()) / 1000)
+        .set("grantedTTL", lease.seconds());
+    return request.flag("keys")
+        ? message.setAllBytes("keys", lease.isLarge() ? lease.lazyKeys() : lease.keys())
+        : message;
+  }
+
+  /**
+   * Replaces the TTL in a local reply with the leader's. Only the leader knows the renewals and
+   * extensions that have not reached the log yet.
+   */
+  private CompletionStage<Reply> withLeadersTime(Reply local) {
+    if (!(local instanceof Reply.Done done)
+        || done.message().number("TTL") < 0
+        || gateways.commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION) {
+      return Reply.now(local);
+    }
+    Message message = done.message();
+    return gateways
+        .member()
+        .timeToLive(message.number("ID"), gateways.deadlineNanos())
+        .thenApply(
+            reply ->
+                switch (reply) {
+                  case MemberReply.Done(LeaseResponse response, LogPosition _) ->
+                      Reply.of(message.set("TTL", response.seconds().getFirst()));
+                  case MemberReply.Failed(Failure why) ->
+                      new Reply.Failed(Writes.unavailable(why.cause()));
+                });
+  }
+
+  /** Lists all leases. As in etcd, the one that expires next comes first. */
+  private Message all(KeySpace tree) {
+    List<Lease> all = new ArrayList<>();
+    tree.allLeases().forEach(all::add);
+    all.sort(Comparator.comparingLong(tree.leaseClock()::deadline));
+    List<Lease> listed =
+        all.size() <= COPIED_LEASES_MAX ? all : new LazyList<>(all.size(), all::iterator);
+    return Message.of("LeaseLeasesResponse")
+        .setAll(
+            "leases", LazyList.map(listed, one -> Message.of("LeaseStatus").set("ID", one.id())));
+  }
+}

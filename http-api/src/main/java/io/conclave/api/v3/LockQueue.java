@@ -1,0 +1,232 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.keys.KeyLimits;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyOperation.Bounds;
+import io.conclave.keyspace.command.KeyOperation.Compare;
+import io.conclave.keyspace.command.KeyOperation.Order;
+import io.conclave.keyspace.command.KeyOperation.Range;
+import io.conclave.keyspace.command.KeyOperation.Relation;
+import io.conclave.keyspace.command.KeyOperation.SortTarget;
+import io.conclave.keyspace.command.KeyOperation.Target;
+import io.conclave.keyspace.command.KeyOperation.Txn;
+import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.LongReply.Refused;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * One client's access to the queue for a lock or an election. Each waiter puts a key with its lease
+ * below the lock's name, and the key with the lowest create revision holds the lock. etcd's Go
+ * client implements the same protocol itself, so both kinds of client share one queue. The methods
+ * block.
+ */
+final class LockQueue {
+  /** TTL of the lease that is granted to a client that supplies none. */
+  private static final long LEASE_SECONDS = 60;
+
+  private final Reads reads;
+  private final Writes writes;
+  private final WatchCalls watches;
+  private final Credentials from;
+  private final KeyRequests requests;
+
+  /**
+   * @param limits the limits on the keys that the client names
+   * @param from the client's credentials
+   */
+  LockQueue(
+      KeyGateway keys,
+      KeyLimits limits,
+      WatchCalls watches,
+      AccessControl access,
+      Credentials from) {
+    this.reads = new Reads(keys, access);
+    this.requests = new KeyRequests(limits);
+    this.writes = new Writes(keys, access);
+    this.watches = watches;
+    this.from = from;
+  }
+
+  /**
+   * A client's entry in the queue.
+   *
+   * @param revision the create revision of its key, which determines its position
+   */
+  record Entry(Bytes key, long revision, long lease) {}
+
+  /** Adds an entry to the queue, or returns the one that this lease already has. */
+  Entry join(Bytes name, long leaseOrNone, Bytes value) throws Refused {
+    long lease = leaseOrNone == 0 ? grant() : leaseOrNone;
+    Bytes key = name.concat(Bytes.utf8("/" + Long.toString(lease, 16)));
+    Outcome.Operated done = putIf(key, 0, value, lease);
+    KeyResult.Decided decided = (KeyResult.Decided) done.result();
+    if (decided.succeeded()) {
+      return new Entry(key, done.revision(), lease);
+    }
+    KeyValue found = ((KeyResult.Found) decided.results().getFirst()).keys().getFirst();
+    long revision = found.revisions().created();
+    if (!found.value().equals(value)) {
+      putIf(key, revision, value, lease);
+    }
+    return new Entry(key, revision, lease);
+  }
+
+  private long grant() throws Refused {
+    long lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    write(from, new Command.Grant(lease, LEASE_SECONDS));
+    return lease;
+  }
+
+  /**
+   * Puts the key if its create revision is {@code created} (0 for a missing key), and reads it
+   * otherwise.
+   */
+  Outcome.Operated putIf(Bytes key, long created, Bytes value, long lease) throws Refused {
+    Message put = Message.of("PutRequest").set("key", key).set("value", value).set("lease", lease);
+    return operate(new Txn(created(key, created), List.of(read(put)), List.of(get(key))));
+  }
+
+  /** Removes an entry, if its key still has the create revision {@code created}. */
+  Outcome.Operated leave(Bytes key, long created) throws Refused {
+    Txn leave = new Txn(created(key, created), List.of(deletion(key)), List.of());
+    Credentials evenIfGone = new Credentials(from.token(), from.client());
+    return (Outcome.Operated) write(evenIfGone, new Command.Operate(leave));
+  }
+
+  KeyOperation deletion(Bytes key) throws Refused {
+    return read(Message.of("DeleteRangeRequest").set("key", key));
+  }
+
+  /** Converts a request to an operation, with the same validation as the KV service. */
+  private KeyOperation read(Message request) throws Refused {
+    try {
+      return requests.read(request);
+    } catch (KeyRequests.Refused why) {
+      throw refused(why.status().message());
+    }
+  }
+
+  private static List<Compare> created(Bytes key, long revision) {
+    KeyRange one = KeyRange.of(key);
+    return List.of(new Compare(one, Target.CREATE, Relation.EQUAL, revision, Bytes.EMPTY));
+  }
+
+  private static Range get(Bytes key) {
+    return Range.of(KeyRange.of(key));
+  }
+
+  Outcome.Operated operate(KeyOperation operation) throws Refused {
+    return (Outcome.Operated) write(from, new Command.Operate(operation));
+  }
+
+  /**
+   * Performs a write and waits for it uninterruptibly, because the caller must know the outcome.
+   */
+  private Outcome write(Credentials client, Command command) throws Refused {
+    CompletableFuture<Outcome> done = new CompletableFuture<>();
+    Reply reply =
+        writes
+            .write(
+                client,
+                command,
+                outcome -> {
+                  done.complete(outcome);
+                  return Reply.failed(Code.OK, "");
+                })
+            .toCompletableFuture()
+            .join();
+    if (!done.isDone() && reply instanceof Reply.Failed(Status why)) {
+      throw refused(why.message());
+    }
+    return done.join();
+  }
+
+  /**
+   * Returns an error with the code UNKNOWN. etcd implements these services as a client of itself,
+   * which loses the original code.
+   */
+  static Refused refused(String why) {
+    return new Refused(new Status(Code.UNKNOWN, why));
+  }
+
+  /**
+   * Blocks until {@code entry} is first in the queue. If the client disconnects while it waits, its
+   * entry is removed.
+   */
+  void awaitFirst(Bytes name, Entry entry) throws Refused, InterruptedException {
+    Caller caller = reads.caller(from); // the token may expire during the wait
+    while (true) {
+      // The newest tree holds all keys that were created before this client's.
+      KeySpace tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
+      if (find(tree, get(entry.key), entry.revision).isEmpty()) {
+        throw refused("etcdserver: requested lease not found");
+      }
+      Optional<KeyValue> before = find(tree, last(name, entry.revision - 1), 0);
+      if (before.isEmpty()) {
+        return;
+      }
+      NextChange change =
+          new NextChange(
+              watches, caller, List.of(before.get().key(), entry.key), tree.revision() + 1);
+      try {
+        Optional<Status> failure = change.get();
+        if (failure.isPresent()) {
+          leave(entry.key, entry.revision);
+          throw new Refused(failure.get());
+        }
+      } catch (InterruptedException gone) {
+        change.cancel(false);
+        leave(entry.key, entry.revision);
+        throw gone;
+      } catch (ExecutionException never) {
+        throw new IllegalStateException(never);
+      }
+    }
+  }
+
+  /** Returns the key of the current lock holder or leader, if there is one. */
+  static Optional<KeyValue> first(KeySpace tree, Bytes name) {
+    return find(tree, one(name, Order.ASCEND, Bounds.NONE), 0);
+  }
+
+  private static Range last(Bytes name, long createdMax) {
+    return one(name, Order.DESCEND, new Bounds(0, createdMax));
+  }
+
+  private static Range one(Bytes name, Order order, Bounds created) {
+    return new Range(all(name), 1, order, SortTarget.CREATE, false, false, Bounds.NONE, created);
+  }
+
+  static KeyRange all(Bytes name) {
+    return new KeyRange(name.concat(Bytes.utf8("/")), name.concat(Bytes.utf8("0")));
+  }
+
+  /**
+   * @param created the required create revision, or 0 for any
+   */
+  private static Optional<KeyValue> find(KeySpace tree, Range range, long created) {
+    KeyResult found = ((Outcome.Operated) tree.read(range)).result();
+    return ((KeyResult.Found) found)
+        .keys().stream()
+            .filter(one -> created == 0 || one.revisions().created() == created)
+            .findFirst();
+  }
+}

@@ -1,0 +1,207 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.EtcdVersion;
+import io.conclave.api.MemberGateways;
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberView;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.raft.core.MemberId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Implements the v3 service {@code Maintenance}: this member's status, alarms and hashes, and
+ * leader transfer.
+ */
+public final class MaintenanceCalls implements Calls {
+  /** Values of AlarmType. */
+  private static final long ANY_ALARM = 0;
+
+  private static final long NO_SPACE = 1;
+
+  /** Values of AlarmAction. */
+  private static final long GET = 0;
+
+  private static final long DEACTIVATE = 2;
+
+  /** A sample write, never proposed, that is used to test whether writes would be accepted. */
+  private static final Command SMALL_WRITE =
+      new Command.Operate(
+          new KeyOperation.Put(Bytes.utf8("/a"), Bytes.utf8("b"), false, false, false));
+
+  private final MemberGateways gateways;
+  private final KeyGateway keys;
+  private final AccessControl access;
+  private final ReplyHeader header;
+
+  public MaintenanceCalls(
+      MemberGateways gateways, KeyGateway keys, AccessControl access, ReplyHeader header) {
+    this.gateways = gateways;
+    this.keys = keys;
+    this.access = access;
+    this.header = header;
+  }
+
+  @Override
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    if (call.name().equals("Status")) {
+      return Reply.now(Reply.of(status()));
+    }
+    if (call.name().equals("Alarm") && request.number("action") == GET) {
+      return Reply.now(Reply.of(alarms(request)));
+    }
+    KeySpace tree = keys.newest();
+    return access
+        .rootRefusal(from, tree)
+        .map(refusal -> Reply.now(new Reply.Failed(refusal)))
+        .orElseGet(() -> handleAsRoot(call, request, tree));
+  }
+
+  /** Whether the alarm NOSPACE is raised: writes are refused for lack of memory or disk. */
+  public boolean hasSpaceAlarm() {
+    return !keys.hasSpaceFor(SMALL_WRITE);
+  }
+
+  private CompletionStage<Reply> handleAsRoot(EtcdApi.Call call, Message request, KeySpace tree) {
+    return switch (call.name()) {
+      case "Alarm" -> Reply.now(changeAlarm(request));
+      case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
+      case "Downgrade" ->
+          Reply.now(
+              Reply.failed(
+                  Code.UNIMPLEMENTED,
+                  "etcdserver: Conclave has no downgrade to another version of etcd"));
+      case "MoveLeader" -> moveLeader(new MemberId(request.number("targetID")));
+      default -> hash(call, request, tree);
+    };
+  }
+
+  private CompletionStage<Reply> moveLeader(MemberId to) {
+    MemberView view = gateways.published().view().get();
+    if (!view.leader().equals(view.self())) {
+      return Reply.now(Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: not leader"));
+    }
+    if (!keys.newest().membership().isVoter(to)) {
+      return Reply.now(Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: bad leader transferee"));
+    }
+    if (to.equals(view.self())) {
+      return Reply.now(Reply.of(moved()));
+    }
+    long deadlineNanos = gateways.deadlineNanos();
+    return gateways
+        .member()
+        .handOver(to, deadlineNanos)
+        .thenApply(
+            _ ->
+                System.nanoTime() - deadlineNanos < 0
+                    ? Reply.of(moved())
+                    : Reply.failed(
+                        Code.UNAVAILABLE,
+                        "etcdserver: request timed out, leader transfer took too long"));
+  }
+
+  private Message moved() {
+    return Message.of("MoveLeaderResponse").set("header", header.current());
+  }
+
+  private Message status() {
+    KeySpace tree = keys.newest();
+    MemberView view = gateways.published().view().get();
+    List<String> errors = new ArrayList<>();
+    if (!view.hasLeader()) {
+      errors.add("etcdserver: no leader");
+    }
+    if (hasSpaceAlarm()) {
+      errors.add(
+          "memberID:%s alarm:NOSPACE ".formatted(Long.toUnsignedString(view.self().value())));
+    }
+    return Message.of("StatusResponse")
+        .set("header", header.at(tree.revision()))
+        .set("version", EtcdVersion.V3.server())
+        .set("dbSize", tree.treeBytes())
+        .set("leader", view.leader().value())
+        .set("raftIndex", view.commitIndex())
+        .set("raftTerm", view.term())
+        .set("raftAppliedIndex", view.appliedIndex())
+        .setTexts("errors", errors)
+        .set("dbSizeInUse", tree.treeBytes())
+        .set("isLearner", !tree.membership().voters().contains(view.self()));
+  }
+
+  /** The only alarm follows the free space, so clients can neither raise nor clear it. */
+  private Reply changeAlarm(Message request) {
+    if (request.number("action") != DEACTIVATE) {
+      return Reply.failed(
+          Code.UNIMPLEMENTED,
+          "etcdserver: alarms cannot be activated: NOSPACE is raised only by a lack of space");
+    }
+    long member = request.number("memberID");
+    boolean isThisMember =
+        member == 0 || member == gateways.published().view().get().self().value();
+    return isThisMember && isRaised(request)
+        ? Reply.failed(
+            Code.FAILED_PRECONDITION,
+            "etcdserver: there is still no space: delete keys or free the disk, and the alarm ends"
+                + " by itself")
+        : Reply.of(Message.of("AlarmResponse"));
+  }
+
+  /** Whether this member has an alarm of the type that the request names. */
+  private boolean isRaised(Message request) {
+    long type = request.number("alarm");
+    return (type == ANY_ALARM || type == NO_SPACE) && hasSpaceAlarm();
+  }
+
+  private Message alarms(Message request) {
+    Message alarms = Message.of("AlarmResponse"); // etcd has no header here
+    return !isRaised(request)
+        ? alarms
+        : alarms.setAll(
+            "alarms",
+            List.of(
+                Message.of("AlarmMember")
+                    .set("memberID", gateways.published().view().get().self().value())
+                    .set("alarm", NO_SPACE)));
+  }
+
+  private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {
+    long revision = call.name().equals("HashKV") ? request.number("revision") : 0;
+    if (revision > tree.revision()) {
+      return Reply.now(KeyCalls.refused(Outcome.Rejected.FUTURE_REVISION));
+    }
+    // Hashing all keys is slow, so it runs on its own thread.
+    return CompletableFuture.supplyAsync(
+        () ->
+            (revision > 0 ? tree.at(revision) : Optional.of(tree))
+                .map(keysThen -> hashed(call, keysThen.keysHash(), tree))
+                .orElseGet(() -> KeyCalls.refused(Outcome.Rejected.COMPACTED)),
+        Thread::startVirtualThread);
+  }
+
+  /** As in etcd, the hash is never 0, and the compact revision is -1 before any compaction. */
+  private Reply hashed(EtcdApi.Call call, int hash, KeySpace tree) {
+    Message response =
+        Message.of(call.response().name())
+            .set("header", header.at(tree.revision()))
+            .set("hash", hash == 0 ? 1 : Integer.toUnsignedLong(hash));
+    if (call.name().equals("HashKV")) {
+      long compacted = tree.changes().compacted();
+      response.set("compact_revision", compacted == 0 ? -1 : compacted);
+    }
+    return Reply.of(response);
+  }
+}

@@ -1,0 +1,108 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.v3.Reads.Permission;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.LongReply.Refused;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.StreamedCall;
+import java.util.Optional;
+
+/**
+ * The call {@code Observe}: sends the leader of an election, and each change of the leader or its
+ * value. A client that reads slowly gets only the latest.
+ */
+final class Observation implements StreamedCall {
+  private final Reads reads;
+  private final Caller caller;
+  private final StreamedCall watch;
+  private final ReplyHeader header;
+  private Optional<Bytes> name = Optional.empty();
+  private long sentRevision;
+  private Optional<Status> refusal = Optional.empty();
+
+  /**
+   * @param watch only wakes the client's connection; its events are discarded
+   */
+  Observation(Reads reads, Caller caller, StreamedCall watch, ReplyHeader header) {
+    this.reads = reads;
+    this.caller = caller;
+    this.watch = watch;
+    this.header = header;
+  }
+
+  /** The call has one request, so further ones are ignored. */
+  @Override
+  public void receive(Message request) {
+    if (name.isEmpty()) {
+      name = Optional.of(request.bytes("name"));
+      createWatch();
+    }
+  }
+
+  private void createWatch() {
+    KeyRange all = LockQueue.all(name.orElseThrow());
+    watch.receive(
+        Message.of("WatchRequest")
+            .set(
+                "create_request",
+                Message.of("WatchCreateRequest")
+                    .set("key", all.key())
+                    .set("range_end", all.end())));
+  }
+
+  @Override
+  public void clientEnds() {}
+
+  @Override
+  public Optional<Message> next() {
+    if (name.isEmpty() || refusal.isPresent()) {
+      return Optional.empty();
+    }
+    for (Optional<Message> next = watch.next(); next.isPresent(); next = watch.next()) {
+      if (next.get().number("compact_revision") > 0) {
+        createWatch();
+      } else if (next.get().flag("canceled")) {
+        refusal = Optional.of(AccessControl.refusal(caller));
+      }
+    }
+    return end().isPresent() ? Optional.empty() : changedLeader(name.get());
+  }
+
+  private Optional<Message> changedLeader(Bytes election) {
+    try {
+      KeySpace tree = reads.newest(caller, Permission.toRead(LockQueue.all(election)));
+      Optional<Message> leader =
+          ElectionCalls.leader(tree, election, header)
+              .filter(found -> revision(found) != sentRevision);
+      leader.ifPresent(found -> sentRevision = revision(found));
+      return leader;
+    } catch (Refused refused) {
+      refusal = Optional.of(refused.status());
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public void takeBack() {
+    sentRevision = 0;
+  }
+
+  private static long revision(Message leader) {
+    return leader.message("kv").orElseThrow().number("mod_revision");
+  }
+
+  @Override
+  public Optional<Status> end() {
+    return refusal.or(watch::end);
+  }
+
+  @Override
+  public void close() {
+    watch.close();
+  }
+}

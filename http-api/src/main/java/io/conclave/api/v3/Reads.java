@@ -1,0 +1,97 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberReply;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.LongReply.Refused;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * The only source of trees for the v3 services. It hands a tree out only after checking the
+ * client's permission against the users and roles of that same tree, so a service cannot forget the
+ * check. {@code ModuleRulesTest} fails if a service gets a tree in another way.
+ */
+final class Reads {
+  private final KeyGateway keys;
+  private final AccessControl access;
+
+  /** The permission that a read needs. */
+  @FunctionalInterface
+  interface Permission {
+    boolean isGranted(KeySpace tree, Caller caller);
+
+    static Permission toRun(KeyOperation operation) {
+      return (tree, caller) -> tree.allows(caller, new Command.Operate(operation));
+    }
+
+    static Permission toRead(KeyRange keys) {
+      return toRun(KeyOperation.Range.of(keys));
+    }
+  }
+
+  Reads(KeyGateway keys, AccessControl access) {
+    this.keys = keys;
+    this.access = access;
+  }
+
+  /** Identifies the client of a long call, which stays the same user when its token expires. */
+  Caller caller(Credentials from) {
+    return access.caller(from, keys.newest());
+  }
+
+  /** Reads from a tree that holds every write acknowledged before now. */
+  CompletionStage<Reply> linearizable(
+      Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
+    return keys.linearizable()
+        .thenCompose(
+            reply ->
+                switch (reply) {
+                  case MemberReply.Done(KeySpace tree, LogPosition applied) ->
+                      checked(from, tree, needed, read);
+                  case MemberReply.Failed(Failure why) ->
+                      Reply.now(new Reply.Failed(Writes.unavailable(why.cause())));
+                });
+  }
+
+  /** Reads from the newest tree of this member, which may be stale. */
+  CompletionStage<Reply> serializable(
+      Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
+    return checked(from, keys.newest(), needed, read);
+  }
+
+  private CompletionStage<Reply> checked(
+      Credentials from,
+      KeySpace tree,
+      Permission needed,
+      Function<KeySpace, CompletionStage<Reply>> read) {
+    Optional<Status> refusal = refusal(access.caller(from, tree), tree, needed);
+    return refusal.isPresent() ? Reply.now(new Reply.Failed(refusal.get())) : read.apply(tree);
+  }
+
+  /** Returns the newest tree of this member to a call that reads repeatedly. */
+  KeySpace newest(Caller caller, Permission needed) throws Refused {
+    KeySpace tree = keys.newest();
+    Optional<Status> refusal = refusal(caller, tree, needed);
+    if (refusal.isPresent()) {
+      throw new Refused(refusal.get());
+    }
+    return tree;
+  }
+
+  /** The check itself. Watches call it with the tree that their event loop shares among them. */
+  Optional<Status> refusal(Caller caller, KeySpace tree, Permission needed) {
+    return access.refusal(caller, tree, needed.isGranted(tree, caller));
+  }
+}

@@ -1,0 +1,371 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.auth.AccessControl;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthState;
+import io.conclave.base.Bytes;
+import io.conclave.collection.LazyList;
+import io.conclave.keyspace.Published;
+import io.conclave.keyspace.command.KeyChange;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.ByteBudget;
+import io.conclave.watch.range.RangeWatches;
+import io.conclave.watch.range.WatchResponse;
+import io.conclave.watch.range.WatchSpec;
+import io.conclave.watch.range.WatchStream;
+import io.netty.channel.EventLoop;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+
+/**
+ * The {@code Watch} service. After a change, each event loop finds the affected watches of its own
+ * connections and wakes their streams. A stream then reads its events from the change history as
+ * fast as its client reads.
+ */
+public final class WatchCalls {
+  /** Maximum number of requests on one stream whose responses the client has not read. */
+  private static final int UNREAD_MAX = 10_000;
+
+  /** The values of etcd's {@code FilterType}. */
+  private static final long NO_PUT = 0;
+
+  private static final long NO_DELETE = 1;
+
+  /** The value of etcd's {@code EventType} for a deletion. */
+  private static final long DELETE = 1;
+
+  private static final Bytes FIRST_KEY = Bytes.adopt(new byte[1]);
+
+  private final Published<KeySpace> tree;
+  private final AccessControl access;
+  private final Reads reads;
+  private final ReplyHeader header;
+  private final ByteBudget budget;
+  private final List<Loop> loops;
+
+  /**
+   * @param loops the event loops that serve connections
+   * @param bytesMax the memory budget for the watches of all clients
+   * @param progressInterval time between the progress notifications of a quiet watch
+   */
+  public WatchCalls(
+      Published<KeySpace> tree,
+      KeyGateway keys,
+      AccessControl access,
+      ReplyHeader header,
+      List<? extends EventLoop> loops,
+      long bytesMax,
+      Duration progressInterval) {
+    this.tree = tree;
+    this.access = access;
+    this.reads = new Reads(keys, access);
+    this.header = header;
+    this.budget = new ByteBudget(bytesMax);
+    this.loops = loops.stream().map(loop -> new Loop(loop, progressInterval)).toList();
+    tree.onChange(() -> this.loops.forEach(Loop::treeChanged));
+  }
+
+  /** The watches and streams of one event loop. */
+  private final class Loop {
+    private final EventLoop thread;
+    private final RangeWatches watches = new RangeWatches();
+    private final ResponseCache recent = new ResponseCache();
+    private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean woken = new AtomicBoolean();
+
+    /** The tree whose changes the watches read; null while there is no stream. */
+    private KeySpace currentOrNull;
+
+    private Loop(EventLoop thread, Duration progressInterval) {
+      this.thread = thread;
+      thread.scheduleAtFixedRate(
+          () -> streams.forEach(WatchStream::notifyOfProgress),
+          progressInterval.toMillis(),
+          progressInterval.toMillis(),
+          TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Schedules {@link #advance}. May be called from any thread. Several changes in quick
+     * succession cause one run, with the newest tree.
+     */
+    private void treeChanged() {
+      if (!streams.isEmpty() && !woken.getAndSet(true)) {
+        thread.execute(this::advance);
+      }
+    }
+
+    private void advance() {
+      woken.set(false);
+      if (!streams.isEmpty()) {
+        currentOrNull = tree.get();
+        watches.advance(currentOrNull);
+      }
+    }
+  }
+
+  /**
+   * Opens a watch stream. Must be called on the event loop of its connection.
+   *
+   * @param wakeUp run when the {@link StreamedCall} has something to send
+   */
+  public StreamedCall open(Credentials from, Runnable wakeUp) {
+    return open(rights -> access.caller(from, rights), wakeUp);
+  }
+
+  /** Opens a watch stream for a caller that is already identified. */
+  StreamedCall open(Caller caller, Runnable wakeUp) {
+    return open(rights -> caller, wakeUp);
+  }
+
+  private StreamedCall open(Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
+    if (tree.get().commandVersion() < KeySpaceBatch.LEASE_VERSION) {
+      return StreamedCall.failed(
+          Code.UNAVAILABLE, tree.get().unsupportedVersionMessage(KeySpaceBatch.LEASE_VERSION));
+    }
+    return loops.stream()
+        .filter(loop -> loop.thread.inEventLoop())
+        .findFirst()
+        .<StreamedCall>map(loop -> new Stream(loop, callerBy, wakeUp))
+        .orElseThrow();
+  }
+
+  /** Returns a random event loop, on which the server can {@link #open} watches of its own. */
+  Executor anyLoop() {
+    return loops.get(ThreadLocalRandom.current().nextInt(loops.size())).thread;
+  }
+
+  private final class Stream implements StreamedCall {
+    private final Loop loop;
+
+    private final Function<KeySpace, Caller> callerBy;
+
+    /** The client's identity. Once identified, a user stays the same even if the token expires. */
+    private Caller caller;
+
+    private final Runnable wakeUp;
+    private final WatchStream watches;
+    private long bytes;
+
+    /** The users and roles against which the stream's watches were last authorized. */
+    private AuthState auth;
+
+    private boolean closed;
+
+    private Optional<Status> end = Optional.empty();
+
+    private Stream(Loop loop, Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
+      this.loop = loop;
+      this.callerBy = callerBy;
+      this.caller = callerBy.apply(tree.get());
+      this.wakeUp = wakeUp;
+      this.watches = new WatchStream(loop.watches, wakeUp);
+      loop.streams.add(watches);
+      loop.advance();
+      this.auth = loop.currentOrNull.auth();
+    }
+
+    @Override
+    public void receive(Message request) {
+      if (closed) {
+        return;
+      }
+      loop.advance();
+      request.message("create_request").ifPresent(this::create);
+      request
+          .message("cancel_request")
+          .ifPresent(cancel -> watches.cancel(cancel.number("watch_id")));
+      request.message("progress_request").ifPresent(progress -> watches.requestProgress());
+      if (watches.responses() > UNREAD_MAX || !resizeReservation(watches.bytes())) {
+        fail(Status.TOO_MANY_REQUESTS);
+      }
+    }
+
+    private void fail(Status why) {
+      close();
+      end = Optional.of(why);
+    }
+
+    private boolean resizeReservation(long wanted) {
+      if (wanted > bytes && !budget.reserve(wanted - bytes)) {
+        return false;
+      }
+      budget.release(Math.max(0, bytes - wanted));
+      bytes = wanted;
+      return true;
+    }
+
+    private void create(Message request) {
+      Bytes key = request.bytes("key");
+      KeyRange keys = new KeyRange(key.isEmpty() ? FIRST_KEY : key, request.bytes("range_end"));
+      Optional<String> refusal = refusal(keys);
+      if (refusal.isPresent()) {
+        watches.refuse(refusal.get());
+        return;
+      }
+      List<Long> filters = request.numbers("filters");
+      long from = request.number("start_revision");
+      watches.create(
+          new WatchSpec(
+              request.number("watch_id"),
+              keys,
+              !filters.contains(NO_PUT),
+              !filters.contains(NO_DELETE),
+              request.flag("prev_kv"),
+              request.flag("fragment"),
+              request.flag("progress_notify")),
+          from < 0 ? 1 : from);
+    }
+
+    private Optional<String> refusal(KeyRange keys) {
+      KeySpace rights = loop.currentOrNull;
+      if (!(caller instanceof Caller.Known)) {
+        caller = callerBy.apply(rights); // this member may not have known the token before
+      }
+      return reads.refusal(caller, rights, Reads.Permission.toRead(keys)).map(Status::toGoString);
+    }
+
+    @Override
+    public void clientEnds() {}
+
+    @Override
+    public Optional<Message> next() {
+      if (closed) {
+        return Optional.empty();
+      }
+      KeySpace now = loop.currentOrNull;
+      Optional<Status> cutOff = access.cutOffRefusal(now);
+      if (cutOff.isPresent()) {
+        // Clients resume at another member after a failed stream, but not after a canceled watch.
+        fail(cutOff.get());
+        return Optional.empty();
+      }
+      if (now.auth() != auth) {
+        auth = now.auth();
+        watches.cancelIf(this::refusal);
+      }
+      Optional<Message> next = watches.next().map(this::message);
+      if (next.isEmpty() && watches.isBehind()) {
+        loop.thread.execute(wakeUp);
+      }
+      return next;
+    }
+
+    @Override
+    public void takeBack() {
+      watches.takeBack();
+    }
+
+    private Message message(WatchResponse response) {
+      return switch (response) {
+        case WatchResponse.Created(long id, long revision) ->
+            response(id, revision).set("created", true);
+        case WatchResponse.Refused(long id, long revision, String reason) ->
+            response(id, revision)
+                .set("created", true)
+                .set("canceled", true)
+                .set("cancel_reason", reason);
+        case WatchResponse.Changes changes -> loop.recent.of(changes, header.term(), this::changes);
+        case WatchResponse.Progress(long id, long revision) -> response(id, revision);
+        case WatchResponse.Canceled(long id, long revision, long compacted, String reason) ->
+            response(id, compacted > 0 ? 0 : revision)
+                .set("canceled", true)
+                .set("compact_revision", compacted)
+                .set("cancel_reason", reason);
+      };
+    }
+
+    private Message changes(WatchResponse.Changes response) {
+      List<Message> events =
+          LazyList.map(response.changes(), change -> event(change, response.previous()));
+      return response(response.id(), response.revision())
+          .set("fragment", response.more())
+          .setAll("events", events);
+    }
+
+    private Message response(long id, long revision) {
+      return Message.of("WatchResponse").set("header", header.at(revision)).set("watch_id", id);
+    }
+
+    @Override
+    public Optional<Status> end() {
+      return end;
+    }
+
+    @Override
+    public void close() {
+      closed = true;
+      loop.streams.remove(watches);
+      if (loop.streams.isEmpty()) {
+        loop.currentOrNull = null;
+        loop.watches.release();
+      }
+      watches.close();
+      resizeReservation(0);
+    }
+  }
+
+  private static Message event(KeyChange change, boolean withPrevious) {
+    Message event = Message.of("Event");
+    if (change.now().isPresent()) {
+      event.set("kv", KeyMessages.of(change.now().get()));
+    } else {
+      event
+          .set("type", DELETE)
+          .set(
+              "kv",
+              Message.of("KeyValue")
+                  .set("key", change.key())
+                  .set("mod_revision", change.revision()));
+    }
+    return withPrevious ? event.set("prev_kv", change.previous().map(KeyMessages::of)) : event;
+  }
+
+  /**
+   * A cache of encoded watch responses. Many clients receive the same response in succession, so it
+   * is encoded once. Large responses are not cached, because they would hold memory until replaced.
+   */
+  private static final class ResponseCache {
+    private static final int SLOTS = 64;
+
+    private record Cached(WatchResponse.Changes response, long term, Message message) {}
+
+    private final Cached[] recent = new Cached[SLOTS];
+
+    private Message of(
+        WatchResponse.Changes response, long term, Function<WatchResponse.Changes, Message> make) {
+      if (response.changes() instanceof LazyList) {
+        return make.apply(response);
+      }
+      long slot =
+          response.id() + response.revision() + response.changes().getFirst().key().hashCode();
+      Cached cached = recent[(int) slot & SLOTS - 1];
+      if (cached != null && cached.term == term && cached.response.equals(response)) {
+        return cached.message;
+      }
+      Message message = make.apply(response);
+      if (message.encodedBytes() <= ResponseBudget.SMALL_BYTES) {
+        message.encode();
+        recent[(int) slot & SLOTS - 1] = new Cached(response, term, message);
+      }
+      return message;
+    }
+  }
+}

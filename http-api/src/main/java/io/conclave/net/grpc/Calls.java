@@ -1,0 +1,24 @@
+package io.conclave.net.grpc;
+
+import java.util.concurrent.CompletionStage;
+
+/** Handles the calls of a v3 service, whether they arrive over gRPC or the JSON gateway. */
+@FunctionalInterface
+public interface Calls {
+  /**
+   * Handles a unary call. The stage always completes normally, with a reply. May be called on a
+   * connection's event loop.
+   */
+  CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from);
+
+  /**
+   * Opens a {@linkplain EtcdApi.Call#streams streaming} call. Called on the event loop of its
+   * connection.
+   *
+   * @param wakeUp to be run, from any thread, when the call has something to send after it had
+   *     nothing
+   */
+  default StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+    throw new IllegalArgumentException(call.path() + " has one answer");
+  }
+}

@@ -1,0 +1,445 @@
+package io.conclave.net.grpc;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ClientAddress;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.TransferBudget;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
+import java.net.InetSocketAddress;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The server side of one gRPC call, which is one HTTP/2 stream. It assembles the request messages,
+ * passes them to {@link Calls}, and responds through a {@link GrpcResponseWriter}. A unary call has
+ * one request, one response and a status; a {@link StreamedCall} has any number of requests and
+ * responses. gRPC puts five bytes before each message: a compression flag and the length.
+ */
+final class GrpcCall {
+  private static final AsciiString POST = AsciiString.cached("POST");
+  private static final AsciiString PATH = Http2Headers.PseudoHeaderName.PATH.value();
+  private static final AsciiString TOKEN = AsciiString.cached("token");
+  private static final AsciiString AUTHORIZATION = AsciiString.cached("authorization");
+
+  private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
+
+  /** Limit on the metadata that a call keeps or repeats: its token and its path. */
+  private static final int KEPT_METADATA_BYTES_MAX = 8 << 10;
+
+  /**
+   * The header that is "true" if the client wants a response only from a member that knows a
+   * leader.
+   */
+  private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
+
+  private static final Status NO_LEADER = new Status(Code.UNAVAILABLE, "etcdserver: no leader");
+  private static final Status DEADLINE_EXCEEDED =
+      new Status(Code.DEADLINE_EXCEEDED, "context deadline exceeded");
+
+  /**
+   * Initial delay before retrying a message for which no memory could be reserved. It doubles with
+   * each retry.
+   */
+  private static final int RETRY_MILLIS_MIN = 50;
+
+  private static final int RETRY_MILLIS_MAX = 3_200;
+
+  private final GrpcServer server;
+  private final GrpcConnection connection;
+  private final ChannelHandlerContext context;
+  private final GrpcResponseWriter response;
+  private final Runnable sending = this::runSendTask;
+
+  /** The method being called, or null if the path names none. */
+  private EtcdApi.Call method;
+
+  private Credentials from;
+
+  /** The streaming call, or null if the call is unary or has ended. */
+  private StreamedCall streamed;
+
+  /**
+   * The pending {@link LongReply}, which is canceled when the call ends; otherwise a completed
+   * future.
+   */
+  private Future<?> awaited = CompletableFuture.completedFuture(null);
+
+  private boolean waitsForBudget;
+  private int retryMillis = RETRY_MILLIS_MIN;
+
+  private final byte[] prefix = new byte[GrpcResponseWriter.PREFIX_BYTES];
+  private int prefixBytes;
+
+  /**
+   * The part of the request message received so far. It is dropped if its reservation is evicted.
+   */
+  private volatile byte[] message = {};
+
+  private int messageBytes;
+  private int wantedBytes;
+  private final TransferBudget.Reservation requestReservation;
+
+  /** Whether further input is ignored, because the request is complete or the call has ended. */
+  private boolean inputDone;
+
+  /** True while the request is being passed to its handler, which may respond synchronously. */
+  private boolean calling;
+
+  private boolean clientHasEnded;
+
+  /**
+   * The deadline on the scale of {@link System#nanoTime}; empty if there is none, or once the timer
+   * runs.
+   */
+  private OptionalLong deadlineNanos = OptionalLong.empty();
+
+  private Future<?> deadlineTimer = awaited;
+
+  /** Set when the call has ended, so that a write that still waits for a leader is dropped. */
+  private volatile boolean over;
+
+  GrpcCall(
+      GrpcServer server,
+      GrpcConnection connection,
+      ChannelHandlerContext context,
+      Http2Stream stream) {
+    this.server = server;
+    this.connection = connection;
+    this.context = context;
+    this.response = new GrpcResponseWriter(server, connection, context, stream, this::wakeUp);
+    this.requestReservation = server.requestBudget().newReservation(() -> message = new byte[0]);
+  }
+
+  /**
+   * Starts the call from its request headers.
+   *
+   * @param admitted false if the server has too many calls in progress; the call is then refused
+   */
+  void begin(Http2Headers headers, boolean admitted) {
+    if (!admitted) {
+      end(Status.TOO_MANY_REQUESTS);
+      return;
+    }
+    CharSequence type = headers.get(GrpcResponseWriter.CONTENT_TYPE);
+    if (!POST.contentEquals(headers.method())
+        || type == null
+        || !AsciiString.of(type).startsWith(GrpcResponseWriter.GRPC)) {
+      inputDone = true;
+      response.refuse();
+      return;
+    }
+    if (!readDeadline(headers.get(TIMEOUT))) {
+      fail(Code.INTERNAL, "malformed grpc-timeout");
+      return;
+    }
+    if (token(headers).length() + headers.get(PATH, "").length() > KEPT_METADATA_BYTES_MAX) {
+      fail(Code.INVALID_ARGUMENT, "the token and the path of a call are limited to 8 KiB");
+      return;
+    }
+    boolean needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
+    if (needsLeader && !server.hasLeader()) {
+      end(NO_LEADER);
+      return;
+    }
+    String rawPath = headers.path() == null ? "" : headers.path().toString();
+    String path = rawPath.startsWith("/") ? rawPath.substring(1) : rawPath;
+    Optional<EtcdApi.Call> known = EtcdApi.ofGrpc(path);
+    if (known.isPresent()) {
+      method = known.get();
+      from = credentials(headers);
+      streamed = method.streams() ? server.calls().open(method, from, this::wakeUp) : null;
+      if (needsLeader && streamed != null) {
+        server.needsLeader(this);
+      }
+      if (streamed != null) {
+        startDeadlineTimer();
+      }
+      return;
+    }
+    int slash = path.lastIndexOf('/');
+    String service = path.substring(0, Math.max(0, slash));
+    fail(
+        Code.UNIMPLEMENTED,
+        slash > 0 && EtcdApi.hasService(service)
+            ? "unknown method %s for service %s".formatted(path.substring(slash + 1), service)
+            : "unknown service " + service);
+  }
+
+  /** Returns false if the header is malformed. */
+  private boolean readDeadline(CharSequence timeoutOrNull) {
+    if (timeoutOrNull != null) {
+      GrpcTimeout.nanos(timeoutOrNull)
+          .ifPresent(nanos -> deadlineNanos = OptionalLong.of(System.nanoTime() + nanos));
+    }
+    return timeoutOrNull == null || deadlineNanos.isPresent();
+  }
+
+  /**
+   * Starts the deadline timer, unless the call has ended. Most reads finish immediately and need
+   * none.
+   */
+  private void startDeadlineTimer() {
+    if (deadlineNanos.isPresent() && !response.hasEnded()) {
+      long nanos = deadlineNanos.getAsLong() - System.nanoTime();
+      deadlineNanos = OptionalLong.empty();
+      deadlineTimer =
+          context.executor().schedule(() -> endNow(DEADLINE_EXCEEDED), nanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** Clients of etcd send {@code token}; the gateway of etcd passes {@code authorization} on. */
+  private static CharSequence token(Http2Headers headers) {
+    return headers.get(TOKEN, headers.get(AUTHORIZATION, ""));
+  }
+
+  private Credentials credentials(Http2Headers headers) {
+    var address = ((InetSocketAddress) context.channel().remoteAddress()).getAddress();
+    return new Credentials(token(headers).toString(), new ClientAddress(address, ""), () -> over);
+  }
+
+  void receive(ByteBuf data, boolean end) {
+    clientHasEnded |= end;
+    while (data.isReadable() && !inputDone) {
+      if (prefixBytes < prefix.length) {
+        prefix[prefixBytes++] = data.readByte();
+        if (prefixBytes == prefix.length) {
+          beginMessage();
+        }
+      } else {
+        append(data);
+      }
+      if (!inputDone && prefixBytes == prefix.length && messageBytes == wantedBytes) {
+        call();
+      }
+    }
+    startDeadlineTimer();
+    if (!end || inputDone) {
+      return;
+    }
+    if (streamed != null && prefixBytes == 0) {
+      streamed.clientEnds();
+      wakeUp();
+    } else {
+      fail(Code.INTERNAL, "the request has ended before its message");
+    }
+  }
+
+  private void beginMessage() {
+    ByteBuf read = Unpooled.wrappedBuffer(prefix);
+    boolean compressed = read.readByte() != 0;
+    wantedBytes = read.readInt();
+    int most = server.limits().requestBytesMax();
+    if (compressed) {
+      fail(Code.UNIMPLEMENTED, "grpc: compressed messages are not supported");
+    } else if (wantedBytes < 0 || wantedBytes > most) {
+      fail(Code.INVALID_ARGUMENT, "etcdserver: request is too large");
+    }
+  }
+
+  private void append(ByteBuf data) {
+    int more = Math.min(data.readableBytes(), wantedBytes - messageBytes);
+    byte[] into = message;
+    requestReservation.recordProgress(more);
+    if (into.length < messageBytes + more) {
+      int larger = Math.min(wantedBytes, Math.max(messageBytes + more, 2 * into.length));
+      boolean isWhole = messageBytes + more == wantedBytes;
+      // One connection may have thousands of incomplete messages, so these count in full.
+      if (!requestReservation.hold(isWhole ? larger : TransferBudget.OWN_BYTES + larger, true)) {
+        end(Status.TOO_MANY_REQUESTS);
+        return;
+      }
+      into = Arrays.copyOf(into, larger);
+      message = into;
+    }
+    data.readBytes(into, messageBytes, more);
+    messageBytes += more;
+    if (requestReservation.isEvicted()) {
+      end(Status.TOO_MANY_REQUESTS);
+    }
+  }
+
+  private void call() {
+    inputDone = streamed == null;
+    byte[] whole = message;
+    boolean isOverBudget =
+        streamed == null
+            && connection.addUnsent(0) > ResponseBudget.SMALL_BYTES
+            && server.responseBudget().isOverdrawn();
+    if (isOverBudget
+        || !requestReservation.hold(wantedBytes, false)
+        || whole.length < wantedBytes) {
+      end(Status.TOO_MANY_REQUESTS);
+      return;
+    }
+    calling = true;
+    try {
+      Message request = Protobuf.decode(method.request(), Bytes.adopt(whole));
+      if (streamed == null) {
+        CompletionStage<Reply> reply = server.calls().handle(method, request, from);
+        if (reply instanceof LongReply longReply) {
+          awaited = longReply;
+        }
+        reply.whenComplete(this::respondOnEventLoop);
+      } else {
+        streamed.receive(request);
+        wakeUp();
+      }
+    } catch (MalformedMessage malformed) {
+      fail(
+          Code.INTERNAL,
+          "grpc: failed to unmarshal the received message " + malformed.getMessage());
+    } finally {
+      calling = false;
+      message = new byte[0];
+      prefixBytes = 0;
+      messageBytes = 0;
+      requestReservation.release();
+    }
+  }
+
+  private void respondOnEventLoop(Reply reply, Throwable bug) {
+    Reply given = bug == null ? reply : Reply.failed(Code.INTERNAL, "etcdserver: " + bug);
+    if (context.executor().inEventLoop()) {
+      response(given);
+    } else {
+      context.executor().execute(() -> response(given));
+    }
+  }
+
+  private void response(Reply reply) {
+    switch (reply) {
+      case Reply.Failed(Status status) -> fail(status.code(), status.message());
+      case Reply.Done done when response.hasEnded() -> done.release(); // the client has gone
+      case Reply.Done(Message result, Optional<ResponseBudget.Reservation> reservation) -> {
+        if (response.send(result, reservation, true)) {
+          break;
+        }
+        if (method.isRead()) {
+          fail(Code.UNAVAILABLE, "etcdserver: too many answers wait for their readers");
+        } else {
+          response.sendAnyway(result);
+        }
+      }
+    }
+    if (!calling) {
+      connection.flushSoon(context); // otherwise the connection flushes after this read
+    }
+  }
+
+  /** Schedules sending, because the streaming call has a message. May be called from any thread. */
+  private void wakeUp() {
+    if (!context.executor().inEventLoop()) {
+      context.executor().execute(this::wakeUp);
+    } else if (!response.hasEnded()) {
+      connection.tasks().add(sending);
+    }
+  }
+
+  private void runSendTask() {
+    try {
+      sendMore();
+    } catch (RuntimeException bug) {
+      fail(Code.INTERNAL, "etcdserver: " + bug);
+    }
+  }
+
+  /**
+   * Sends messages of the streaming call for as long as it has any and the client can take them.
+   */
+  private void sendMore() {
+    while (!response.hasEnded() && response.isWritable() && !waitsForBudget) {
+      Optional<Message> next = streamed.next();
+      if (next.isEmpty()) {
+        streamed.end().ifPresent(this::end);
+        break;
+      }
+      if (!response.send(next.get(), Optional.empty(), false)) {
+        long bytes =
+            next.get().isLazy()
+                ? LongResponses.SEND_BYTES_MIN
+                : next.get().encodedBytes() + GrpcResponseWriter.OVERHEAD_BYTES;
+        if (server.responseBudget().canEverFit(bytes)) {
+          streamed.takeBack();
+          waitForBudget();
+        } else {
+          fail(
+              Code.RESOURCE_EXHAUSTED,
+              "etcdserver: " + server.responseBudget().refusalMessage(bytes));
+        }
+        break;
+      }
+      retryMillis = RETRY_MILLIS_MIN;
+    }
+  }
+
+  private void waitForBudget() {
+    waitsForBudget = true;
+    Runnable again =
+        () -> {
+          waitsForBudget = false;
+          wakeUp();
+        };
+    context.executor().schedule(again, retryMillis, TimeUnit.MILLISECONDS);
+    retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
+  }
+
+  private void fail(Code code, String text) {
+    end(new Status(code, text));
+  }
+
+  private void end(Status status) {
+    response.end(status, clientHasEnded);
+    ended();
+  }
+
+  /**
+   * Ends the call because the member has had no leader for too long. May be called from any thread.
+   */
+  void failWithoutLeader() {
+    context.executor().execute(() -> endNow(NO_LEADER));
+  }
+
+  private void endNow(Status status) {
+    end(status);
+    connection.flush(context);
+  }
+
+  /** Whether a message, or the status, has been sent. */
+  boolean hasResponded() {
+    return response.hasResponded();
+  }
+
+  /** Ends a streaming call when the server stops, since it would otherwise delay the shutdown. */
+  void stop() {
+    if (streamed != null) {
+      fail(Code.UNAVAILABLE, "etcdserver: server stopped");
+    }
+  }
+
+  /** Releases the call's resources, however it ended. Nothing more can be sent. */
+  void ended() {
+    over = true;
+    deadlineTimer.cancel(false);
+    response.close();
+    awaited.cancel(false);
+    inputDone = true;
+    message = new byte[0];
+    requestReservation.release();
+    if (streamed != null) {
+      connection.tasks().remove(sending);
+      streamed.close();
+      streamed = null;
+    }
+  }
+}

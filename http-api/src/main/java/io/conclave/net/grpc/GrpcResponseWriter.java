@@ -1,0 +1,334 @@
+package io.conclave.net.grpc;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.StreamedBody;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
+import io.netty.util.AsciiString;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Writes the response side of one gRPC call: any number of messages, then a status. A call that
+ * fails immediately sends only the status.
+ */
+final class GrpcResponseWriter {
+  static final int PREFIX_BYTES = 5;
+  static final AsciiString GRPC = AsciiString.cached("application/grpc");
+  static final AsciiString CONTENT_TYPE = AsciiString.cached("content-type");
+  private static final AsciiString STATUS = AsciiString.cached("grpc-status");
+  private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");
+  private static final AsciiString OK = AsciiString.cached("200");
+  private static final Status DONE = new Status(Code.OK, "");
+  private static final Http2Headers HEAD =
+      ReadOnlyHttp2Headers.serverHeaders(false, OK, CONTENT_TYPE, GRPC);
+  private static final Http2Headers SUCCESS =
+      ReadOnlyHttp2Headers.trailers(false, STATUS, AsciiString.cached("0"));
+
+  /**
+   * Limit on the unsent bytes of one call. Once it is reached, no further messages are produced.
+   */
+  private static final int UNSENT_BYTES_MAX = 64 << 10;
+
+  /** Memory overhead of a waiting message: its buffers, a promise and its reservation. */
+  static final int OVERHEAD_BYTES = 512;
+
+  /**
+   * Long messages are written in pieces of this size, so that a slow reader's progress is visible.
+   */
+  private static final int PIECE_BYTES_MAX = 64 << 10;
+
+  private final GrpcServer server;
+  private final GrpcConnection connection;
+  private final ChannelHandlerContext context;
+  private final Http2Stream stream;
+  private final Runnable onWritable;
+  private boolean begun;
+  private boolean ended;
+  private long unsentBytes;
+
+  /** A message is in Netty's queue, where it waits for the client's window. */
+  private boolean queued;
+
+  /** The message that is being sent in pieces, or null. */
+  private PiecewiseBody bodyOrNull;
+
+  /** Whether the call ends successfully once {@link #bodyOrNull} has been sent. */
+  private boolean endsWithBody;
+
+  private final Runnable sendingPiece = this::sendPiece;
+
+  /**
+   * @param onWritable runs, as a separate task, when {@link #isWritable} becomes true again
+   */
+  GrpcResponseWriter(
+      GrpcServer server,
+      GrpcConnection connection,
+      ChannelHandlerContext context,
+      Http2Stream stream,
+      Runnable onWritable) {
+    this.server = server;
+    this.connection = connection;
+    this.context = context;
+    this.stream = stream;
+    this.onWritable = onWritable;
+  }
+
+  /** Whether a message, or the status, has been sent. */
+  boolean hasResponded() {
+    return begun || ended;
+  }
+
+  /** Whether the response is complete or the stream closed, so that nothing more can be sent. */
+  boolean hasEnded() {
+    return ended;
+  }
+
+  /**
+   * Whether another message may be sent. False while too many bytes are unsent, or the last message
+   * is waiting for the client's flow control window or being sent in pieces.
+   */
+  boolean isWritable() {
+    return !queued && bodyOrNull == null && unsentBytes < UNSENT_BYTES_MAX;
+  }
+
+  /**
+   * Sends a message, whole or in pieces.
+   *
+   * @param reserved the message's reservation, if it already has one
+   * @param isLast whether the call ends successfully with this message
+   * @return false if the message was not sent because no memory can be reserved for it now
+   */
+  boolean send(Message message, Optional<ResponseBudget.Reservation> reserved, boolean isLast) {
+    if (server.longResponses().needsPieces(message, reserved)) {
+      Optional<PiecewiseBody> body =
+          server.longResponses().open(message, reserved, GrpcResponseWriter::encode);
+      body.ifPresent(pieces -> sendInPieces(pieces, isLast));
+      return body.isPresent();
+    }
+    return sendWhole(message, reserved, isLast);
+  }
+
+  /** Sends the short response to an applied write, even if that exceeds the budget. */
+  void sendAnyway(Message message) {
+    long bytes = message.encodedBytes() + OVERHEAD_BYTES;
+    sendWhole(message, Optional.of(server.responseBudget().reserveAnyway(bytes)), true);
+  }
+
+  private boolean sendWhole(
+      Message message, Optional<ResponseBudget.Reservation> reserved, boolean isLast) {
+    int length = Math.toIntExact(message.encodedBytes());
+    boolean needsReservation =
+        connection.addUnsent(length) > ResponseBudget.SMALL_BYTES && reserved.isEmpty();
+    Optional<ResponseBudget.Reservation> reservation =
+        needsReservation ? server.responseBudget().reserve(length + OVERHEAD_BYTES) : reserved;
+    if (needsReservation && reservation.isEmpty()) {
+      connection.addUnsent(-length);
+      return false;
+    }
+    Optional<Http2Headers> head = begun ? Optional.empty() : Optional.of(HEAD);
+    begun = true;
+    unsentBytes += length;
+    reservation.ifPresent(held -> held.awaitReader(this::resetStream));
+    Bytes encoded = Protobuf.encode(message);
+    ShortFrames frames = connection.shortFrames();
+    boolean isShort = frames.fits(stream, encoded);
+    ended = isLast && isShort;
+    queued = !isShort;
+    ChannelFuture written =
+        isShort
+            ? frames.write(
+                context, stream, head, encoded, isLast ? Optional.of(SUCCESS) : Optional.empty())
+            : queue(head, encoded, reservation);
+    written.addListener(
+        sent -> {
+          reservation.ifPresent(ResponseBudget.Reservation::release);
+          sent(length, !isShort);
+        });
+    if (isLast) {
+      end(DONE, true);
+    }
+    return true;
+  }
+
+  private static void encode(Message message, int pieceBytes, Consumer<Bytes> pieces)
+      throws LongReply.Refused {
+    long length = message.encodedBytes();
+    if (length > Integer.MAX_VALUE) {
+      // Not ResourceExhausted: some clients would repeat a transaction that is applied.
+      throw new LongReply.Refused(
+          new Status(
+              Code.OUT_OF_RANGE,
+              "etcdserver: the request was carried out, but its response exceeds the 2 GiB of a"
+                  + " gRPC message; read the keys in pages"));
+    }
+    pieces.accept(Bytes.adopt(prefix((int) length)));
+    Protobuf.encode(message, pieceBytes, pieces);
+  }
+
+  private static byte[] prefix(int length) {
+    return ByteBuffer.allocate(PREFIX_BYTES).putInt(1, length).array();
+  }
+
+  private void sendInPieces(PiecewiseBody body, boolean isLast) {
+    bodyOrNull = body;
+    endsWithBody = isLast;
+    body.begin(() -> context.executor().execute(() -> connection.tasks().add(sendingPiece)));
+  }
+
+  /** Passes the next piece to Netty, once the previous one has been written. */
+  private void sendPiece() {
+    if (bodyOrNull == null) {
+      return;
+    }
+    if (bodyOrNull.state() == StreamedBody.State.BROKEN) {
+      end(bodyOrNull.failure().orElseThrow(), endsWithBody);
+      return;
+    }
+    Optional<ByteBuffer> piece = queued ? Optional.empty() : bodyOrNull.next();
+    if (piece.isPresent()) {
+      if (!begun) {
+        begun = true;
+        write(HEAD, false);
+      }
+      queued = true;
+      write(Unpooled.wrappedBuffer(piece.get()))
+          .addListener(
+              sent -> {
+                queued = false;
+                connection.tasks().add(sendingPiece);
+              });
+    } else if (!queued && bodyOrNull.state() == StreamedBody.State.WHOLE) {
+      closeBody();
+      if (endsWithBody) {
+        end(DONE, true);
+      } else {
+        onWritable.run();
+      }
+    }
+  }
+
+  private void closeBody() {
+    if (bodyOrNull != null) {
+      bodyOrNull.close();
+      bodyOrNull = null;
+    }
+  }
+
+  /** Queues a message in Netty, which sends it as the client's flow control window allows. */
+  private ChannelFuture queue(
+      Optional<Http2Headers> head,
+      Bytes message,
+      Optional<ResponseBudget.Reservation> reservation) {
+    head.ifPresent(fields -> write(fields, false));
+    ByteBuf data = Unpooled.wrappedBuffer(prefix(message.length()), message.unsafeArray());
+    while (data.readableBytes() > PIECE_BYTES_MAX) {
+      write(data.readRetainedSlice(PIECE_BYTES_MAX))
+          .addListener(sent -> reservation.ifPresent(held -> held.recordProgress(PIECE_BYTES_MAX)));
+    }
+    return write(data);
+  }
+
+  private void write(Http2Headers fields, boolean ends) {
+    connection.encoder().writeHeaders(context, stream.id(), fields, 0, ends, context.newPromise());
+  }
+
+  private ChannelFuture write(ByteBuf data) {
+    return connection
+        .encoder()
+        .writeData(context, stream.id(), data, 0, false, context.newPromise());
+  }
+
+  /**
+   * Resets the stream, as needed when its reservation is evicted. May be called from any thread.
+   * After this error etcd clients restart a watch, and none treats it as permission to repeat a
+   * write.
+   */
+  private void resetStream() {
+    context
+        .executor()
+        .execute(() -> connection.reset(context, stream.id(), Http2Error.INTERNAL_ERROR));
+  }
+
+  private void sent(int length, boolean wasQueued) {
+    boolean wasWritable = isWritable();
+    queued &= !wasQueued;
+    unsentBytes -= length;
+    connection.addUnsent(-length);
+    if (!wasWritable && isWritable() && !ended) {
+      context.executor().execute(onWritable);
+    }
+  }
+
+  /**
+   * Ends the call with a status.
+   *
+   * @param clientHasEnded whether the client has finished sending; if not, the stream is also
+   *     reset, so that it stops
+   */
+  void end(Status status, boolean clientHasEnded) {
+    if (ended) {
+      return;
+    }
+    ended = true;
+    boolean isWithinMessage = bodyOrNull != null && begun;
+    closeBody();
+    if (isWithinMessage) {
+      resetStream(); // no status can follow half a message
+      return;
+    }
+    Http2Headers end = new DefaultHttp2Headers(false, 4);
+    if (!begun) {
+      end.status(OK).set(CONTENT_TYPE, GRPC);
+    }
+    end.set(STATUS, Integer.toString(status.code().number()));
+    if (status.code() != Code.OK) {
+      end.set(MESSAGE, escaped(status.message()));
+    }
+    write(end, true);
+    if (!clientHasEnded) {
+      connection
+          .encoder()
+          .writeRstStream(context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
+    }
+  }
+
+  /** Refuses a request that is not gRPC, with HTTP status 415. */
+  void refuse() {
+    ended = true;
+    write(new DefaultHttp2Headers().status("415"), true);
+  }
+
+  /** Releases resources after the stream has closed, whether or not the response was complete. */
+  void close() {
+    ended = true;
+    closeBody();
+  }
+
+  /**
+   * Escapes text for the {@code grpc-message} header: the percent sign and every byte that is not
+   * printable ASCII become %XX.
+   */
+  private static String escaped(String text) {
+    StringBuilder escaped = new StringBuilder();
+    for (byte each : text.getBytes(StandardCharsets.UTF_8)) {
+      if (each >= ' ' && each <= '~' && each != '%') {
+        escaped.append((char) each);
+      } else {
+        escaped.append("%%%02X".formatted(each));
+      }
+    }
+    return escaped.toString();
+  }
+}

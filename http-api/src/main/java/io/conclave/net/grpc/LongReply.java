@@ -1,0 +1,58 @@
+package io.conclave.net.grpc;
+
+import io.conclave.net.grpc.Status.Code;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The future reply of a call that may run for as long as its client waits. The work runs on its own
+ * virtual thread, which is interrupted when this future is canceled because the client has gone.
+ */
+public final class LongReply extends CompletableFuture<Reply> {
+  /** The blocking work that computes the response. */
+  @FunctionalInterface
+  public interface Work {
+    Message run() throws Refused, InterruptedException;
+  }
+
+  /** Thrown to fail the call with a status. */
+  public static final class Refused extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final transient Status status;
+
+    public Refused(Status status) {
+      super(status.message(), null, false, false);
+      this.status = status;
+    }
+
+    public Status status() {
+      return status;
+    }
+  }
+
+  private LongReply() {}
+
+  public static LongReply of(Work work) {
+    LongReply reply = new LongReply();
+    Thread thread = Thread.ofVirtual().start(() -> reply.complete(result(work)));
+    reply.whenComplete(
+        (done, why) -> {
+          if (reply.isCancelled()) {
+            thread.interrupt();
+          }
+        });
+    return reply;
+  }
+
+  private static Reply result(Work work) {
+    try {
+      return Reply.of(work.run());
+    } catch (Refused refused) {
+      return new Reply.Failed(refused.status);
+    } catch (InterruptedException gone) {
+      return Reply.failed(Code.UNAVAILABLE, "the client has gone");
+    } catch (RuntimeException bug) {
+      return Reply.failed(Code.INTERNAL, "etcdserver: " + bug);
+    }
+  }
+}

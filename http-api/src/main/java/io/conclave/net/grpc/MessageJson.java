@@ -1,0 +1,148 @@
+package io.conclave.net.grpc;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.MessageType.Field;
+import io.conclave.net.grpc.MessageType.Kind;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Parses messages from the JSON form of etcd's gateway: field names as in {@link EtcdApi}, 64-bit
+ * numbers as strings, bytes in base64, and empty fields omitted. Unknown fields are skipped.
+ */
+public final class MessageJson {
+  private static final JsonFactory JSON = new JsonFactory();
+
+  private MessageJson() {}
+
+  /** Reads the first message of the text. An empty text and {@code null} are empty messages. */
+  public static Message read(MessageType type, Bytes text) throws MalformedMessage {
+    return read(type, text, 1).stream().findFirst().orElseGet(() -> new Message(type));
+  }
+
+  /** Reads all of the concatenated messages of a streaming call. */
+  public static List<Message> readAll(MessageType type, Bytes text) throws MalformedMessage {
+    return read(type, text, Integer.MAX_VALUE);
+  }
+
+  private static List<Message> read(MessageType type, Bytes text, int messagesMax)
+      throws MalformedMessage {
+    List<Message> messages = new ArrayList<>();
+    ReadLimits limits = new ReadLimits();
+    try (JsonParser parser = JSON.createParser(text.unsafeArray())) {
+      while (messages.size() < messagesMax && parser.nextToken() != null) {
+        limits.count();
+        boolean isNull = parser.currentToken() == JsonToken.VALUE_NULL;
+        messages.add(isNull ? new Message(type) : readMessage(parser, type, limits, 0));
+      }
+      return messages;
+    } catch (JsonProcessingException malformed) {
+      throw new MalformedMessage("invalid JSON: " + malformed.getOriginalMessage());
+    } catch (IOException unreadable) {
+      throw new MalformedMessage("invalid JSON");
+    }
+  }
+
+  private static Message readMessage(
+      JsonParser parser, MessageType type, ReadLimits limits, int depth)
+      throws IOException, MalformedMessage {
+    ReadLimits.checkDepth(depth);
+    if (parser.currentToken() != JsonToken.START_OBJECT) {
+      throw new MalformedMessage("json: an object is wanted for " + type.name());
+    }
+    Message message = new Message(type);
+    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+      Optional<Field> field = type.field(parser.currentName());
+      JsonToken value = parser.nextToken();
+      if (field.isEmpty()) {
+        parser.skipChildren();
+        continue;
+      }
+      message.clear(field.get()); // If a name occurs twice, the last value counts, as in etcd.
+      if (value != JsonToken.VALUE_NULL) {
+        readField(parser, message, field.get(), limits, depth);
+      }
+    }
+    return message;
+  }
+
+  private static void readField(
+      JsonParser parser, Message message, Field field, ReadLimits limits, int depth)
+      throws IOException, MalformedMessage {
+    if (!field.repeated()) {
+      limits.count();
+      message.read(field, readValue(parser, field, limits, depth));
+      return;
+    }
+    if (parser.currentToken() != JsonToken.START_ARRAY) {
+      throw new MalformedMessage("json: an array is wanted for " + field.name());
+    }
+    while (parser.nextToken() != JsonToken.END_ARRAY) {
+      limits.count();
+      message.read(field, readValue(parser, field, limits, depth));
+    }
+  }
+
+  private static Object readValue(JsonParser parser, Field field, ReadLimits limits, int depth)
+      throws IOException, MalformedMessage {
+    if (field.kind() == Kind.MESSAGE) {
+      return readMessage(parser, EtcdApi.type(field.type()), limits, depth + 1);
+    }
+    JsonToken token = parser.currentToken();
+    if (field.kind() == Kind.BOOL ? !token.isBoolean() : !token.isScalarValue()) {
+      throw wrongType(field, token);
+    }
+    String text = parser.getText();
+    return switch (field.kind()) {
+      case BOOL -> token == JsonToken.VALUE_TRUE ? 1L : 0L;
+      case BYTES -> bytes(field, token, text);
+      case STRING -> {
+        if (token != JsonToken.VALUE_STRING) {
+          throw wrongType(field, token);
+        }
+        yield Bytes.utf8(text);
+      }
+      case ENUM -> {
+        int value = field.values().indexOf(text);
+        if (value < 0 && token == JsonToken.VALUE_STRING) {
+          throw new MalformedMessage(
+              "unknown value \"%s\" for enum %s".formatted(text, field.type()));
+        }
+        yield value >= 0 ? value : number(field, text);
+      }
+      case INT64, UINT64, UINT32 -> number(field, text);
+      case MESSAGE -> throw new IllegalStateException("read above");
+    };
+  }
+
+  private static MalformedMessage wrongType(Field field, JsonToken token) {
+    return new MalformedMessage("json: %s can't be a %s".formatted(field.name(), token));
+  }
+
+  private static Bytes bytes(Field field, JsonToken token, String text) throws MalformedMessage {
+    if (token != JsonToken.VALUE_STRING) {
+      throw wrongType(field, token);
+    }
+    try {
+      // Go skips the line ends that MIME encoders write. Java's MIME decoder would skip any junk.
+      return Bytes.adopt(Base64.getDecoder().decode(text.replace("\n", "").replace("\r", "")));
+    } catch (IllegalArgumentException malformed) {
+      throw new MalformedMessage("illegal base64 data in " + field.name());
+    }
+  }
+
+  private static Long number(Field field, String text) throws MalformedMessage {
+    try {
+      return field.kind() == Kind.UINT64 ? Long.parseUnsignedLong(text) : Long.parseLong(text);
+    } catch (NumberFormatException none) {
+      throw new MalformedMessage("json: %s is no number".formatted(field.name()));
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.conclave.net.grpc;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.MessageType.Field;
+import io.conclave.net.http.JsonBytes;
+import java.util.Base64;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Writes messages in the JSON form that {@link MessageJson} reads, whole or in pieces. */
+public final class MessageJsonWriter {
+  /** Values are converted to base64 in slices of this size, a multiple of three. */
+  private static final int SLICE_BYTES = 1_536;
+
+  /** A piece is sent when it is this close to its size, so that its buffer does not grow. */
+  private static final int SPARE_BYTES = 2_560;
+
+  private final JsonBytes json;
+  private final int fullBytes;
+  private final Consumer<Bytes> pieces;
+
+  private MessageJsonWriter(JsonBytes json, int fullBytes, Consumer<Bytes> pieces) {
+    this.json = json;
+    this.fullBytes = fullBytes;
+    this.pieces = pieces;
+  }
+
+  /** Appends a whole message to {@code json}. */
+  public static void write(JsonBytes json, Message message) {
+    new MessageJsonWriter(json, Integer.MAX_VALUE, piece -> {}).write(message);
+  }
+
+  /** Returns the encoding that writes a message between two texts. */
+  public static PiecewiseBody.Encoding between(String before, String after) {
+    return (message, pieceBytes, pieces) -> {
+      JsonBytes json = new JsonBytes(pieceBytes).raw(before);
+      new MessageJsonWriter(json, pieceBytes - SPARE_BYTES, pieces).write(message);
+      pieces.accept(json.raw(after).drain());
+    };
+  }
+
+  private void write(Message message) {
+    json.raw('{');
+    boolean first = true;
+    for (Field field : message.type().fields()) {
+      Object value = message.valueOrNull(field);
+      if (value == null || isEmpty(value)) {
+        continue;
+      }
+      json.raw(first ? "\"" : ",\"").raw(field.name()).raw("\":");
+      first = false;
+      if (value instanceof List<?> list) {
+        char before = '[';
+        for (Object each : list) {
+          json.raw(before);
+          write(field, each);
+          before = ',';
+        }
+        json.raw(']');
+      } else {
+        write(field, value);
+      }
+    }
+    json.raw('}');
+  }
+
+  private static boolean isEmpty(Object value) {
+    return switch (value) {
+      case Long number -> number == 0;
+      case Bytes bytes -> bytes.isEmpty();
+      case List<?> list -> list.isEmpty();
+      default -> false;
+    };
+  }
+
+  private void write(Field field, Object value) {
+    sendIfFull();
+    switch (field.kind()) {
+      case BOOL -> json.raw((Long) value == 0 ? "false" : "true");
+      case INT64 -> json.raw('"').raw(Long.toString((Long) value)).raw('"');
+      case UINT64 -> json.raw('"').raw(Long.toUnsignedString((Long) value)).raw('"');
+      case UINT32 -> json.number((Long) value);
+      case ENUM -> json.string(field.values().get(((Long) value).intValue()));
+      case STRING -> json.raw('"').escaped((Bytes) value).raw('"');
+      case BYTES -> writeBase64((Bytes) value);
+      case MESSAGE -> write((Message) value);
+    }
+  }
+
+  private void writeBase64(Bytes value) {
+    json.raw('"');
+    for (int from = 0; from < value.length(); from += SLICE_BYTES) {
+      sendIfFull();
+      Bytes slice = value.slice(from, Math.min(value.length(), from + SLICE_BYTES));
+      json.raw(Bytes.adopt(Base64.getEncoder().encode(slice.unsafeArray())));
+    }
+    json.raw('"');
+  }
+
+  private void sendIfFull() {
+    if (json.length() >= fullBytes) {
+      pieces.accept(json.drain());
+    }
+  }
+}

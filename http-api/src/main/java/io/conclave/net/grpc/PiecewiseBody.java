@@ -1,0 +1,147 @@
+package io.conclave.net.grpc;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.StreamedBody;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+
+/**
+ * One response message that is encoded while the client reads it. A virtual thread encodes it and
+ * waits whenever the connection has not taken the previous piece. So the memory does not depend on
+ * the size of the message, and the event loop only copies finished pieces.
+ */
+public final class PiecewiseBody implements StreamedBody {
+  /** The piece in the encoder and its copy, one in the queue, and one in the connection. */
+  static final int PIECES_IN_MEMORY = 4;
+
+  /** Reported as progress with the first piece, because the client could not read before. */
+  private static final int FIRST_PROGRESS_BYTES = 1 << 20;
+
+  private final BlockingQueue<Bytes> queue = new ArrayBlockingQueue<>(1);
+  private final ResponseBudget.Reservation reservation;
+  private final Consumer<PiecewiseBody> closed;
+  private final Thread encoder;
+  private volatile Runnable wakeUp = () -> {};
+  private volatile boolean encoded;
+  private volatile Optional<Status> failure = Optional.empty();
+  private boolean begun;
+
+  /** A wire format. */
+  @FunctionalInterface
+  public interface Encoding {
+    /**
+     * @param pieceBytes the size of a piece; a long text field may exceed it
+     * @param pieces blocks until the connection can take the piece
+     */
+    void encode(Message message, int pieceBytes, Consumer<Bytes> pieces) throws LongReply.Refused;
+  }
+
+  PiecewiseBody(
+      Message message,
+      Encoding encoding,
+      int pieceBytes,
+      ResponseBudget.Reservation reservation,
+      Consumer<PiecewiseBody> closed) {
+    this.reservation = reservation;
+    this.closed = closed;
+    this.encoder = Thread.ofVirtual().unstarted(() -> encode(message, encoding, pieceBytes));
+  }
+
+  /** Called by the encoder during long work without output. It ends the work of a closed body. */
+  static void yieldToOthers() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException();
+    }
+    Thread.yield();
+  }
+
+  private void encode(Message message, Encoding encoding, int pieceBytes) {
+    try {
+      yieldToOthers();
+      encoding.encode(message, pieceBytes, this::put);
+      encoded = true;
+      wakeUp.run();
+    } catch (CancellationException alreadyClosed) {
+      queue.clear();
+    } catch (LongReply.Refused refused) {
+      fail(refused.status());
+    } catch (RuntimeException bug) {
+      fail(new Status(Code.INTERNAL, "etcdserver: " + bug));
+    }
+  }
+
+  private void put(Bytes piece) {
+    try {
+      queue.put(piece);
+    } catch (InterruptedException alreadyClosed) {
+      throw new CancellationException();
+    }
+    wakeUp.run();
+    yieldToOthers();
+  }
+
+  /** Ends the response because other requests need its memory. Safe for any thread. */
+  void evict() {
+    encoder.interrupt();
+    fail(new Status(Code.INTERNAL, "etcdserver: the response was read too slowly"));
+  }
+
+  private void fail(Status why) {
+    failure = Optional.of(why);
+    wakeUp.run();
+  }
+
+  /** Returns the reason for the failure if the state is {@code BROKEN}. */
+  public Optional<Status> failure() {
+    return failure;
+  }
+
+  @Override
+  public long length() {
+    return -1;
+  }
+
+  @Override
+  public void begin(Runnable toSendMore) {
+    wakeUp = toSendMore;
+    encoder.start();
+  }
+
+  @Override
+  public Optional<ByteBuffer> next() {
+    Bytes piece = failure.isPresent() ? null : queue.poll();
+    if (piece == null) {
+      return Optional.empty();
+    }
+    if (!begun) {
+      begun = true;
+      reservation.awaitReader(FIRST_PROGRESS_BYTES, this::evict);
+    }
+    reservation.recordProgress(piece.length());
+    return Optional.of(ByteBuffer.wrap(piece.unsafeArray()));
+  }
+
+  @Override
+  public State state() {
+    return failure.isPresent()
+        ? State.BROKEN
+        : encoded && queue.isEmpty() ? State.WHOLE : State.GOING_ON;
+  }
+
+  /** A client that has closed its sending side may still read. */
+  @Override
+  public void readerGone() {}
+
+  @Override
+  public void close() {
+    encoder.interrupt();
+    reservation.release();
+    closed.accept(this);
+  }
+}

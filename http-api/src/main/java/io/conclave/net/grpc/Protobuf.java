@@ -1,0 +1,273 @@
+package io.conclave.net.grpc;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.MessageType.Field;
+import io.conclave.net.grpc.MessageType.Kind;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Encodes and decodes messages in protobuf's binary format. Unknown fields are skipped. */
+public final class Protobuf {
+  private static final int VARINT = 0;
+  private static final int FIXED64 = 1;
+  private static final int LENGTH = 2;
+  private static final int START_GROUP = 3;
+  private static final int END_GROUP = 4;
+  private static final int FIXED32 = 5;
+  private static final int TAG_BITS = 3;
+
+  /** Measuring a lazy list lets other threads run after this many elements. */
+  private static final int ELEMENTS_PER_TURN = 4_096;
+
+  private Protobuf() {}
+
+  public static Bytes encode(Message message) {
+    if (message.encoded != null) {
+      return message.encoded;
+    }
+    int size = Math.toIntExact(size(message));
+    Writer writer = new Writer(size, size, piece -> {});
+    writer.write(message);
+    return Bytes.adopt(writer.to);
+  }
+
+  /** Encodes a message in pieces of {@code pieceBytes}, of which only one exists at a time. */
+  static void encode(Message message, int pieceBytes, Consumer<Bytes> pieces) {
+    Writer writer = new Writer(size(message), pieceBytes, pieces);
+    writer.write(message);
+    pieces.accept(Bytes.adopt(writer.to));
+  }
+
+  public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
+    byte[] all = bytes.unsafeArray();
+    return new Reader(all).readInto(new Message(type), all.length, 0);
+  }
+
+  /** Returns the encoded size. It is needed twice for each message, so it is cached. */
+  static long size(Message message) {
+    if (message.encodedBytes < 0) {
+      long size = 0;
+      for (Field field : message.type().fields()) {
+        Object value = message.valueOrNull(field);
+        if (value instanceof List<?> list) {
+          int elements = 0;
+          for (Object each : list) {
+            size += size(field, each, true);
+            if (++elements % ELEMENTS_PER_TURN == 0 && message.isLazy()) {
+              PiecewiseBody.yieldToOthers();
+            }
+          }
+        } else if (value != null) {
+          size += size(field, value, false);
+        }
+      }
+      message.encodedBytes = size;
+    }
+    return message.encodedBytes;
+  }
+
+  private static long size(Field field, Object value, boolean evenIfEmpty) {
+    int tag = varintSize((long) field.number() << TAG_BITS);
+    return switch (value) {
+      case Long number -> number == 0 && !evenIfEmpty ? 0 : tag + varintSize(number);
+      case Bytes bytes ->
+          bytes.isEmpty() && !evenIfEmpty ? 0 : tag + varintSize(bytes.length()) + bytes.length();
+      case Message message -> tag + varintSize(size(message)) + size(message);
+      default -> throw new IllegalStateException("a field holds " + value.getClass());
+    };
+  }
+
+  private static int varintSize(long number) {
+    return (70 - Long.numberOfLeadingZeros(number | 1)) / 7;
+  }
+
+  private static final class Writer {
+    private final Consumer<Bytes> fullPieces;
+
+    /** Bytes of the message that come after the current piece. */
+    private long later;
+
+    private byte[] to;
+    private int at;
+
+    private Writer(long size, int pieceBytes, Consumer<Bytes> fullPieces) {
+      this.fullPieces = fullPieces;
+      this.to = new byte[(int) Math.min(size, pieceBytes)];
+      this.later = size - to.length;
+    }
+
+    private void flushIfFull() {
+      if (at == to.length) {
+        fullPieces.accept(Bytes.adopt(to));
+        to = new byte[(int) Math.min(later, to.length)];
+        later -= to.length;
+        at = 0;
+      }
+    }
+
+    private void write(Message message) {
+      for (Field field : message.type().fields()) {
+        Object value = message.valueOrNull(field);
+        if (value instanceof List<?> list) {
+          list.forEach(each -> write(field, each));
+        } else if (value != null && size(field, value, false) > 0) {
+          write(field, value);
+        }
+      }
+    }
+
+    private void write(Field field, Object value) {
+      varint((long) field.number() << TAG_BITS | (value instanceof Long ? VARINT : LENGTH));
+      switch (value) {
+        case Long number -> varint(number);
+        case Bytes bytes -> {
+          varint(bytes.length());
+          copy(bytes);
+        }
+        case Message message -> {
+          varint(size(message));
+          write(message);
+        }
+        default -> throw new IllegalStateException("a field holds " + value.getClass());
+      }
+    }
+
+    private void copy(Bytes bytes) {
+      for (int copied = 0; copied < bytes.length(); ) {
+        flushIfFull();
+        int count = Math.min(bytes.length() - copied, to.length - at);
+        System.arraycopy(bytes.unsafeArray(), copied, to, at, count);
+        at += count;
+        copied += count;
+      }
+    }
+
+    private void varint(long number) {
+      long rest = number;
+      while ((rest & ~0x7FL) != 0) {
+        flushIfFull();
+        to[at++] = (byte) (rest | 0x80);
+        rest >>>= 7;
+      }
+      flushIfFull();
+      to[at++] = (byte) rest;
+    }
+  }
+
+  private static final class Reader {
+    private final byte[] from;
+    private final ReadLimits limits = new ReadLimits();
+    private int at;
+
+    private Reader(byte[] from) {
+      this.from = from;
+    }
+
+    /** Merges the fields up to {@code end} into the message, as protobuf does for duplicates. */
+    private Message readInto(Message message, int end, int depth) throws MalformedMessage {
+      ReadLimits.checkDepth(depth);
+      while (at < end) {
+        long tag = tag(end);
+        long number = tag >>> TAG_BITS;
+        Optional<Field> known =
+            number <= Integer.MAX_VALUE ? message.type().field((int) number) : Optional.empty();
+        if (known.isPresent()) {
+          readField(message, known.get(), wireType(tag), end, depth);
+        } else {
+          skipField(tag, end, depth);
+        }
+      }
+      return message;
+    }
+
+    private void readField(Message message, Field field, int wireType, int end, int depth)
+        throws MalformedMessage {
+      if (field.isNumber() && wireType == VARINT) {
+        message.read(field, number(field, end));
+        return;
+      }
+      if (wireType != LENGTH || field.isNumber() && !field.repeated()) {
+        throw new MalformedMessage(
+            "proto: wrong wireType = %d for field %s".formatted(wireType, field.name()));
+      }
+      long length = varint(end);
+      int begin = at;
+      skip(length, end);
+      int next = at;
+      if (field.isNumber()) {
+        for (at = begin; at < next; ) {
+          limits.count();
+          message.read(field, number(field, next));
+        }
+      } else if (field.kind() == Kind.MESSAGE) {
+        at = begin;
+        Message target =
+            message.valueOrNull(field) instanceof Message earlier
+                ? earlier
+                : Message.of(field.type());
+        message.read(field, readInto(target, next, depth + 1));
+      } else {
+        message.read(field, Bytes.adopt(Arrays.copyOfRange(from, begin, next)));
+      }
+    }
+
+    private long number(Field field, int end) throws MalformedMessage {
+      long value = varint(end);
+      return field.kind() == Kind.BOOL && value != 0 ? 1 : value;
+    }
+
+    private void skipField(long tag, int end, int depth) throws MalformedMessage {
+      switch (wireType(tag)) {
+        case VARINT -> varint(end);
+        case FIXED64 -> skip(Long.BYTES, end);
+        case FIXED32 -> skip(Integer.BYTES, end);
+        case LENGTH -> skip(varint(end), end);
+        case START_GROUP -> {
+          ReadLimits.checkDepth(depth + 1);
+          long endTag = tag - START_GROUP + END_GROUP;
+          for (long inner = tag(end); inner != endTag; inner = tag(end)) {
+            skipField(inner, end, depth + 1);
+          }
+        }
+        default -> throw new MalformedMessage("proto: illegal wireType " + wireType(tag));
+      }
+    }
+
+    private long tag(int end) throws MalformedMessage {
+      limits.count();
+      long tag = varint(end);
+      if (tag >>> TAG_BITS == 0) {
+        throw new MalformedMessage("proto: illegal tag 0");
+      }
+      return tag;
+    }
+
+    private static int wireType(long tag) {
+      return (int) tag & (1 << TAG_BITS) - 1;
+    }
+
+    private void skip(long length, int end) throws MalformedMessage {
+      if (length < 0 || length > end - at) {
+        throw new MalformedMessage("unexpected EOF");
+      }
+      at += (int) length;
+    }
+
+    private long varint(int end) throws MalformedMessage {
+      long number = 0;
+      for (int shift = 0; shift < Long.SIZE; shift += 7) {
+        if (at >= end) {
+          throw new MalformedMessage("unexpected EOF");
+        }
+        byte next = from[at++];
+        number |= (long) (next & 0x7F) << shift;
+        if (next >= 0) {
+          return number;
+        }
+      }
+      throw new MalformedMessage("proto: integer overflow");
+    }
+  }
+}

@@ -1,0 +1,29 @@
+package io.conclave.net.grpc;
+
+/**
+ * Limits the number of values and the nesting depth of a client's message while it is parsed. An
+ * empty nested message takes two bytes on the wire, but fifty on the heap.
+ */
+final class ReadLimits {
+  /**
+   * Maximum nesting depth. etcd allows 128 operations in a transaction, and each nested transaction
+   * counts as one.
+   */
+  static final int DEPTH_MAX = 300;
+
+  private static final int VALUES_MAX = 50_000;
+
+  private int left = VALUES_MAX;
+
+  void count() throws MalformedMessage {
+    if (--left < 0) {
+      throw new MalformedMessage("the message has more than " + VALUES_MAX + " fields");
+    }
+  }
+
+  static void checkDepth(int depth) throws MalformedMessage {
+    if (depth > DEPTH_MAX) {
+      throw new MalformedMessage("the message is nested deeper than " + DEPTH_MAX);
+    }
+  }
+}

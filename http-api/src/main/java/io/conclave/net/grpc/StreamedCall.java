@@ -1,0 +1,66 @@
+package io.conclave.net.grpc;
+
+import io.conclave.net.grpc.Status.Code;
+import java.util.Optional;
+
+/**
+ * The server side of a streaming call. Responses are pulled, not queued: the connection requests
+ * the next message when the client has read the earlier ones. Used only on the connection's event
+ * loop.
+ */
+public interface StreamedCall {
+  /** Handles the next request message of the client. */
+  void receive(Message request);
+
+  /** Signals that the client has finished sending. It still reads responses. */
+  void clientEnds();
+
+  /**
+   * Returns the next response, or empty if there is none now. The call then runs its wake-up
+   * callback when there is one.
+   */
+  Optional<Message> next();
+
+  /**
+   * Undoes the last {@link #next}, whose message could not be sent and will be returned again.
+   * Called immediately, so that a large message is not retained in the meantime.
+   */
+  void takeBack();
+
+  /**
+   * Returns the final status, or empty if the call continues. Called when {@link #next} returns
+   * empty.
+   */
+  Optional<Status> end();
+
+  /** Releases the call's resources. No further messages are requested. */
+  void close();
+
+  /** Returns a call that fails immediately with the given status. */
+  static StreamedCall failed(Code code, String message) {
+    Status status = new Status(code, message);
+    return new StreamedCall() {
+      @Override
+      public void receive(Message request) {}
+
+      @Override
+      public void clientEnds() {}
+
+      @Override
+      public Optional<Message> next() {
+        return Optional.empty();
+      }
+
+      @Override
+      public void takeBack() {}
+
+      @Override
+      public Optional<Status> end() {
+        return Optional.of(status);
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+}

@@ -1,0 +1,111 @@
+package io.conclave.net.http;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+
+/**
+ * Enforces the cross-origin rules of the client port. Responds to every OPTIONS request, and adds
+ * cross-origin headers to the responses for allowed origins (spec v2-cluster §12). Pages of other
+ * origins cannot change anything: browsers send the origin with every request that could, whether
+ * it comes from a script or a form, and whichever host name the page used for this member. Nor can
+ * such pages open a WebSocket (ADR 10).
+ */
+public final class Cors implements RequestHandler {
+  private static final String ANY = "*";
+  private static final String FOREIGN =
+      "web pages of this origin may only read here: --cors names those that may write";
+  private static final String FOREIGN_SOCKET =
+      "web pages of this origin may not open a WebSocket here: name the origin in --cors, or send"
+          + " no Origin";
+
+  /** A host and port that DNS rebinding cannot point at this member. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("(localhost|[0-9.]+|\\[[0-9a-fA-F:.]+\\])(:[0-9]+)?");
+
+  private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
+
+  /**
+   * Matches the origins of browser extensions, which their user has authorized. No web page can
+   * claim such an origin.
+   */
+  private static final Pattern EXTENSION = Pattern.compile("[a-z]+(-[a-z]+)*-extension:.*");
+
+  private static final HttpHeader METHODS =
+      RawHeader.create("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE");
+  private static final HttpHeader HEADERS =
+      RawHeader.create("Access-Control-Allow-Headers", "accept, content-type, authorization");
+
+  private final Set<String> origins;
+  private final RequestHandler handler;
+
+  /**
+   * @param origins the allowed origins, compared exactly; {@code *} allows all; if there are none,
+   *     no header is added
+   */
+  public Cors(List<String> origins, RequestHandler handler) {
+    this.origins =
+        origins.stream().map(String::strip).filter(o -> !o.isEmpty()).collect(Collectors.toSet());
+    this.handler = handler;
+  }
+
+  @Override
+  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
+    String method = request.method().value();
+    if (!READING.contains(method) && isOfForeignPage(request)) {
+      return Responses.now(MessageErrors.of(403, FOREIGN, List.of()));
+    }
+    if (isOfForeignPage(request) && request.getHeader("Upgrade").isPresent() && !isOwn(request)) {
+      return Responses.now(MessageErrors.of(403, FOREIGN_SOCKET, List.of()));
+    }
+    CompletionStage<HttpResponse> pending =
+        method.equals("OPTIONS")
+            ? Responses.now(Responses.empty(200))
+            : handler.handle(request, target);
+    boolean ofServer = method.equals("OPTIONS") && target.isServer();
+    Optional<String> origin = ofServer ? Optional.empty() : allowedOrigin(request);
+    return origin.isEmpty()
+        ? pending
+        : pending.thenApply(response -> allow(response, origin.get()));
+  }
+
+  private boolean isOfForeignPage(HttpRequest request) {
+    Optional<String> origin = request.getHeader("Origin").map(HttpHeader::value);
+    return origin.isPresent()
+        && !origins.contains(ANY)
+        && !origins.contains(origin.get())
+        && !EXTENSION.matcher(origin.get()).matches();
+  }
+
+  /**
+   * Whether the origin is this member's own address. WebSocket libraries send the URL that they
+   * connect to as their origin.
+   */
+  private static boolean isOwn(HttpRequest request) {
+    String host = request.getHeader("Host").map(HttpHeader::value).orElse("");
+    String origin = request.getHeader("Origin").map(HttpHeader::value).orElse("");
+    return ADDRESS.matcher(host).matches()
+        && (origin.equals("http://" + host) || origin.equals("https://" + host));
+  }
+
+  private Optional<String> allowedOrigin(HttpRequest request) {
+    if (origins.isEmpty()) {
+      return Optional.empty();
+    }
+    return origins.contains(ANY)
+        ? Optional.of(ANY)
+        : request.getHeader("Origin").map(HttpHeader::value).filter(origins::contains);
+  }
+
+  private static HttpResponse allow(HttpResponse response, String origin) {
+    HttpHeader allowed = RawHeader.create("Access-Control-Allow-Origin", origin);
+    return response.addHeaders(List.of(METHODS, allowed, HEADERS));
+  }
+}

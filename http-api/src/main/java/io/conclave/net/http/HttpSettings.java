@@ -1,0 +1,141 @@
+package io.conclave.net.http;
+
+import com.typesafe.config.Config;
+import io.conclave.raft.core.Sizes;
+import io.conclave.settings.InvalidSettings;
+import io.conclave.settings.SettingsReader;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The limits and timeouts of the HTTP servers. Each is explained at its key in {@code
+ * reference.conf}.
+ *
+ * @param connectionsMax maximum number of open connections of one server
+ * @param idleTimeout time after which a connection without a request is closed
+ * @param stopGrace time that requests in progress get to finish when the server stops
+ * @param slowRequest duration from which a request is logged as slow
+ * @param formBytesMax maximum size of a form body
+ * @param headerBytesMax maximum size of a header that the server interprets
+ * @param headsBytesMax budget for all large request heads that one server is reading or handling
+ * @param bodiesBytesMax budget for all request bodies that one server is reading
+ * @param keyBytesMax maximum size of a key
+ * @param keyDepthMax maximum number of components in a key
+ * @param valueBytesMax maximum size of a value
+ * @param responsesBytesMax budget for all large responses that are being built or sent
+ * @param watchQueueEvents maximum number of events queued for one slow reader
+ * @param watchBytesMax budget for all events queued for slow readers
+ * @param corsOrigins the allowed origins, from {@code --cors}
+ * @param auth false to permit every request, regardless of the cluster's users
+ * @param rightsValid how long users' permissions stay valid on a member that knows no leader
+ * @param clientCertUsers whether the common name of a client certificate identifies a user
+ * @param ui whether the web page for browsing keys and members is served
+ * @param v3 whether the API of etcd 3 is also served
+ * @param v3Api the settings of the v3 API
+ */
+public record HttpSettings(
+    int connectionsMax,
+    Duration idleTimeout,
+    Duration stopGrace,
+    Duration slowRequest,
+    int formBytesMax,
+    int headerBytesMax,
+    long headsBytesMax,
+    long bodiesBytesMax,
+    int keyBytesMax,
+    int keyDepthMax,
+    int valueBytesMax,
+    long responsesBytesMax,
+    int watchQueueEvents,
+    long watchBytesMax,
+    List<String> corsOrigins,
+    boolean auth,
+    Duration rightsValid,
+    boolean clientCertUsers,
+    boolean ui,
+    boolean v3,
+    V3Settings v3Api) {
+  private static final Duration LONGEST = Duration.ofDays(1);
+
+  private static final int REFUSED_MAX = 256;
+  private static final int REFUSED_PART = 8;
+
+  public HttpSettings {
+    corsOrigins = List.copyOf(corsOrigins);
+  }
+
+  /**
+   * @param root the whole configuration
+   * @throws InvalidSettings naming every invalid key
+   */
+  public static HttpSettings from(Config root) {
+    SettingsReader reader = new SettingsReader(root, "conclave.http");
+    int formBytesMax = (int) reader.bytes("form-bytes-max", 1, Sizes.VALUE_MAX);
+    HttpSettings settings =
+        new HttpSettings(
+            reader.integer("connections-max", 1, 1_000_000),
+            reader.duration("idle-timeout", Duration.ofSeconds(1), LONGEST),
+            reader.duration("stop-grace", Duration.ZERO, Duration.ofMinutes(1)),
+            reader.duration("slow-request", Duration.ofMillis(1), LONGEST),
+            formBytesMax,
+            (int) reader.bytes("pekko-server.parsing.max-header-value-length", 1, 64 << 10),
+            reader.bytesOrShare("heads-bytes-max", 1, 1L << 40),
+            reader.bytesOrShare("bodies-bytes-max", formBytesMax + 1L, 1L << 40),
+            (int) reader.bytes("key-bytes-max", 1, Sizes.KEY_MAX),
+            reader.integer("key-depth-max", 1, 100_000),
+            (int) reader.bytes("value-bytes-max", 1, Sizes.VALUE_MAX),
+            reader.bytesOrShare("answers-bytes-max", 1, Integer.MAX_VALUE),
+            reader.integer("watch-queue-events", 1, 1_000_000),
+            reader.bytes("watch-bytes-max", 1, 1L << 40),
+            List.of(reader.text("cors").split(",", -1)),
+            reader.flag("auth"),
+            reader.duration("rights-valid", Duration.ofSeconds(4), Duration.ofDays(365)),
+            reader.flag("client-cert-users"),
+            reader.flag("ui"),
+            reader.flag("v3"),
+            V3Settings.from(reader));
+    reader.finish();
+    return settings;
+  }
+
+  /**
+   * Returns a copy whose connection limit fits into {@code descriptors} file descriptors, including
+   * the connections that are accepted only to be refused.
+   */
+  public HttpSettings within(int descriptors) {
+    long fitting = Math.max(descriptors * (long) REFUSED_PART / (REFUSED_PART + 1), 1);
+    fitting = Math.max(fitting, (long) descriptors - REFUSED_MAX);
+    return new HttpSettings(
+        (int) Math.min(connectionsMax, fitting),
+        idleTimeout,
+        stopGrace,
+        slowRequest,
+        formBytesMax,
+        headerBytesMax,
+        headsBytesMax,
+        bodiesBytesMax,
+        keyBytesMax,
+        keyDepthMax,
+        valueBytesMax,
+        responsesBytesMax,
+        watchQueueEvents,
+        watchBytesMax,
+        corsOrigins,
+        auth,
+        rightsValid,
+        clientCertUsers,
+        ui,
+        v3,
+        v3Api);
+  }
+
+  /** The limit on any request message of the v3 API. */
+  public int messageBytesMax() {
+    return Math.min(formBytesMax, v3Api.messageBytesMax());
+  }
+
+  /** Returns how many connections beyond the limit still get an error response before closing. */
+  int refusedMax() {
+    return Math.clamp(connectionsMax / REFUSED_PART, 1, REFUSED_MAX);
+  }
+}

@@ -1,0 +1,227 @@
+package io.conclave.net.http;
+
+import io.conclave.member.MemberAccess;
+import io.conclave.metrics.Metrics;
+import io.conclave.net.wire.TransferBudget;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.AttributeKey;
+import org.apache.pekko.http.javadsl.model.HttpEntity;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * The memory budget shared by all responses. A response is counted from before it is built until
+ * the kernel has accepted its last byte; otherwise many slow readers of large values, or listings
+ * of many keys, would fill the heap. Small responses are not counted, since a connection holds one
+ * response at a time. A client that stops reading keeps its reservation only until another response
+ * needs the memory. Thread-safe.
+ */
+public final class ResponseBudget {
+  /** Responses up to this size are not counted: 20,000 connections hold at most 40 MB of them. */
+  public static final int SMALL_BYTES = 2 << 10;
+
+  private static final AttributeKey<Reservation> RESERVATION =
+      AttributeKey.create("answer-place", Reservation.class);
+
+  private final TransferBudget budget;
+  private final LongAdder refused = new LongAdder();
+
+  /**
+   * @param idleTimeout a response can be evicted in favor of others once its client has stalled for
+   *     a hundredth of this time, but at least a second
+   */
+  public ResponseBudget(long bytesMax, Duration idleTimeout) {
+    this.budget = new TransferBudget(bytesMax, idleTimeout, System::nanoTime);
+  }
+
+  /** The memory reserved for one response, until it is released. */
+  public static final class Reservation {
+    private final TransferBudget.Reservation transfer;
+    private final TransferBudget budget;
+    private volatile long bytes;
+    private volatile Runnable onEvicted;
+
+    private Reservation(TransferBudget budget, long bytes) {
+      this.budget = budget;
+      this.transfer = budget.newReservation(() -> onEvicted.run());
+      this.bytes = TransferBudget.OWN_BYTES + bytes;
+    }
+
+    /**
+     * Enlarges the reservation by bytes that are useful but not necessary. It succeeds only while
+     * half of the budget stays free for other responses.
+     */
+    public boolean tryGrow(long more) {
+      boolean grows =
+          budget.reserved() + more <= budget.bytesMax() / 2 && transfer.hold(bytes + more, false);
+      bytes += grows ? more : 0;
+      return grows;
+    }
+
+    /**
+     * Marks the response as waiting for the client to read it, which makes it eligible for
+     * eviction.
+     *
+     * @param onEvicted runs on any thread if the reservation is evicted, and must discard the
+     *     response
+     */
+    public void awaitReader(Runnable onEvicted) {
+      this.onEvicted = onEvicted;
+      transfer.hold(bytes, true);
+    }
+
+    /**
+     * Like {@link #awaitReader(Runnable)}, for one piece of a response: {@code offered} bytes are
+     * waiting, and the client has read all earlier ones.
+     */
+    public void awaitReader(int offered, Runnable onEvicted) {
+      awaitReader(onEvicted);
+      recordProgress(offered);
+    }
+
+    /** Records that the client has read {@code taken} more bytes. */
+    public void recordProgress(int taken) {
+      transfer.recordProgress(taken);
+    }
+
+    /** Releases the reservation. Idempotent, and may be called from any thread. */
+    public void release() {
+      transfer.release();
+    }
+  }
+
+  /** Reserves memory for a response. Returns empty if the budget has too little left. */
+  public Optional<Reservation> reserve(long bytes) {
+    Reservation reservation = new Reservation(budget, bytes);
+    if (!reservation.transfer.hold(reservation.bytes, false)) {
+      refused.increment();
+      return Optional.empty();
+    }
+    return Optional.of(reservation);
+  }
+
+  /**
+   * Reserves memory for the response to a write that is applied, even if that exceeds the budget: a
+   * client would repeat the write after a refusal. Callers refuse further writes before proposing
+   * them while the budget {@link #isOverdrawn}.
+   */
+  public Reservation reserveAnyway(long bytes) {
+    Reservation reservation = new Reservation(budget, bytes);
+    if (!reservation.transfer.hold(reservation.bytes, false)) {
+      reservation.transfer.overdraw(reservation.bytes);
+    }
+    return reservation;
+  }
+
+  /** Whether the budget is exceeded, even after evicting stalled responses. */
+  public boolean isOverdrawn() {
+    if (budget.reserved() <= budget.bytesMax()) {
+      return false;
+    }
+    Optional<Reservation> probe = reserve(1);
+    probe.ifPresent(Reservation::release);
+    return probe.isEmpty();
+  }
+
+  /** Attaches a reservation to a response. The connection releases it when the response is sent. */
+  public static HttpResponse withReservation(HttpResponse response, Reservation reservation) {
+    return response.addAttribute(RESERVATION, reservation);
+  }
+
+  /** Counts the response to an applied write; see {@link #reserveAnyway}. */
+  public HttpResponse countedAnyway(HttpResponse response) {
+    return isUncounted(response)
+        ? withReservation(response, reserveAnyway(lengthOf(response)))
+        : response;
+  }
+
+  /**
+   * Builds a response if memory can be reserved for it. The connection that sends it releases the
+   * reservation.
+   *
+   * @param bytesMax upper bound on the memory that the response holds
+   * @param refusal builds a small error response instead, given the reason for the refusal
+   */
+  public HttpResponse buildWithinBudget(
+      long bytesMax, Supplier<HttpResponse> response, Function<String, HttpResponse> refusal) {
+    if (bytesMax <= SMALL_BYTES) {
+      return response.get();
+    }
+    Optional<Reservation> reservation = reserve(bytesMax);
+    if (reservation.isEmpty()) {
+      return refusal.apply(refusalMessage(bytesMax));
+    }
+    try {
+      return withReservation(response.get(), reservation.get());
+    } catch (RuntimeException | Error bug) {
+      reservation.get().release();
+      throw bug;
+    }
+  }
+
+  /**
+   * Reserves memory for a response whose route did not, because it is rarely large. If the budget
+   * is exhausted, the response is replaced by a 503.
+   */
+  public CompletionStage<HttpResponse> counted(CompletionStage<HttpResponse> response) {
+    return response instanceof CompletableFuture<HttpResponse> done
+            && done.state() == CompletableFuture.State.SUCCESS
+            && !isUncounted(done.resultNow())
+        ? response
+        : response.thenApply(this::counted);
+  }
+
+  private HttpResponse counted(HttpResponse response) {
+    return isUncounted(response)
+        ? buildWithinBudget(
+            lengthOf(response), () -> response, cause -> MessageErrors.tooManyRequests())
+        : response;
+  }
+
+  private static boolean isUncounted(HttpResponse response) {
+    return lengthOf(response) > SMALL_BYTES && reservationOf(response).isEmpty();
+  }
+
+  /** Returns the bytes that a connection holds for a response. A streamed body counts its own. */
+  static long lengthOf(HttpResponse response) {
+    return response.entity() instanceof HttpEntity.Strict strict ? strict.getData().length() : 0;
+  }
+
+  static Optional<Reservation> reservationOf(HttpResponse response) {
+    return response.getAttribute(RESERVATION);
+  }
+
+  /** Releases the reservation of a response that has been sent or discarded. */
+  public static void drop(HttpResponse response) {
+    reservationOf(response).ifPresent(Reservation::release);
+  }
+
+  /** Returns false if a response of this size exceeds the whole budget. */
+  public boolean canEverFit(long bytes) {
+    return bytes <= budget.bytesMax();
+  }
+
+  /** Returns the error message for refusing a response of this size. */
+  public String refusalMessage(long bytes) {
+    return canEverFit(bytes)
+        ? MemberAccess.TOO_MANY_REQUESTS
+        : ("the answer would take %d MiB of memory, all answers together may take %d MiB;"
+                + " read parts of it, or raise -Xmx in deploy/jvm.options or JAVA_OPTS")
+            .formatted(mib(bytes), mib(budget.bytesMax()));
+  }
+
+  private static long mib(long bytes) {
+    return bytes >> 20;
+  }
+
+  /** Registers the metrics for reserved bytes and refused responses. */
+  public void registerMetrics(Metrics metrics) {
+    metrics.responseBytes.read(budget::reserved);
+    metrics.responsesRefused.read(refused::sum);
+  }
+}

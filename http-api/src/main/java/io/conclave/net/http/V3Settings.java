@@ -1,0 +1,46 @@
+package io.conclave.net.http;
+
+import io.conclave.raft.core.Sizes;
+import io.conclave.settings.SettingsReader;
+import java.time.Duration;
+
+/**
+ * The settings of the v3 API that etcd has flags for. Each is explained at its key in {@code
+ * reference.conf}.
+ *
+ * @param txnOperationsMax maximum number of comparisons, or of operations in one branch, in a
+ *     transaction
+ * @param requestBytesMax maximum size of an encoded request that writes keys
+ * @param progressInterval time between the progress notifications of a quiet watch
+ * @param tokenTtl time after its last use at which an authentication token expires
+ * @param gateway whether the calls are also served as JSON over HTTP/1.1
+ */
+public record V3Settings(
+    int txnOperationsMax,
+    int requestBytesMax,
+    Duration progressInterval,
+    Duration tokenTtl,
+    boolean gateway) {
+  /** The shortest progress interval, as in etcd. */
+  public static final Duration PROGRESS_INTERVAL_MIN = Duration.ofMillis(100);
+
+  /** The longest progress interval and token TTL. Sums of such times cannot overflow. */
+  public static final Duration DURATION_MAX = Duration.ofDays(36_500);
+
+  /** etcd receives messages that exceed its limit for writes by this much. */
+  private static final int MESSAGE_ALLOWANCE_BYTES = 512 << 10;
+
+  static V3Settings from(SettingsReader http) {
+    return new V3Settings(
+        http.integer("txn-operations-max", 0, Integer.MAX_VALUE),
+        (int) http.bytes("request-bytes-max", 0, Sizes.VALUE_MAX),
+        http.duration("progress-interval", PROGRESS_INTERVAL_MIN, DURATION_MAX),
+        http.duration("token-ttl", Duration.ofSeconds(1), DURATION_MAX),
+        http.flag("gateway"));
+  }
+
+  /** The limit on every request message, including reads and the messages of streams. */
+  int messageBytesMax() {
+    return requestBytesMax + MESSAGE_ALLOWANCE_BYTES;
+  }
+}

@@ -1,0 +1,189 @@
+package io.conclave.net.tls;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+
+/**
+ * The content of a PEM file (RFC 7468); text outside its blocks is ignored. The JDK parses
+ * certificates, revocation lists and PKCS#8 keys. Bouncy Castle parses the older key formats that
+ * OpenSSL and cfssl write, and is loaded only for those (ADR 7).
+ */
+record PemFile(String name, String text) {
+  private static final int BYTES_MAX = 4 << 20;
+
+  /**
+   * Matches a PEM block, even one without an END line, so that a truncated file is not mistaken for
+   * a complete one.
+   */
+  private static final Pattern BLOCK =
+      Pattern.compile(
+          "-----BEGIN ([A-Z0-9 ]+)-----(.*?)(?:-----END \\1-----|(?=-----BEGIN )|\\z)",
+          Pattern.DOTALL);
+
+  record Block(String label, String text) {
+    byte[] bytes() {
+      return Base64.getMimeDecoder().decode(text);
+    }
+
+    /**
+     * Parses this block as a certificate.
+     *
+     * @throws IllegalArgumentException if the block is not valid Base64
+     */
+    X509Certificate certificate() throws GeneralSecurityException {
+      return (X509Certificate) x509().generateCertificate(in(this));
+    }
+  }
+
+  /**
+   * Reads the file {@code name}.
+   *
+   * @throws UnusableFile with etcd's message if the file cannot be opened
+   */
+  static PemFile read(String name) throws UnusableFile {
+    try (InputStream in = Files.newInputStream(Path.of(name))) {
+      byte[] bytes = in.readNBytes(BYTES_MAX + 1);
+      if (bytes.length > BYTES_MAX) {
+        throw new UnusableFile(name, "it is longer than " + BYTES_MAX + " bytes");
+      }
+      return new PemFile(name, new String(bytes, ISO_8859_1));
+    } catch (UnusableFile tooLong) {
+      throw tooLong;
+    } catch (NoSuchFileException missing) {
+      throw new UnusableFile("open " + name, "no such file or directory");
+    } catch (AccessDeniedException denied) {
+      throw new UnusableFile("open " + name, "permission denied");
+    } catch (IOException failed) {
+      throw new UnusableFile("read " + name, String.valueOf(failed.getMessage()));
+    }
+  }
+
+  /** Returns only the file name, because the text may contain a private key. */
+  @Override
+  public String toString() {
+    return name;
+  }
+
+  /** Returns all certificates in the file, and throws if there is none. */
+  List<X509Certificate> certificates() throws UnusableFile {
+    List<X509Certificate> certificates = new ArrayList<>();
+    for (Block block : blocks("CERTIFICATE")) {
+      try {
+        certificates.add(block.certificate());
+      } catch (GeneralSecurityException | IllegalArgumentException broken) {
+        throw new UnusableFile(name, "a certificate in it " + problem(broken));
+      }
+    }
+    if (certificates.isEmpty()) {
+      throw new UnusableFile(name, "there is no certificate in it");
+    }
+    return certificates;
+  }
+
+  /**
+   * Describes a parse error. Duplicate extensions get their own advice: OpenSSL 1.1 can create such
+   * certificates, but rejects them, as Go does.
+   */
+  private static String problem(Exception broken) {
+    String reason = String.valueOf(broken.getMessage());
+    return reason.contains("Duplicate extensions")
+        ? "has an extension twice: make it anew, with each extension once"
+        : "is damaged: " + reason.replaceFirst(".*Exception: ", "");
+  }
+
+  /** Returns all certificate revocation lists in the file, and throws if there is none. */
+  List<X509CRL> revocations() throws UnusableFile {
+    List<X509CRL> revocations = new ArrayList<>();
+    for (Block block : blocks("X509 CRL")) {
+      try {
+        revocations.add((X509CRL) x509().generateCRL(in(block)));
+      } catch (GeneralSecurityException | IllegalArgumentException broken) {
+        throw new UnusableFile(name, "a list of revoked certificates in it is damaged");
+      }
+    }
+    if (revocations.isEmpty()) {
+      throw new UnusableFile(name, "there is no list of revoked certificates (X509 CRL) in it");
+    }
+    return revocations;
+  }
+
+  /** Returns the first private key in the file. */
+  PrivateKey key() throws UnusableFile {
+    List<Block> keys = blocks("PRIVATE KEY");
+    if (keys.isEmpty()) {
+      throw new UnusableFile(name, "there is no private key in it");
+    }
+    Block key = keys.getFirst();
+    if (key.label().startsWith("ENCRYPTED") || key.text().contains("ENCRYPTED")) {
+      throw new UnusableFile(
+          name, "the key is encrypted; 'openssl pkey -in OLD -out NEW' writes another that is not");
+    }
+    try {
+      return key(key.label().equals("PRIVATE KEY") ? key.bytes() : toPkcs8(key));
+    } catch (GeneralSecurityException | IOException | RuntimeException broken) {
+      throw new UnusableFile(name, "the key is damaged, or neither RSA nor EC");
+    }
+  }
+
+  List<Block> blocks(String kind) {
+    List<Block> blocks = new ArrayList<>();
+    for (Matcher at = BLOCK.matcher(text); at.find(); ) {
+      if (at.group(1).endsWith(kind)) {
+        blocks.add(new Block(at.group(1), at.group(2)));
+      }
+    }
+    return blocks;
+  }
+
+  private static InputStream in(Block block) {
+    return new ByteArrayInputStream(block.bytes());
+  }
+
+  private static CertificateFactory x509() throws CertificateException {
+    return CertificateFactory.getInstance("X.509");
+  }
+
+  private static PrivateKey key(byte[] pkcs8) throws GeneralSecurityException {
+    for (String algorithm : List.of("RSA", "EC", "EdDSA")) {
+      try {
+        return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
+      } catch (InvalidKeySpecException another) {
+        // Try the next algorithm.
+      }
+    }
+    throw new InvalidKeySpecException("unknown");
+  }
+
+  /** Converts a PKCS#1 or SEC1 key to PKCS#8. */
+  private static byte[] toPkcs8(Block old) throws IOException {
+    String pem =
+        "-----BEGIN " + old.label() + "-----" + old.text() + "-----END " + old.label() + "-----";
+    try (PEMParser parser = new PEMParser(new StringReader(pem))) {
+      return ((PEMKeyPair) parser.readObject()).getPrivateKeyInfo().getEncoded();
+    }
+  }
+}

@@ -1,0 +1,277 @@
+package io.conclave.net.tls;
+
+import io.conclave.log.Causes;
+import io.conclave.log.LogInterval;
+import io.conclave.net.transport.HandshakeQueue;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.AttributeKey;
+import io.netty.util.ReferenceCountUtil;
+import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAPublicKey;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.atomic.LongAdder;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Server-side TLS for the connections that Netty accepts. It uses OpenSSL if there is a native
+ * library for the machine and no client certificates are required, and the JDK's engine otherwise.
+ * {@link LiveTls} reloads the files when they change. Thread-safe.
+ */
+public final class ServerTls implements AutoCloseable {
+  /** Cipher suites with forward secrecy and no padding, which clients have had for ten years. */
+  private static final List<String> CIPHERS =
+      List.of(
+          "TLS_AES_128_GCM_SHA256",
+          "TLS_AES_256_GCM_SHA384",
+          "TLS_CHACHA20_POLY1305_SHA256",
+          "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+          "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+          "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+          "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+          "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
+          "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
+
+  /**
+   * The ALPN protocols. HTTP/1.1 is preferred, because HTTP/2 serves only gRPC, whose clients offer
+   * nothing else.
+   */
+  private static final ApplicationProtocolConfig PROTOCOLS =
+      new ApplicationProtocolConfig(
+          Protocol.ALPN,
+          SelectorFailureBehavior.NO_ADVERTISE,
+          SelectedListenerFailureBehavior.ACCEPT,
+          "http/1.1",
+          "h2");
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
+
+  /** The failure cause of a plain HTTP connection, whose client was told to use {@code https}. */
+  private static final Exception PLAIN = new NotSslRecordException("HTTP");
+
+  private static final AttributeKey<String> COMMON_NAME = AttributeKey.valueOf("common-name");
+
+  private final LongAdder refused = new LongAdder();
+  private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
+  private final boolean demandsCertificate;
+  private final LiveTls<SslContext> live;
+
+  /** The previous context, kept because a connection that fetched it just now may still need it. */
+  private SslContext replaced;
+
+  private SslContext present;
+
+  private ServerTls(TlsFiles files, boolean demandsCertificate) throws UnusableFile {
+    this.demandsCertificate = demandsCertificate;
+    this.live = LiveTls.open(files, this::replace);
+  }
+
+  /**
+   * Loads the TLS files of a server.
+   *
+   * @param demandsCertificate whether clients must present a certificate that {@code files} trust
+   * @throws UnusableFile for the first problem in any of the files
+   */
+  public static ServerTls open(TlsFiles files, boolean demandsCertificate) throws UnusableFile {
+    return new ServerTls(files, demandsCertificate);
+  }
+
+  /** Adds TLS at the front of a new connection's pipeline. */
+  public void secure(Channel connection) {
+    SslHandler tls = live.context().newHandler(connection.alloc());
+    PlainText plain = new PlainText();
+    tls.handshakeFuture()
+        .addListener(
+            done -> {
+              if (!done.isSuccess()) {
+                failed(connection.remoteAddress(), plain.responded ? PLAIN : done.cause());
+              } else if (demandsCertificate) {
+                verifyClient(connection, tls.engine().getSession());
+              }
+            });
+    HandshakeQueue.secure(connection, tls);
+    connection.pipeline().addFirst(plain);
+  }
+
+  /**
+   * Returns the common name of the client's certificate; "" if there is none or not yet verified.
+   */
+  public static String commonName(Channel connection) {
+    String name = connection.attr(COMMON_NAME).get();
+    return name == null ? "" : name;
+  }
+
+  /**
+   * Records the client's common name after the handshake. Validity is checked again, because the
+   * certificate of a resumed session may have expired since it was accepted.
+   */
+  private void verifyClient(Channel connection, SSLSession session) {
+    try {
+      X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
+      certificate.checkValidity();
+      connection.attr(COMMON_NAME).set(commonName(certificate));
+    } catch (SSLPeerUnverifiedException | CertificateException refusal) {
+      failed(connection.remoteAddress(), refusal);
+      // Discard any request that arrived with the end of the handshake, or it would be executed.
+      String tls = connection.pipeline().context(SslHandler.class).name();
+      connection.pipeline().addAfter(tls, null, new DiscardInput());
+      connection.close();
+    }
+  }
+
+  private static final class DiscardInput extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      ReferenceCountUtil.release(message);
+    }
+  }
+
+  /** Returns the subject's common name: the last one if there are several, as in Go. */
+  private static String commonName(X509Certificate certificate) {
+    String name = "";
+    try {
+      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+        Attribute common = part.toAttributes().get("CN");
+        if (common != null && common.get() instanceof String text) {
+          name = text;
+        }
+      }
+    } catch (NamingException nobody) {
+      LOG.atDebug().setCause(nobody).log("a certificate without a name");
+    }
+    return name;
+  }
+
+  /** Returns the number of connections whose TLS handshake or certificate check has failed. */
+  public long refused() {
+    return refused.sum();
+  }
+
+  private void failed(SocketAddress remote, Throwable cause) {
+    refused.increment();
+    if (refusals.isDue()) {
+      LOG.atWarn()
+          .addKeyValue("remote", remote)
+          .addKeyValue("reason", reason(cause))
+          .addKeyValue("refused", refused())
+          .log("refused a connection: TLS failed");
+    }
+  }
+
+  /** Describes the root cause. OpenSSL's codes, such as PEER_DID_NOT_RETURN_A_..., become words. */
+  private static String reason(Throwable cause) {
+    Throwable first = Causes.root(cause);
+    String text = String.valueOf(first.getMessage());
+    return switch (first) {
+      case ClosedChannelException gone -> "the client went";
+      case NotSslRecordException garbage -> "it does not speak TLS";
+      default ->
+          text.startsWith("error:")
+              ? text.substring(text.lastIndexOf(':') + 1).replace('_', ' ').toLowerCase(Locale.ROOT)
+              : text;
+    };
+  }
+
+  /** Returns the seconds until the certificates expire; see {@link LiveTls#secondsLeft}. */
+  public long secondsLeft() {
+    return live.secondsLeft();
+  }
+
+  /** Stops reloading the files. Open connections are not affected. */
+  @Override
+  public void close() {
+    live.close();
+  }
+
+  private SslContext replace(TlsMaterial material) {
+    try {
+      SslContextBuilder builder =
+          SslContextBuilder.forServer(material.key().orElseThrow(), material.chain())
+              .sslProvider(engineFor(material.chain().getFirst()))
+              .protocols("TLSv1.3", "TLSv1.2")
+              .ciphers(CIPHERS)
+              .applicationProtocolConfig(PROTOCOLS);
+      if (demandsCertificate) {
+        builder.trustManager(material.trust()).clientAuth(ClientAuth.REQUIRE);
+      }
+      SslContext next = builder.build();
+      ReferenceCountUtil.release(replaced);
+      replaced = present;
+      present = next;
+      return next;
+    } catch (SSLException refused) {
+      throw new IllegalStateException("no TLS with these files: " + refused.getMessage(), refused);
+    }
+  }
+
+  /**
+   * Chooses the TLS engine. Netty's build of OpenSSL rejects certificates that Go accepts: client
+   * certificates whose {@code keyUsage} lacks {@code digitalSignature} or whose key is neither RSA
+   * nor on a common curve, and our own certificate if it has both such a usage and an
+   * elliptic-curve key.
+   */
+  private SslProvider engineFor(X509Certificate own) {
+    boolean[] usage = own.getKeyUsage();
+    boolean isUsual = own.getPublicKey() instanceof RSAPublicKey || usage == null || usage[0];
+    return isUsual && !demandsCertificate && OpenSsl.isAvailable()
+        ? SslProvider.OPENSSL_REFCNT
+        : SslProvider.JDK;
+  }
+
+  /** Responds with an explanation to plain HTTP, whose client would otherwise only see a close. */
+  private static final class PlainText extends ChannelInboundHandlerAdapter {
+    private static final String RESPONSE =
+        """
+        HTTP/1.1 400 Bad Request\r
+        Content-Type: text/plain; charset=utf-8\r
+        Connection: close\r
+        \r
+        This port speaks HTTPS: the URL must begin with https://
+        """;
+
+    private boolean responded;
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      ByteBuf first = (ByteBuf) message;
+      if (Character.isUpperCase(first.getByte(first.readerIndex()))) {
+        first.release();
+        responded = true;
+        context
+            .writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), RESPONSE))
+            .addListener(ChannelFutureListener.CLOSE);
+      } else {
+        context.pipeline().remove(this);
+        context.fireChannelRead(message);
+      }
+    }
+  }
+}

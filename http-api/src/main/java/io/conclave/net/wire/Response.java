@@ -1,0 +1,35 @@
+package io.conclave.net.wire;
+
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/** An HTTP response. Any thread may create it; the connection's event loop sends it. */
+public interface Response {
+  int status();
+
+  String reason();
+
+  /** Writes all headers except Date, Content-Type and those for framing and the connection. */
+  void writeHeaders(HeadWriter to);
+
+  /** Returns the content type, or "" for none. */
+  String contentType();
+
+  /** Returns the whole body. Not used if there is a {@link #stream}. */
+  ByteBuffer body();
+
+  Optional<StreamedBody> stream();
+
+  /** Returns whether the connection must be closed after this response. */
+  boolean closes();
+
+  /**
+   * Called when {@code bytes} of the response are buffered because the client is not reading.
+   *
+   * @param cut resets the connection; any thread that needs the memory may run it
+   */
+  default void onBlocked(int bytes, Runnable cut) {}
+
+  /** Called when the kernel has accepted the last byte, or the response will never be sent. */
+  void onFinished();
+}

@@ -1,0 +1,5 @@
+/**
+ * An HTTP/1.1 and WebSocket server on Netty. Start at {@code HttpConnection}, which parses requests
+ * and writes responses with back-pressure. It may use {@code net.transport}, but not Pekko.
+ */
+package io.conclave.net.wire;

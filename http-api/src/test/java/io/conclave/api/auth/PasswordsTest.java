@@ -1,0 +1,43 @@
+package io.conclave.api.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthState;
+import io.conclave.auth.Role;
+import io.conclave.auth.User;
+import io.conclave.base.Bytes;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class PasswordsTest {
+  private static final Bytes NAME = Bytes.utf8("fleet");
+
+  private final Passwords passwords = new Passwords(new FairQueue());
+
+  /** They all come back when a member starts again, more of them than may wait for a check. */
+  @Test
+  void hundredsOfMachinesMayShareAPassword() throws Exception {
+    Bytes hash = passwords.hash(Bytes.utf8("secret"), address(1)).toCompletableFuture().get();
+    User user = new User(NAME, hash, Role.Names.NULL);
+    AuthState auth = AuthState.of(true, 1, List.of(user), List.of());
+    List<CompletableFuture<Caller>> all = new ArrayList<>();
+    for (int host = 0; host < 2 * FairQueue.WAITING_MAX; host++) {
+      all.add(
+          passwords
+              .check("Basic ZmxlZXQ6c2VjcmV0", auth, address(host)) // fleet:secret
+              .toCompletableFuture());
+    }
+    for (CompletableFuture<Caller> one : all) {
+      assertEquals(new Caller.Known(NAME, hash), one.get());
+    }
+  }
+
+  private static InetAddress address(int host) throws UnknownHostException {
+    return InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) host});
+  }
+}

@@ -1,0 +1,85 @@
+package io.conclave.api.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthState;
+import io.conclave.auth.Role.Names;
+import io.conclave.auth.User;
+import io.conclave.base.Bytes;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tokens of users, as any member checks them. */
+final class TokensTest {
+  private static final Caller STRANGER = new Caller.InvalidCredentials();
+  private static final long NOW = 1_000_000;
+
+  private static final long TTL_MILLIS = 60_000;
+
+  private final Tokens tokens = new Tokens(Duration.ofMillis(TTL_MILLIS));
+
+  private static AuthState users(String... namesAndHashes) {
+    List<User> users =
+        List.of(namesAndHashes).stream()
+            .map(each -> each.split("="))
+            .map(one -> new User(Bytes.utf8(one[0]), Bytes.utf8(one[1]), Names.NULL))
+            .toList();
+    return AuthState.of(true, 1, users, List.of());
+  }
+
+  private static Caller.Known user(String name, String hash) {
+    return new Caller.Known(Bytes.utf8(name), Bytes.utf8(hash));
+  }
+
+  @Test
+  void anEarlyUseExtendsATokenByTheWholeTtl() {
+    String token = tokens.issue(user("ann", "h1"), NOW);
+    AuthState auth = users("ann=h1");
+    long used = NOW + TTL_MILLIS / 10;
+    assertEquals(user("ann", "h1"), tokens.check(token, auth, used));
+    assertEquals(user("ann", "h1"), tokens.check(token, auth, used + TTL_MILLIS - 1));
+  }
+
+  @Test
+  void provesItsUserUntilItEnds() {
+    String token = tokens.issue(user("ann", "h1"), NOW);
+    AuthState auth = users("ann=h1", "bob=h2");
+    assertEquals(user("ann", "h1"), tokens.check(token, auth, NOW));
+    assertEquals(STRANGER, tokens.check(token, auth, NOW + TTL_MILLIS));
+  }
+
+  @Test
+  void doesNotEndWhileItIsUsed() {
+    String token = tokens.issue(user("ann", "h1"), NOW);
+    AuthState auth = users("ann=h1");
+    long time = NOW;
+    for (int uses = 0; uses < 10; uses++) {
+      time += TTL_MILLIS - 1;
+      assertEquals(user("ann", "h1"), tokens.check(token, auth, time));
+    }
+    assertEquals(STRANGER, tokens.check(token, users("ann=h2"), time));
+    assertEquals(STRANGER, tokens.check(token, auth, time + TTL_MILLIS));
+  }
+
+  @Test
+  void endsWithThePasswordAndWithTheUser() {
+    String token = tokens.issue(user("ann", "h1"), NOW);
+    assertEquals(STRANGER, tokens.check(token, users("ann=h3"), NOW));
+    assertEquals(STRANGER, tokens.check(token, users("bob=h1"), NOW));
+  }
+
+  @Test
+  void whatIsNoneProvesNothing() {
+    String token = tokens.issue(user("ann", "h1"), NOW);
+    AuthState auth = users("ann=h1");
+    for (int i = 0; i < token.length(); i++) {
+      char other = token.charAt(i) == 'A' ? 'Q' : 'A';
+      String changed = token.substring(0, i) + other + token.substring(i + 1);
+      assertEquals(STRANGER, tokens.check(changed, auth, NOW), changed);
+      assertEquals(STRANGER, tokens.check(token.substring(0, i), auth, NOW));
+    }
+    assertEquals(STRANGER, tokens.check("Basic YW5uOmgx", auth, NOW));
+  }
+}

@@ -1,0 +1,121 @@
+package io.conclave.api.routes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.api.routes.Wire.Answer;
+import io.conclave.member.MemberView;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Role;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The probes of etcd 3.5, at the metrics URLs and at the client URLs. */
+final class ProbesTest {
+  private static TestServer server;
+
+  @BeforeAll
+  static void start() {
+    server = TestServer.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  private static String get(int port, String target) throws IOException {
+    Answer answer = Wire.ask(port, "GET", target);
+    return answer.status() + " " + answer.body();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/livez",
+        "/livez/serializable_read",
+        "/readyz",
+        "/readyz?exclude=unknown",
+        "/readyz/data_corruption",
+        "/readyz/serializable_read",
+        "/readyz/linearizable_read",
+        "/readyz/non_learner"
+      })
+  void aHealthyMemberPassesEveryCheck(String target) throws IOException {
+    assertEquals("200 ok\n", get(server.metricsPort(), target));
+    assertEquals("200 ok\n", get(server.clientPort(), target));
+    assertEquals(405, Wire.ask(server.metricsPort(), "POST", target).status());
+  }
+
+  @Test
+  void aVerboseResponseListsTheChecksThatAreNotExcluded() throws IOException {
+    assertEquals(
+        "200 [+]serializable_read ok\n[+]linearizable_read ok\nok\n",
+        get(server.metricsPort(), "/readyz?verbose&exclude=data_corruption&exclude=non_learner"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/",
+        "/v2/keys/",
+        "/v3/kv/range",
+        "/v2/members",
+        "/v2/backup",
+        "/config/local/log",
+        "/debug/vars",
+        "/ui",
+        "/livez/linearizable_read",
+        "/readyz/",
+        "/metrics/../v2/keys/"
+      })
+  void theMetricsUrlsServeNothingElse(String target) throws IOException {
+    for (String method : List.of("GET", "POST", "PUT")) {
+      assertEquals(404, Wire.ask(server.metricsPort(), method, target).status(), method);
+    }
+  }
+
+  @Test
+  void theMetricsHaveTheVersions() throws IOException {
+    String metrics = get(server.metricsPort(), "/metrics");
+    assertTrue(metrics.contains("\netcd_server_version{server_version=\"3.5.26\"} 1"), metrics);
+    assertTrue(metrics.contains("\netcd_cluster_version{cluster_version=\"3.5\"} 1"), metrics);
+  }
+
+  @Test
+  void aMemberWithoutALeaderIsAliveButNotReady() throws IOException {
+    try (TestServer alone = TestServer.start()) {
+      var view = alone.gateways().published().view();
+      MemberView was = view.get();
+      view.set(
+          new MemberView(
+              was.self(),
+              was.clusterId(),
+              Role.FOLLOWER,
+              was.term(),
+              MemberId.NONE,
+              0,
+              0,
+              0,
+              true));
+      int port = alone.metricsPort();
+      assertEquals("200 ok\n", get(port, "/livez"));
+      assertEquals("200 ok\n", get(port, "/readyz?exclude=linearizable_read"));
+      assertTrue(
+          get(port, "/readyz").matches("(?s)503 .*\\[-]linearizable_read failed: no leader.*"));
+      assertTrue(get(alone.clientPort(), "/readyz").startsWith("503 no leader"));
+      assertEquals(
+          "503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n",
+          get(port, "/health?serializable=false"));
+      assertEquals(
+          "200 {\"health\":\"true\",\"reason\":\"\"}", get(port, "/health?serializable=true"));
+      assertEquals(
+          "200 {\"health\": \"true\"}", get(alone.clientPort(), "/health?serializable=true"));
+    }
+  }
+}

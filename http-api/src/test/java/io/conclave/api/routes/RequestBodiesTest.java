@@ -1,0 +1,240 @@
+package io.conclave.api.routes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import io.conclave.api.routes.Wire.Answer;
+import io.conclave.net.http.HttpSettings;
+import io.conclave.settings.InvalidSettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What all bodies that are being read may hold together. */
+public final class RequestBodiesTest {
+  private static final String SMALL =
+      "conclave.http { form-bytes-max = 50000, bodies-bytes-max = 60000, idle-timeout = 1d }";
+  private static final String FORM = "Content-Type: application/x-www-form-urlencoded";
+  private static final int BODY = 40_000;
+  private static final int SENT = 30_000;
+
+  /** What each request may have anyway. */
+  private static final int OWN = 4096;
+
+  private static final String TOO_MANY =
+      "{\"errorCode\":300,\"message\":\"Raft Internal Error\",\"cause\":\"too many requests\","
+          + "\"index\":0}\n";
+
+  private final Stopwatch clock = new Stopwatch();
+
+  @Test
+  void aBodyThatFindsNoRoomIsRefusedAndTheOthersGoOn() throws IOException {
+    try (TestServer server = TestServer.start(SMALL);
+        Wire slow = Wire.to(server.clientPort())) {
+      slow.request("PUT", "/v2/keys/slow", "Content-Length: " + BODY, FORM);
+      slow.send("value=" + "x".repeat(SENT - "value=".length()));
+      server.await("it is being read", () -> taken(server) >= SENT - OWN);
+      Answer refused = put(server, "/v2/keys/other");
+      assertEquals(TOO_MANY, refused.body());
+      String level = " ".repeat(BODY) + "{\"Level\":\"INFO\"}";
+      assertEquals(503, put(server, "/config/local/log", level).status());
+      assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/").status());
+      slow.send("x".repeat(BODY - SENT));
+      assertEquals(201, slow.answer("PUT").status());
+      assertEquals(201, put(server, "/v2/keys/third").status());
+    }
+  }
+
+  @Test
+  void aBodyThatNeverCameWholeGivesItsRoomBack() throws IOException {
+    try (TestServer server = TestServer.start(SMALL)) {
+      try (Wire gone = Wire.to(server.clientPort())) {
+        gone.request("PUT", "/v2/keys/gone", "Content-Length: " + BODY, FORM);
+        gone.send("value=" + "x".repeat(SENT - "value=".length()));
+        server.await("it is being read", () -> taken(server) >= SENT - OWN);
+      }
+      server.await("room again", () -> taken(server) == 0);
+      assertEquals(201, put(server, "/v2/keys/next").status());
+    }
+  }
+
+  @Test
+  void aBodyOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
+    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
+        Wire stalled = Wire.to(server.clientPort())) {
+      sendPart(stalled, partialPut(10_000));
+      clock.start();
+      Answer answer = stalled.answer("PUT");
+      assertEquals(408, answer.status());
+      assertEquals("408 Request Timeout: the rest of the body did not come", answer.body());
+      assertTrue(stalled.isAtEnd());
+      clock.stop();
+      assertEquals(404, Wire.ask(server.clientPort(), "GET", "/v2/keys/a").status());
+    }
+  }
+
+  @Tag("slow")
+  @Test
+  void aRequestOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
+    try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
+        Wire small = Wire.to(server.clientPort());
+        Wire head = Wire.to(server.clientPort())) {
+      sendPart(small, partialPut(100));
+      sendPart(head, "GET /v2/keys/a HTTP/1.1\r\nHost: x\r\nX-A: ");
+      clock.start();
+      for (Wire wire : List.of(small, head)) {
+        Answer answer = wire.answer("PUT");
+        String part = wire == small ? "body" : "request";
+        assertEquals(408, answer.status());
+        assertEquals(
+            "408 Request Timeout: the rest of the " + part + " did not come", answer.body());
+        assertTrue(wire.isAtEnd());
+      }
+    }
+  }
+
+  /** Sends the part behind a whole request, whose response shows that the server has read both. */
+  private static void sendPart(Wire wire, String part) throws IOException {
+    wire.send("GET /version HTTP/1.1\r\nHost: x\r\n\r\n" + part);
+    assertEquals(200, wire.answer("GET").status());
+  }
+
+  private static String partialPut(int length) {
+    return "PUT /v2/keys/a HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n%s\r\n\r\nvalue=x"
+        .formatted(length, FORM);
+  }
+
+  @Test
+  void aBodyThatStandsStillMakesRoomForOthers() throws IOException {
+    try (TestServer server =
+            TestServer.start(SMALL + "\nconclave.http.idle-timeout = 20s", clock::nanos);
+        Wire slow = Wire.to(server.clientPort())) {
+      slow.request("PUT", "/v2/keys/slow", "Content-Length: " + BODY, FORM);
+      slow.send("value=" + "x".repeat(SENT - "value=".length()));
+      server.await("it is being read", () -> taken(server) >= SENT - OWN);
+      server.await("room for another", () -> put(server, "/v2/keys/other").status() < 300);
+      slow.send("x".repeat(BODY - SENT));
+      assertEquals(TOO_MANY, slow.answer("PUT").body());
+    }
+  }
+
+  @Test
+  void aSmallBodyFindsRoomWhenAllIsTaken() throws IOException {
+    try (TestServer server = TestServer.start(SMALL);
+        Wire slow = Wire.to(server.clientPort());
+        Wire small = Wire.to(server.clientPort())) {
+      slow.request("PUT", "/v2/keys/slow", "Transfer-Encoding: chunked", FORM);
+      slow.send(Integer.toHexString(SENT) + "\r\n" + "x".repeat(SENT));
+      server.await("it is being read", () -> taken(server) >= SENT - OWN);
+      assertEquals(TOO_MANY, put(server, "/v2/keys/large").body());
+      assertEquals(201, small.form("PUT", "/v2/keys/small", "value=x").status());
+      small.request("PUT", "/v2/keys/small", "Transfer-Encoding: chunked", FORM).send("7\r\n");
+      assertEquals(200, small.send("value=x\r\n0\r\n\r\n").answer("PUT").status());
+    }
+  }
+
+  @Test
+  void aBodyInBadChunksEndsItsConnection() throws IOException {
+    try (TestServer server = TestServer.start();
+        Wire wire = Wire.to(server.clientPort())) {
+      wire.request("PUT", "/v2/keys/a", "Transfer-Encoding: chunked", FORM).send("x\r\n");
+      assertThrows(IOException.class, () -> wire.answer("PUT"));
+      assertEquals(404, Wire.ask(server.clientPort(), "GET", "/v2/keys/a").status());
+    }
+  }
+
+  /** Redirects, and answers to OPTIONS: the next request comes behind the body. */
+  @Test
+  void aBodyThatNobodyWantsIsReadAllTheSame() throws IOException {
+    try (TestServer server = TestServer.start();
+        Wire wire = Wire.to(server.clientPort())) {
+      String body = "x".repeat(300_000);
+      String length = "Content-Length: " + body.length();
+      assertEquals(301, wire.request("PUT", "//a", length).send(body).answer("PUT").status());
+      assertEquals(200, wire.request("OPTIONS", "*", length).send(body).answer("PUT").status());
+      assertEquals(200, wire.request("GET", "/version").answer("GET").status());
+    }
+  }
+
+  /** No byte of the body is sent here, and no {@code 100 Continue} comes first. */
+  @Test
+  void aHugeBodyIsRefusedByItsLengthOnEveryRoute() throws IOException {
+    record Refusal(String method, String path, String type, int status, String text) {}
+    String json = "Content-Type: application/json";
+    List<Refusal> refusals =
+        List.of(
+            new Refusal("PUT", "/v2/keys/a", FORM, 400, "POST too large"),
+            new Refusal("POST", "/v1/keys/a", FORM, 400, "POST too large"),
+            new Refusal("POST", "/v3/kv/put", json, 400, "request is too large"),
+            new Refusal("POST", "/v3/watch", json, 400, "request is too large"),
+            new Refusal("POST", "/v2/members", json, 413, "larger than"),
+            new Refusal("PUT", "/v2/auth/users/a", json, 413, "larger than"),
+            new Refusal("PUT", "/config/local/log", json, 413, "larger than"),
+            new Refusal("POST", "/nothing", json, 404, "not found"),
+            new Refusal("DELETE", "/v2/keys/a", FORM, 413, "needs no body"));
+    try (TestServer server = TestServer.start("conclave.http.v3 = on")) {
+      for (Refusal wanted : refusals) {
+        for (String expect : List.of("Accept: */*", "Expect: 100-continue")) {
+          try (Wire wire = Wire.to(server.clientPort())) {
+            wire.request(
+                wanted.method, wanted.path, wanted.type, expect, "Content-Length: 5000000000");
+            Answer answer = wire.answer(wanted.method);
+            assertEquals(wanted.status, answer.status(), wanted + " " + answer.body());
+            assertTrue(answer.body().contains(wanted.text), wanted + " " + answer.body());
+            assertEquals("close", answer.header("Connection"));
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void endlessChunksAreRefusedBeforeTheirEnd() throws IOException {
+    try (TestServer server = TestServer.start(SMALL);
+        Wire wire = Wire.to(server.clientPort())) {
+      wire.request("PUT", "/v2/keys/a", "Transfer-Encoding: chunked", FORM);
+      wire.send(("10000\r\n" + "x".repeat(1 << 16) + "\r\n").repeat(200));
+      Answer answer = wire.answer("PUT");
+      assertTrue(answer.body().contains("POST too large"), answer.body());
+      assertEquals("close", answer.header("Connection"));
+      assertEquals(0, taken(server));
+    }
+  }
+
+  @Test
+  void oneBodyMustFit() {
+    String none = "conclave.http { form-bytes-max = 50000, bodies-bytes-max = 50000 }";
+    var config = ConfigFactory.parseString(none).withFallback(ConfigFactory.load("test-server"));
+    var invalid = assertThrows(InvalidSettings.class, () -> HttpSettings.from(config));
+    assertTrue(invalid.getMessage().contains("conclave.http.bodies-bytes-max must be 50001 to"));
+  }
+
+  public static long taken(TestServer server) {
+    try {
+      String metrics = Wire.ask(server.clientPort(), "GET", "/metrics").body();
+      return metrics
+          .lines()
+          .filter(line -> line.startsWith("etcd_http_body_bytes "))
+          .mapToLong(line -> (long) Double.parseDouble(line.split(" ")[1]))
+          .sum();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Answer put(TestServer server, String target) {
+    return put(server, target, "value=" + "y".repeat(BODY));
+  }
+
+  private static Answer put(TestServer server, String target, String body) {
+    try {
+      return Wire.askForm(server.clientPort(), "PUT", target, body);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

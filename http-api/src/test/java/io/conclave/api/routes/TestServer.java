@@ -1,0 +1,253 @@
+package io.conclave.api.routes;
+
+import static io.conclave.base.Require.require;
+
+import com.typesafe.config.ConfigFactory;
+import io.conclave.api.MemberGateways;
+import io.conclave.client.ClusterClient;
+import io.conclave.client.ClusterClient.Settings;
+import io.conclave.keyspace.KeySpaceSettings;
+import io.conclave.keyspace.Published;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.ApplyingMember;
+import io.conclave.member.MemberAccess;
+import io.conclave.member.MemberView;
+import io.conclave.member.Publications;
+import io.conclave.net.http.HttpServer;
+import io.conclave.net.http.HttpSettings;
+import io.conclave.net.http.OtherProtocol;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Role;
+import io.conclave.watch.WatchBacklog;
+import io.conclave.watch.WatchFeed;
+import io.conclave.watch.WatchRequest;
+import io.conclave.watch.WatchSettings;
+import io.conclave.watch.WatchStats;
+import io.conclave.watch.WatcherHub;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.event.Level;
+
+/**
+ * Both servers of one member in this process: everything real but the log (see {@link
+ * ApplyingMember}).
+ */
+public final class TestServer implements AutoCloseable {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private final LongSupplier nanoTime;
+  private final ActorTestKit kit;
+  private final MemberGateways gateways;
+  private final List<Level> levels = new ArrayList<>();
+  private final ClientRoutes routes;
+  private final HttpServer client;
+  private final HttpServer peer;
+  private final HttpServer monitoring;
+
+  private TestServer(String overrides, int clientPort, int peerPort, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    var config =
+        ConfigFactory.parseString(overrides).withFallback(ConfigFactory.load("test-server"));
+    kit = ActorTestKit.create("test", config);
+    var access = new MemberAccess(new MemberAccess.Limits(10_000, 256 << 20, 10_000));
+    var published =
+        Publications.ofStarting(
+            ApplyingMember.SELF,
+            ApplyingMember.CLUSTER,
+            KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT));
+    var stats = new Published<>(WatchStats.NONE);
+    var backlog = new WatchBacklog(100_000);
+    var hub =
+        kit.spawn(
+            WatcherHub.create(
+                WatchSettings.from(config), published.tree()::get, stats::set, backlog));
+    gateways =
+        new MemberGateways(
+            published,
+            access,
+            KeySpaceSettings.from(config).limit(),
+            hub.<WatchRequest>narrow(),
+            stats,
+            Duration.ofSeconds(7),
+            config.getDuration("conclave.raft.election-timeout"),
+            config.getBoolean("conclave.raft.strict-reconfig-check"),
+            "golden",
+            Instant.now(),
+            levels::add,
+            () -> true,
+            (tree, position) -> {
+              throw new IOException("not in this test");
+            });
+    var settings = HttpSettings.from(config);
+    routes =
+        new ClientRoutes(
+            kit.system(),
+            settings,
+            gateways,
+            url -> new ClusterClient(List.of(url), Settings.plain(Duration.ofSeconds(1), 1 << 20)),
+            nanoTime);
+    client = start(settings, clientPort, routes, routes.grpc());
+    monitoring = start(settings, 0, routes.monitoring(), Optional.empty());
+    var peerRoutes = new PeerRoutes(gateways, routes::metrics);
+    peer = start(settings, peerPort, peerRoutes, Optional.empty());
+    kit.spawn(
+        ApplyingMember.create(
+            access,
+            published,
+            new WatchFeed(hub, backlog),
+            "golden",
+            List.of("http://127.0.0.1:" + peer.addresses().getFirst().getPort()),
+            List.of(url())));
+    await("member is ready", () -> published.view().get().ready());
+    published.caughtUp().complete(null);
+    published.founded().complete(null);
+  }
+
+  /** On free ports. */
+  public static TestServer start() {
+    return start("");
+  }
+
+  /**
+   * @param overrides settings in HOCON
+   */
+  public static TestServer start(String overrides) {
+    return start(overrides, System::nanoTime);
+  }
+
+  /**
+   * @param nanoTime a clock that the test advances, by which rights expire and connections become
+   *     idle
+   */
+  public static TestServer start(String overrides, LongSupplier nanoTime) {
+    return new TestServer(overrides, 0, 0, nanoTime);
+  }
+
+  /** Serves on the port that is given, and on the next one for peers, until it is killed. */
+  public static void main(String[] args) {
+    int port = Integer.parseInt(args[0]);
+    new TestServer(args.length > 1 ? args[1] : "", port, port + 1, System::nanoTime);
+  }
+
+  public int clientPort() {
+    return client.addresses().getFirst().getPort();
+  }
+
+  public int metricsPort() {
+    return monitoring.addresses().getFirst().getPort();
+  }
+
+  public int peerPort() {
+    return peer.addresses().getFirst().getPort();
+  }
+
+  /** The base of client URLs. */
+  public String url() {
+    return "http://127.0.0.1:" + clientPort();
+  }
+
+  public MemberGateways gateways() {
+    return gateways;
+  }
+
+  /** What was set through {@code /config/local/log}, in order. */
+  public List<Level> levels() {
+    return levels;
+  }
+
+  public HttpServer client() {
+    return client;
+  }
+
+  public ActorSystem<?> system() {
+    return kit.system();
+  }
+
+  /** Waits until {@code holds}; fails after some seconds, naming the fact. */
+  public void await(String fact, BooleanSupplier holds) {
+    kit.createTestProbe()
+        .awaitAssert(
+            PATIENCE,
+            () -> {
+              require(holds.getAsBoolean(), "not so: %s", fact);
+              return true;
+            });
+  }
+
+  /** From now on the member is a follower that knows no leader. */
+  public void loseLeader() {
+    MemberView led = gateways.published().view().get();
+    gateways
+        .published()
+        .view()
+        .set(
+            new MemberView(
+                led.self(),
+                led.clusterId(),
+                Role.FOLLOWER,
+                led.term(),
+                MemberId.NONE,
+                0,
+                led.commitIndex(),
+                led.appliedIndex(),
+                true));
+  }
+
+  /** Returns the value of a metric without labels. */
+  public long metric(String name) {
+    try {
+      return Wire.ask(clientPort(), "GET", "/metrics")
+          .body()
+          .lines()
+          .filter(line -> line.startsWith(name + " "))
+          .mapToLong(line -> (long) Double.parseDouble(line.split(" ")[1]))
+          .sum();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Watches that the hub knows of. */
+  public int watchers() {
+    return gateways.watchStats().get().watchers();
+  }
+
+  /** Stops as a member does, and waits until it is done. */
+  public void stop() {
+    routes.endWatches();
+    client.stop().toCompletableFuture().join();
+    monitoring.stop().toCompletableFuture().join();
+    peer.stop().toCompletableFuture().join();
+  }
+
+  @Override
+  public void close() {
+    stop();
+    kit.shutdownTestKit();
+  }
+
+  private HttpServer start(
+      HttpSettings settings, int port, RequestHandler handler, Optional<OtherProtocol> other) {
+    return HttpServer.start(
+            kit.system(),
+            settings,
+            List.of(URI.create("http://127.0.0.1:" + port)),
+            Optional.empty(),
+            handler,
+            other,
+            nanoTime)
+        .toCompletableFuture()
+        .join();
+  }
+}

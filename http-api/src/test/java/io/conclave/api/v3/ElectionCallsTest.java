@@ -1,0 +1,28 @@
+package io.conclave.api.v3;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.api.routes.TestServer;
+import io.conclave.net.grpc.GrpcClient;
+import io.conclave.net.grpc.Message;
+import org.junit.jupiter.api.Test;
+
+/** The service {@code Election}, asked for what clients can only get wrong. */
+final class ElectionCallsTest {
+  /** The command names it twice, and has to fit into a message between members. */
+  @Test
+  void theKeyOfALeaderIsLimited() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(server.clientPort())) {
+      assertEquals(
+          "the key has 40960 bytes, the limit is 32768", resign(client, "k".repeat(40 << 10)));
+      assertEquals("etcdserver: key is not provided", resign(client, ""));
+    }
+  }
+
+  private static String resign(GrpcClient client, String key) throws Exception {
+    Message leader = Message.of("LeaderKey").set("key", key);
+    Message request = Message.of("ResignRequest").set("leader", leader);
+    return client.call("/v3electionpb.Election/Resign", request).text();
+  }
+}

@@ -1,0 +1,244 @@
+package io.conclave.api.v3;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.api.routes.TestServer;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.GrpcClient;
+import io.conclave.net.grpc.GrpcStream;
+import io.conclave.net.grpc.MalformedMessage;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.MessageJson;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Calls every gRPC method and JSON path without credentials and as a user without roles. No call
+ * may reveal or change a key. A new method fails this test until it has a row in the table.
+ */
+@Tag("slow")
+final class V3AuthorizationTest {
+  /** Each method, who may call it, and a request. Text in angle brackets becomes base64. */
+  private static final String TABLE =
+      """
+      KV/Range                   rights  {'key':'</secret/>','range_end':'</secret0>'}
+      KV/Put                     rights  {'key':'</secret/db>','prev_kv':true}
+      KV/DeleteRange             rights  {'key':'</secret/db>','prev_kv':true}
+      KV/Txn                     rights  {'compare':[{'key':'</secret/db>'}]}
+      KV/Compact                 rights  {'revision':2}
+      Watch/Watch                rights  {'create_request':{'key':'</secret/db>','start_revision':1}}
+      Lease/LeaseGrant           user    {'TTL':600}
+      Lease/LeaseRevoke          rights  {'ID':7}
+      Lease/LeaseKeepAlive       anybody {'ID':7}
+      Lease/LeaseTimeToLive      rights  {'ID':7,'keys':true}
+      Lease/LeaseLeases          user    {}
+      Cluster/MemberAdd          rights  {'peerURLs':['http://127.0.0.1:1']}
+      Cluster/MemberRemove       rights  {'ID':1}
+      Cluster/MemberUpdate       rights  {'ID':1,'peerURLs':['http://127.0.0.1:1']}
+      Cluster/MemberList         anybody {}
+      Cluster/MemberPromote      rights  {'ID':1}
+      Maintenance/Alarm          rights  {'action':'DEACTIVATE'}
+      Maintenance/Status         anybody {}
+      Maintenance/Defragment     rights  {}
+      Maintenance/MoveLeader     rights  {'targetID':1}
+      Maintenance/Hash           rights  {}
+      Maintenance/HashKV         rights  {}
+      Maintenance/Downgrade      rights  {}
+      Auth/AuthEnable            rights  {}
+      Auth/AuthDisable           rights  {}
+      Auth/AuthStatus            rights  {}
+      Auth/Authenticate          anybody {'name':'nobody','password':'pw'}
+      Auth/UserAdd               rights  {'name':'new','password':'pw'}
+      Auth/UserGet               rights  {'name':'root'}
+      Auth/UserList              rights  {}
+      Auth/UserDelete            rights  {'name':'nobody'}
+      Auth/UserChangePassword    rights  {'name':'root','password':'new'}
+      Auth/UserGrantRole         rights  {'user':'nobody','role':'root'}
+      Auth/UserRevokeRole        rights  {'name':'root','role':'root'}
+      Auth/RoleAdd               rights  {'name':'new'}
+      Auth/RoleGet               rights  {'role':'root'}
+      Auth/RoleList              rights  {}
+      Auth/RoleDelete            rights  {'role':'root'}
+      Auth/RoleGrantPermission   rights  {'name':'guest','perm':{'key':'</secret/db>'}}
+      Auth/RoleRevokePermission  rights  {'role':'guest','key':'</secret/db>'}
+      Lock/Lock                  rights  {'name':'</secret>','lease':7}
+      Lock/Unlock                rights  {'key':'</secret/db>'}
+      Election/Campaign          rights  {'name':'</secret>','lease':7}
+      Election/Proclaim          rights  {'leader':{'key':'</secret/db>'}}
+      Election/Leader            rights  {'name':'</secret>'}
+      Election/Observe           rights  {'name':'</secret>'}
+      Election/Resign            rights  {'leader':{'key':'</secret/db>'}}
+      Health/Check               anybody {}
+      Health/Watch               anybody {}
+      """;
+
+  private static final Map<String, Row> ROWS =
+      TABLE
+          .lines()
+          .map(line -> line.split(" +"))
+          .collect(Collectors.toMap(cells -> cells[0], cells -> new Row(cells[1], json(cells[2]))));
+
+  private static final String NO_TOKEN = "";
+  private static final Pattern DENIED = Pattern.compile("permission denied|user name is empty");
+
+  /** A member at its limits may refuse a call before it looks at the rights. */
+  private static final Pattern OVERLOADED = Pattern.compile("too many requests|would take");
+
+  /** More requests than a stream may have unanswered. */
+  private static final int FLOOD = 10_002;
+
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+  private record Row(String needs, String request) {
+    private boolean allows(String token) {
+      return needs.equals("anybody") || needs.equals("user") && !token.equals(NO_TOKEN);
+    }
+  }
+
+  private static String json(String text) {
+    return Pattern.compile("<([^>]*)>")
+        .matcher(text.replace('\'', '"'))
+        .replaceAll(match -> base64(match.group(1)));
+  }
+
+  private static String base64(String text) {
+    return Base64.getEncoder().encodeToString(Bytes.utf8(text).unsafeArray());
+  }
+
+  private static String name(EtcdApi.Call call) {
+    return call.path().substring(call.path().lastIndexOf('.') + 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "watch-bytes-max = 1, answers-bytes-max = 1"})
+  void noCallRevealsOrChangesAKeyWithoutTheRightToIt(String limits) throws Exception {
+    Set<String> served =
+        EtcdApi.grpcCalls().values().stream().map(call -> name(call)).collect(Collectors.toSet());
+    assertEquals(served, ROWS.keySet());
+    try (var server = TestServer.start("conclave.http { v3 = on, " + limits + " }");
+        var client = new GrpcClient(server.clientPort())) {
+      String ofNobody = protect(client);
+      KeySpace before = server.gateways().published().tree().get();
+      for (String token : new String[] {NO_TOKEN, ofNobody}) {
+        client.showToken(token);
+        for (EtcdApi.Call call : EtcdApi.grpcCalls().values()) {
+          check(call, token, byGrpc(client, call), !limits.isEmpty());
+        }
+        for (var path : EtcdApi.gatewayCalls().entrySet()) {
+          EtcdApi.Call call = path.getValue();
+          String request = ROWS.get(name(call)).request;
+          check(call, token, byJson(server, path.getKey(), token, request), !limits.isEmpty());
+          if (call.streams()) {
+            check(call, token, byJson(server, path.getKey(), token, request.repeat(FLOOD)), true);
+          }
+        }
+      }
+      KeySpace after = server.gateways().published().tree().get();
+      assertEquals(before.index(), after.index());
+      assertEquals(before.changes(), after.changes());
+    }
+  }
+
+  private static void check(EtcdApi.Call call, String token, String response, boolean atLimits) {
+    String context = name(call) + (token.isEmpty() ? " as guest: " : " as nobody: ") + response;
+    boolean denied = DENIED.matcher(response).find();
+    if (ROWS.get(name(call)).allows(token)) {
+      assertFalse(denied, context);
+    } else {
+      assertTrue(denied || atLimits && OVERLOADED.matcher(response).find(), context);
+    }
+    assertFalse(response.contains(base64("hunter2")), context);
+    assertFalse(response.contains(base64("/secret/db")), context);
+  }
+
+  /** Stores a secret, switches authentication on, and returns the token of a user without roles. */
+  private static String protect(GrpcClient client) throws Exception {
+    must(client, "Lease/LeaseGrant", "{'ID':7,'TTL':3600}");
+    must(client, "KV/Put", "{'key':'</secret/db>','value':'<hunter2>','lease':7}");
+    must(client, "Auth/UserAdd", "{'name':'root','password':'pw'}");
+    must(client, "Auth/UserGrantRole", "{'user':'root','role':'root'}");
+    must(client, "Auth/UserAdd", "{'name':'nobody','password':'pw'}");
+    must(client, "Auth/AuthEnable", "{}");
+    return must(client, "Auth/Authenticate", "{'name':'nobody','password':'pw'}")
+        .bytes("token")
+        .utf8();
+  }
+
+  private static Message must(GrpcClient client, String name, String request) throws Exception {
+    EtcdApi.Call call = EtcdApi.ofGrpc("etcdserverpb." + name).orElseThrow();
+    GrpcClient.Answer answer = client.call("/" + call.path(), parse(call, json(request)));
+    assertEquals("0", answer.status(), answer.text());
+    return answer.as(call.response().name());
+  }
+
+  private static Message parse(EtcdApi.Call call, String request) throws MalformedMessage {
+    return MessageJson.read(call.request(), Bytes.utf8(request));
+  }
+
+  /** Returns the first response in JSON, or the status if there is none. */
+  private static String byGrpc(GrpcClient client, EtcdApi.Call call) throws Exception {
+    GrpcStream stream = client.open(call);
+    stream.send(parse(call, ROWS.get(name(call)).request));
+    stream.end();
+    String first = stream.firstInWords();
+    stream.close();
+    return first;
+  }
+
+  /** Returns the first line of the response. */
+  private static String byJson(TestServer server, String path, String token, String body)
+      throws Exception {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(server.url() + "/v3/" + path))
+            .POST(BodyPublishers.ofString(body));
+    if (!token.isEmpty()) {
+      request.header("Authorization", token);
+    }
+    HttpResponse<Stream<String>> response = HTTP.send(request.build(), BodyHandlers.ofLines());
+    try (Stream<String> lines = response.body()) {
+      return lines.findFirst().orElseThrow();
+    }
+  }
+
+  /** Clients resume at another member after a failed stream, but not after a canceled watch. */
+  @Test
+  void aMemberThatCannotKnowTheCurrentRightsFailsTheWatchStream() throws Exception {
+    AtomicLong nanos = new AtomicLong();
+    try (var server = TestServer.start("conclave.http.v3 = on", nanos::get);
+        var client = new GrpcClient(server.clientPort())) {
+      protect(client);
+      String login = "{'name':'root','password':'pw'}";
+      client.showToken(must(client, "Auth/Authenticate", login).bytes("token").utf8());
+      EtcdApi.Call call = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow();
+      GrpcStream watch = client.open(call);
+      watch.send(parse(call, json("{'create_request':{'key':'</a>'}}")));
+      assertFalse(watch.next().flag("canceled"));
+
+      server.loseLeader();
+      nanos.addAndGet(Duration.ofDays(1).toNanos());
+      watch.send(parse(call, json("{'progress_request':{}}")));
+      assertTrue(watch.status().startsWith("14 "), watch.status());
+      assertFalse(watch.hasNext());
+    }
+  }
+}

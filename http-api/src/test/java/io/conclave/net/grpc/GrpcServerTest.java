@@ -1,0 +1,318 @@
+package io.conclave.net.grpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.api.routes.TestServer;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.GrpcClient.Answer;
+import io.netty.handler.codec.http2.Http2Settings;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** gRPC on the port of HTTP/1.1, also with clients that don't do what they should. */
+final class GrpcServerTest {
+  private static final String PUT = "/etcdserverpb.KV/Put";
+  private static final String RANGE = "/etcdserverpb.KV/Range";
+  private static final int LARGE = 300 << 10;
+
+  private static TestServer server;
+
+  @BeforeAll
+  static void start() {
+    server = TestServer.start("conclave.http { v3 = on, answers-bytes-max = 8 MiB }");
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  private static Message put(String key, Bytes value) {
+    return Message.of("PutRequest").set("key", key).set("value", value);
+  }
+
+  private static Message get(String key) {
+    return Message.of("RangeRequest").set("key", key);
+  }
+
+  private static Bytes value(Answer answer) throws MalformedMessage {
+    assertEquals("0", answer.status(), answer.text());
+    return answer.as("RangeResponse").messages("kvs").getFirst().bytes("value");
+  }
+
+  @Test
+  void bothProtocolsReachTheSameKeys() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.call(PUT, put("/both", Bytes.utf8("x"))).status());
+      assertEquals(Bytes.utf8("x"), value(client.call(RANGE, get("/both"))));
+      var request = HttpRequest.newBuilder(URI.create(server.url() + "/v2/keys/both")).build();
+      String v2 = HttpClient.newHttpClient().send(request, BodyHandlers.ofString()).body();
+      assertTrue(v2.contains("\"value\":\"x\""), v2);
+    }
+  }
+
+  @Test
+  void aRequestMayComeInPieces() throws Exception {
+    Bytes value = Bytes.adopt(new byte[LARGE]);
+    Bytes whole = GrpcClient.framed(Protobuf.encode(put("/pieces", value)));
+    List<Bytes> parts = new ArrayList<>();
+    for (int at = 0; at < whole.length(); ) {
+      int to = at < 40 ? at + 1 : Math.min(whole.length(), at + 50_000);
+      parts.add(whole.slice(at, to));
+      at = to;
+    }
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.send(PUT, parts).get(20, TimeUnit.SECONDS).status());
+      assertEquals(value, value(client.call(RANGE, get("/pieces"))));
+    }
+  }
+
+  @Test
+  void whatIsWrongIsRefusedAndTheConnectionGoesOn() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      Bytes message = Protobuf.encode(get("/a"));
+      Bytes tooLong = Bytes.copyOf(new byte[] {0, 0x7f, 0, 0, 0}).concat(message);
+      Bytes negative = Bytes.copyOf(new byte[] {0, -1, 0, 0, 0}).concat(message);
+      Bytes compressed = Bytes.copyOf(new byte[] {1, 0, 0, 0, 4}).concat(message);
+      Bytes malformed = GrpcClient.framed(Bytes.copyOf(new byte[] {10, 100}));
+      assertEquals("3", client.send(RANGE, List.of(tooLong)).get(20, TimeUnit.SECONDS).status());
+      assertEquals("3", client.send(RANGE, List.of(negative)).get(20, TimeUnit.SECONDS).status());
+      assertEquals(
+          "12", client.send(RANGE, List.of(compressed)).get(20, TimeUnit.SECONDS).status());
+      assertEquals("13", client.send(RANGE, List.of(malformed)).get(20, TimeUnit.SECONDS).status());
+      assertEquals("13", client.send(RANGE, List.of()).get(20, TimeUnit.SECONDS).status());
+      Answer unknown = client.call("/etcdserverpb.KV/Nothing", get("/a"));
+      assertEquals("unknown method Nothing for service etcdserverpb.KV", unknown.text());
+      assertEquals("12", client.call("/", get("/a")).status());
+      var page = client.send("/v2/keys", "text/plain", List.of(), true);
+      assertEquals("415", page.get(20, TimeUnit.SECONDS).http());
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+    }
+  }
+
+  @Test
+  void messagesThatDoNotGoOnTakeNoMoreThanTheRoomForThem() throws Exception {
+    String room = "form-bytes-max = 1 KiB, bodies-bytes-max = 40 KiB";
+    try (var small = TestServer.start("conclave.http { v3 = on, " + room + " }");
+        var client = new GrpcClient(small.clientPort())) {
+      Bytes half = GrpcClient.framed(Bytes.adopt(new byte[1_000])).slice(0, 500);
+      GrpcStream last = null;
+      for (int i = 0; i < 100; i++) {
+        last = client.open(EtcdApi.ofGrpc("etcdserverpb.KV/Range").orElseThrow());
+        last.sendPart(half);
+      }
+      assertEquals("8 etcdserver: too many requests", last.status());
+    }
+  }
+
+  /** Some clients have a call for each watch, and end them together. */
+  @Test
+  void manyCallsMayBeResetAtOnce() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      List<GrpcStream> watches = new ArrayList<>();
+      for (int i = 0; i < 1_000; i++) {
+        watches.add(client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow()));
+      }
+      watches.forEach(GrpcStream::close);
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+    }
+  }
+
+  /**
+   * Go's {@code KeepAliveOnce} opens a call for each renewal, and cancels it after the response.
+   */
+  @Test
+  void callsThatAreCanceledAfterTheirResponseAreNotLimited() throws Exception {
+    EtcdApi.Call watch = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow();
+    Message progress =
+        Message.of("WatchRequest").set("progress_request", Message.of("WatchProgressRequest"));
+    try (var client = new GrpcClient(server.clientPort())) {
+      for (int round = 0; round < 21; round++) {
+        List<GrpcStream> calls = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+          calls.add(client.open(watch));
+          calls.getLast().send(progress);
+        }
+        for (GrpcStream call : calls) {
+          call.next();
+          call.close();
+        }
+      }
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+    }
+  }
+
+  @Test
+  void aLockCallEndsAtItsDeadlineAndLeavesTheQueue() throws Exception {
+    String lock = "/v3lockpb.Lock/Lock";
+    Message request = Message.of("LockRequest").set("name", "/late");
+    Message queue = get("/late/").set("range_end", "/late0");
+    try (var holder = new GrpcClient(server.clientPort());
+        var hasty = new GrpcClient(server.clientPort())) {
+      assertEquals("0", holder.call(lock, request).status());
+      hasty.addHeader("grpc-timeout", "200m");
+      assertEquals("4", hasty.call(lock, request).status());
+      Message first = holder.call(RANGE, queue.set("sort_target", 2)).as("RangeResponse");
+      Bytes key = first.messages("kvs").getFirst().bytes("key");
+      holder.call("/v3lockpb.Lock/Unlock", Message.of("UnlockRequest").set("key", key));
+      assertEquals("0", holder.call(lock, request).status(), "nobody stands before the third");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"99999999H, 0", "1M, 0", "1, 13", "S, 13", "123456789S, 13", "-1S, 13", "1x, 13"})
+  void theTimeoutHasUpToEightDigitsAndAUnit(String timeout, String status) throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      client.addHeader("grpc-timeout", timeout);
+      assertEquals(status, client.call(RANGE, get("/a")).status());
+    }
+  }
+
+  @Test
+  void longMetadataIsServedAndALongTokenFailsOnlyItsCall() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+      client.addHeader("baggage", "x".repeat(200_000));
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+      client.showToken("x".repeat(10_000));
+      assertEquals("3", client.call(RANGE, get("/a")).status());
+      client.showToken("");
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+    }
+  }
+
+  @Test
+  void theWindowsTakeAMegabyteAtOnce() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+      assertTrue(client.sendWindowBytes() > 1 << 20);
+    }
+  }
+
+  /** Its clients would wait for their own time limits otherwise. */
+  @Test
+  void aServerThatStopsClosesIdleConnections() throws Exception {
+    try (var stopping = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(stopping.clientPort())) {
+      assertEquals("0", client.call(RANGE, get("/a")).status());
+      stopping.stop();
+      assertTrue(client.closed().await(1, TimeUnit.MINUTES));
+    }
+  }
+
+  @Test
+  void manyCallsShareAConnection() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      for (int i = 0; i < 200; i++) {
+        Bytes request = Protobuf.encode(put("/many/" + i, Bytes.utf8("" + i)));
+        answers.add(client.send(PUT, List.of(GrpcClient.framed(request))));
+      }
+      for (var answer : answers) {
+        assertEquals("0", answer.get(20, TimeUnit.SECONDS).status());
+      }
+      Message all = get("/many/").set("range_end", "/many0").set("count_only", true);
+      assertEquals(200, client.call(RANGE, all).as("RangeResponse").number("count"));
+    }
+  }
+
+  /** Netty's client ends a connection whose windows are overrun, or whose tables differ. */
+  @ParameterizedTest
+  @CsvSource({"65535, 4096", "65535, 0", "1000, 40", "7, 4096"})
+  void shortAndLongAnswersKeepToTheSettingsOfTheClient(int window, int table) throws Exception {
+    var settings = Http2Settings.defaultSettings().initialWindowSize(window).headerTableSize(table);
+    List<Bytes> values =
+        Stream.of(1, 900, 1_900, 5_000).map(bytes -> Bytes.utf8("v".repeat(bytes))).toList();
+    try (var client = new GrpcClient(server.clientPort(), settings)) {
+      for (int i = 0; i < values.size(); i++) {
+        assertEquals("0", client.call(PUT, put("/sizes/" + i, values.get(i))).status());
+      }
+      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      for (int i = 0; i < 100; i++) {
+        Bytes request = Protobuf.encode(get("/sizes/" + i % values.size()));
+        answers.add(client.send(RANGE, List.of(GrpcClient.framed(request))));
+      }
+      for (int i = 0; i < answers.size(); i++) {
+        assertEquals(
+            values.get(i % values.size()), value(answers.get(i).get(20, TimeUnit.SECONDS)));
+      }
+    }
+  }
+
+  /** Together they are larger than the budget for responses. */
+  @Test
+  void manyLargeReadsShareTheBudget() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      assertEquals("0", client.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
+      Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
+      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      for (int i = 0; i < 30; i++) {
+        answers.add(client.send(RANGE, List.of(request)));
+      }
+      for (var answer : answers) {
+        assertEquals("0", answer.get(20, TimeUnit.SECONDS).status());
+      }
+    }
+  }
+
+  /** Until a large answer finds some. */
+  private static void awaitRoom(GrpcClient reader) throws Exception {
+    String status = "8";
+    for (int i = 0; i < 2_000 && !status.equals("0"); i++) {
+      status = reader.call(RANGE, get("/large")).status();
+      Thread.sleep(5);
+    }
+    assertEquals("0", status);
+  }
+
+  @Test
+  void whoDoesNotReadGivesWayToOthers() throws Exception {
+    String limits = "answers-bytes-max = 1 MiB, idle-timeout = 20 s";
+    try (var small = TestServer.start("conclave.http { v3 = on, " + limits + " }");
+        var reader = new GrpcClient(small.clientPort());
+        var deaf = new GrpcClient(small.clientPort())) {
+      assertEquals("0", reader.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
+      Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
+      for (int i = 0; i < 100; i++) {
+        deaf.send(RANGE, "application/grpc", List.of(request), false);
+      }
+      awaitRoom(reader);
+    }
+  }
+
+  /**
+   * What nobody reads takes room, until there is none; then the connection ends and all is free.
+   */
+  @Test
+  void aClientThatDoesNotReadKeepsNoMoreThanTheRoomForAnswers() throws Exception {
+    String limits = "answers-bytes-max = 1 MiB, idle-timeout = 10 h";
+    try (var patient = TestServer.start("conclave.http { v3 = on, " + limits + " }");
+        var reader = new GrpcClient(patient.clientPort())) {
+      assertEquals("0", reader.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
+      Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
+      try (var deaf = new GrpcClient(patient.clientPort())) {
+        String status = "0";
+        for (int i = 0; i < 200 && status.equals("0"); i++) {
+          deaf.send(RANGE, "application/grpc", List.of(request), false);
+          status = reader.call(RANGE, get("/large")).status();
+        }
+        assertEquals("8", status);
+        assertEquals("0", reader.call(RANGE, get("/nothing")).status(), "small ones are answered");
+      }
+      awaitRoom(reader);
+    }
+  }
+}

@@ -1,0 +1,312 @@
+package io.conclave.net.grpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.transport.EventLoops;
+import io.conclave.net.wire.TransferBudget;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.handler.codec.http2.Http2Settings;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Calls in which both sides go on, with a service that counts down from what it is told. */
+final class StreamedCallTest {
+  private static final EtcdApi.Call WATCH = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").get();
+  private static final int LARGE = 20 << 10;
+  private static final int ALL_ANSWERS = 1 << 20;
+
+  /** Counted down from there, the first answer is larger than all together may be. */
+  private static final long TOO_LARGE = Integer.MAX_VALUE;
+
+  private final EventLoops loops = new EventLoops(true);
+  private final AtomicInteger asked = new AtomicInteger();
+  private final AtomicBoolean hasLeader = new AtomicBoolean(true);
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile int answerBytes = LARGE;
+  private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
+  private volatile Runnable whenAsked = () -> {};
+  private GrpcServer server;
+  private int port;
+  private GrpcClient client;
+
+  @BeforeEach
+  void start() throws Exception {
+    Duration minute = Duration.ofMinutes(1);
+    ResponseBudget answers = new ResponseBudget(ALL_ANSWERS, minute);
+    server =
+        new GrpcServer(
+            new Counting(),
+            new GrpcServer.Limits(1 << 20, minute, Duration.ofMinutes(10)),
+            new TransferBudget(1 << 20, minute, System::nanoTime),
+            answers,
+            new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20),
+            hasLeader::get);
+    Channel listener =
+        loops
+            .listen(
+                new InetSocketAddress("127.0.0.1", 0),
+                16,
+                connection -> {
+                  accepted.complete(connection);
+                  server.accept(connection);
+                })
+            .toCompletableFuture()
+            .get();
+    port = ((InetSocketAddress) listener.localAddress()).getPort();
+    client = new GrpcClient(port);
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    loops.close();
+  }
+
+  private final class Counting implements Calls {
+    @Override
+    public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+      throw new AssertionError(call);
+    }
+
+    @Override
+    public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+      return new StreamedCall() {
+        private long left;
+        private boolean over;
+
+        @Override
+        public void receive(Message request) {
+          left = request.message("cancel_request").orElseThrow().number("watch_id");
+          over = left < 0;
+        }
+
+        @Override
+        public void clientEnds() {
+          CompletableFuture.runAsync(
+              () -> {
+                over = true;
+                wakeUp.run();
+              });
+        }
+
+        @Override
+        public Optional<Message> next() {
+          if (left <= 0) {
+            return Optional.empty();
+          }
+          asked.incrementAndGet();
+          whenAsked.run();
+          int bytes = left == TOO_LARGE ? 2 * ALL_ANSWERS : answerBytes;
+          return Optional.of(
+              Message.of("WatchResponse")
+                  .set("watch_id", left--)
+                  .set("cancel_reason", Bytes.adopt(new byte[bytes])));
+        }
+
+        @Override
+        public void takeBack() {
+          left++;
+        }
+
+        @Override
+        public Optional<Status> end() {
+          return over ? Optional.of(new Status(Code.OK, "")) : Optional.empty();
+        }
+
+        @Override
+        public void close() {
+          closed.countDown();
+        }
+      };
+    }
+  }
+
+  private static Message count(long from) {
+    return Message.of("WatchRequest")
+        .set("cancel_request", Message.of("WatchCancelRequest").set("watch_id", from));
+  }
+
+  @Test
+  void bothSidesGoOnUntilTheClientIsDone() throws Exception {
+    GrpcStream stream = client.open(WATCH);
+    for (int from : new int[] {2, 1}) {
+      stream.send(count(from));
+      for (long each = from; each > 0; each--) {
+        assertEquals(each, stream.next().number("watch_id"));
+      }
+    }
+    stream.end();
+    assertEquals("0", stream.status());
+    assertTrue(closed.await(20, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void theServiceMayEndIt() throws Exception {
+    GrpcStream stream = client.open(WATCH);
+    stream.send(count(-1));
+    assertEquals("0", stream.status());
+  }
+
+  /** Whoever does not read keeps nothing but the first messages, and misses none. */
+  @Test
+  void theServiceIsAskedOnlyWhileTheClientReads() throws Exception {
+    int all = 1_000;
+    GrpcStream stream = client.open(WATCH);
+    stream.read(false);
+    stream.send(count(all));
+    try (var other = new GrpcClient(port)) {
+      GrpcStream reader = other.open(WATCH);
+      reader.send(count(all));
+      for (long each = all; each > 0; each--) {
+        assertEquals(each, reader.next().number("watch_id"));
+      }
+    }
+    int unread = asked.get() - all;
+    assertTrue(unread < 50, "messages for somebody who does not read: " + unread);
+    assertFalse(stream.hasNext());
+    stream.read(true);
+    for (long each = all; each > 0; each--) {
+      assertEquals(each, stream.next().number("watch_id"));
+    }
+  }
+
+  /** Each takes far more memory than it is long. */
+  @Test
+  void oneShortMessageWaitsForAClientWithoutAWindow() throws Exception {
+    answerBytes = 1;
+    var settings = Http2Settings.defaultSettings().initialWindowSize(0);
+    try (var stalled = new GrpcClient(port, settings)) {
+      stalled.open(WATCH).send(count(10_000));
+      GrpcStream behind = stalled.open(WATCH);
+      behind.send(count(TOO_LARGE));
+      assertTrue(behind.status().startsWith("8 "));
+      assertEquals(2, asked.get(), "one for each");
+    }
+  }
+
+  /** Else it would wait for room for ever. */
+  @Test
+  void anAnswerThatNeverHasRoomEndsIt() throws Exception {
+    GrpcStream stream = client.open(WATCH);
+    stream.send(count(TOO_LARGE));
+    assertTrue(stream.status().startsWith("8 etcdserver: the answer would take 2 MiB"));
+  }
+
+  /** Some clients open a stream for each watch. */
+  @Test
+  void oneConnectionHasThousands() throws Exception {
+    List<GrpcStream> streams = new ArrayList<>();
+    for (int i = 0; i < 2_000; i++) {
+      streams.add(client.open(WATCH));
+    }
+    for (GrpcStream stream : streams.reversed()) {
+      stream.send(count(1));
+      assertEquals(1, stream.next().number("watch_id"));
+    }
+  }
+
+  /** A watch from the past may have the whole history to look through. */
+  @Test
+  void othersHaveTheirTurnsBetweenTheCallsOfOneConnection() throws Exception {
+    int calls = 20;
+    answerBytes = 1;
+    var askedBeforeOthers = new CompletableFuture<Integer>();
+    var allSent = new CompletableFuture<Void>();
+    List<GrpcStream> streams = new ArrayList<>();
+    for (int i = 0; i < calls; i++) {
+      streams.add(client.open(WATCH));
+    }
+    streams.getFirst().send(count(1));
+    streams.getFirst().next();
+    EventLoop loop = accepted.join().eventLoop();
+    loop.execute(allSent::join);
+    whenAsked =
+        () -> {
+          loop.execute(() -> askedBeforeOthers.complete(asked.get() - 1));
+          LockSupport.parkNanos(2 * EventLoops.TASKS_NANOS_MAX);
+        };
+    try {
+      for (GrpcStream stream : streams) {
+        stream.send(count(1));
+      }
+      client.open(WATCH); // waits for the client's thread
+    } finally {
+      allSent.complete(null);
+    }
+    for (GrpcStream stream : streams) {
+      assertEquals(1, stream.next().number("watch_id"));
+    }
+    assertTrue(askedBeforeOthers.get() < calls / 2, "in a row: " + askedBeforeOthers.get());
+  }
+
+  @Test
+  void aServiceThatFailsEndsIt() throws Exception {
+    whenAsked =
+        () -> {
+          throw new IllegalStateException("planted");
+        };
+    GrpcStream stream = client.open(WATCH);
+    stream.send(count(1));
+    assertEquals("13 etcdserver: java.lang.IllegalStateException: planted", stream.status());
+  }
+
+  @Test
+  void aClientThatGoesEndsIt() throws Exception {
+    GrpcStream stream = client.open(WATCH);
+    stream.send(count(1));
+    stream.next();
+    stream.close();
+    assertTrue(closed.await(20, TimeUnit.SECONDS));
+  }
+
+  /** A member that is cut off would tell nothing any more, and its clients would not notice. */
+  @Test
+  void aStreamThatNeedsALeaderEndsWithoutOne() throws Exception {
+    GrpcStream other = client.open(WATCH);
+    client.needsLeader();
+    GrpcStream stream = client.open(WATCH);
+    stream.send(count(1));
+    stream.next();
+    hasLeader.set(false);
+    server.sweep();
+    server.sweep();
+    stream.send(count(1));
+    stream.next();
+    server.sweep();
+    assertEquals("14 etcdserver: no leader", stream.status());
+    assertEquals("14 etcdserver: no leader", client.open(WATCH).status());
+    other.send(count(1));
+    other.next();
+  }
+
+  /** Without the minutes that other calls have. */
+  @Test
+  void aServerThatStopsEndsIt() throws Exception {
+    GrpcStream stream = client.open(WATCH);
+    stream.send(count(1));
+    stream.next();
+    server.stop();
+    assertEquals("14 etcdserver: server stopped", stream.status());
+    assertTrue(client.closed().await(20, TimeUnit.SECONDS));
+  }
+}

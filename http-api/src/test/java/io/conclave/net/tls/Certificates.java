@@ -1,0 +1,45 @@
+package io.conclave.net.tls;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Certificates of a directory, made by the command that people use, or by OpenSSL itself. */
+record Certificates(Path directory) {
+  private static final Path MAKE = Path.of("..", "deploy", "tls", "make-certificates");
+
+  void make(String... arguments) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of(MAKE.toAbsolutePath().toString()));
+    command.add(directory.toString());
+    command.addAll(List.of(arguments));
+    run(command);
+  }
+
+  /** Words are separated by one blank. */
+  void openssl(String arguments) throws IOException, InterruptedException {
+    run(List.of(("openssl " + arguments).split(" ")));
+  }
+
+  String file(String name) {
+    return directory.resolve(name).toString();
+  }
+
+  String text(String name) throws IOException {
+    return Files.readString(directory.resolve(name));
+  }
+
+  String write(String name, String text) throws IOException {
+    return Files.writeString(directory.resolve(name), text).toString();
+  }
+
+  private void run(List<String> command) throws IOException, InterruptedException {
+    Process process =
+        new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes());
+    assertEquals(0, process.waitFor(), command + ": " + output);
+  }
+}

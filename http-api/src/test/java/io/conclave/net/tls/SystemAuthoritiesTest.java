@@ -1,0 +1,44 @@
+package io.conclave.net.tls;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Whom a machine trusts, by the two variables that Go and OpenSSL know. */
+final class SystemAuthoritiesTest {
+  @TempDir private Path directory;
+
+  private static List<String> names(List<X509Certificate> authorities) {
+    return authorities.stream().map(one -> one.getSubjectX500Principal().getName()).toList();
+  }
+
+  @Test
+  void fileAndDirectoriesAreReadAndNothingTwice() throws Exception {
+    Certificates made = new Certificates(directory);
+    Files.createDirectories(directory.resolve("certs/deeper"));
+    for (String name : List.of("one", "two", "three")) {
+      made.openssl(
+          "req -x509 -newkey rsa:2048 -nodes -keyout key -subj /CN=" + name + " -out " + name);
+    }
+    made.write("certs/a.pem", made.text("two") + "-----BEGIN CERTIFICATE-----\nMIIB\n");
+    made.write("certs/b.0", made.text("three") + made.text("one"));
+    made.write("certs/README", "not a certificate");
+    String certs = made.file("certs");
+    assertEquals(
+        List.of("CN=one", "CN=two", "CN=three"),
+        names(SystemAuthorities.read(made.file("one"), "/nowhere:" + certs)));
+    assertEquals(
+        List.of("CN=two", "CN=three", "CN=one"), names(SystemAuthorities.read("/nowhere", certs)));
+  }
+
+  @Test
+  void theJvmKnowsSomeWhereTheMachineHasNone() {
+    assertTrue(SystemAuthorities.read("/nowhere", "/nowhere").size() > 10);
+  }
+}

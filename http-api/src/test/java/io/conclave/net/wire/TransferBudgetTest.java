@@ -1,0 +1,83 @@
+package io.conclave.net.wire;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** Who gets the memory for requests that come in. */
+final class TransferBudgetTest {
+  private static final int OWN = TransferBudget.OWN_BYTES;
+
+  private final AtomicLong nanoTime = new AtomicLong();
+  private final TransferBudget room =
+      new TransferBudget(100_000, Duration.ofSeconds(100), nanoTime::get);
+  private final List<String> out = new ArrayList<>();
+  private final TransferBudget.Reservation first = guest("first");
+  private final TransferBudget.Reservation second = guest("second");
+
+  @Test
+  void aSmallRequestNeedsNoRoom() {
+    assertTrue(first.hold(100_000 + OWN, false));
+    assertEquals(100_000, room.reserved());
+    assertTrue(second.hold(OWN, true));
+    assertFalse(second.hold(OWN + 1, true));
+    first.release();
+    assertTrue(second.hold(OWN + 1, true));
+    assertEquals(1, room.reserved());
+  }
+
+  @Test
+  void theOneThatStandsStillGivesWay() {
+    assertTrue(first.hold(50_000, true));
+    seconds(1);
+    assertTrue(second.hold(50_000, true));
+    TransferBudget.Reservation third = guest("third");
+    assertFalse(third.hold(50_000, true), "nobody has stood still long enough");
+    seconds(1);
+    assertTrue(third.hold(50_000, true));
+    assertEquals(List.of("first"), out);
+    assertTrue(first.isEvicted());
+    assertFalse(first.hold(OWN, true));
+    first.release();
+    assertEquals(2 * (50_000 - OWN), room.reserved());
+  }
+
+  @Test
+  void nobodyGivesWayInVain() {
+    assertTrue(first.hold(50_000, true));
+    assertTrue(second.hold(50_000, false));
+    seconds(2);
+    assertFalse(guest("third").hold(70_000, false));
+    assertEquals(List.of(), out);
+  }
+
+  @Test
+  void whoMovesOrIsWholeKeepsItsRoom() {
+    assertTrue(first.hold(50_000, true));
+    assertTrue(second.hold(50_000, true));
+    seconds(2);
+    first.recordProgress(64 << 10);
+    second.recordProgress((64 << 10) - 1);
+    assertTrue(second.hold(50_000, false));
+    assertFalse(guest("third").hold(50_000, true));
+    assertTrue(second.hold(50_000, true));
+    assertFalse(guest("third").hold(50_000, true), "all were looked at just now");
+    nanoTime.addAndGet(Duration.ofMillis(100).toNanos());
+    assertTrue(guest("third").hold(50_000, true));
+    assertEquals(List.of("second"), out);
+  }
+
+  private TransferBudget.Reservation guest(String name) {
+    return room.newReservation(() -> out.add(name));
+  }
+
+  private void seconds(int count) {
+    nanoTime.addAndGet(Duration.ofSeconds(count).toNanos());
+  }
+}

@@ -1,0 +1,96 @@
+package io.conclave.aot;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.Console;
+import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The training run for the AOT cache with which the launcher starts {@code conclavectl}
+ * (docs/adr/0005-aot-cache.md). The build runs typical commands against a stub member. Only startup
+ * speed depends on it.
+ */
+final class CtlRehearsal {
+  private static final String NODE =
+      "{\"key\":\"/a\",\"value\":\"1\",\"modifiedIndex\":5,\"createdIndex\":4}";
+
+  private static final List<String> COMMANDS =
+      List.of(
+          "get /a",
+          "get --quorum -o json /a",
+          "get -o extended /a",
+          "set /a 1 --ttl 5 --swap-with-value 2",
+          "mk /a 1",
+          "update /a 1",
+          "mkdir /a",
+          "rm /a",
+          "ls --recursive --sort -p /",
+          "watch --after-index 3 /a",
+          "exec-watch /a",
+          "get",
+          "get --nosuch",
+          "--help");
+
+  private CtlRehearsal() {}
+
+  /** Starts the stub and runs the commands. An exception here would also occur in real use. */
+  public static void main(String[] words) throws IOException {
+    try (var server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        var nowhere = new PrintStream(PrintStream.nullOutputStream(), false, UTF_8)) {
+      String url = "http://127.0.0.1:" + server.getLocalPort();
+      Thread.ofPlatform().daemon().start(() -> serve(server, url));
+      for (String command : COMMANDS) {
+        var in = new ByteArrayInputStream("value\n".getBytes(UTF_8));
+        Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", url);
+        Conclavectl.run(List.of(command.split(" ")), new Console(in, nowhere, nowhere, variables));
+      }
+    }
+  }
+
+  private static void serve(ServerSocket server, String url) {
+    while (!server.isClosed()) {
+      try (Socket client = server.accept()) {
+        var in = new BufferedReader(new InputStreamReader(client.getInputStream(), ISO_8859_1));
+        String first = in.readLine();
+        int length = 0;
+        for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
+          if (line.startsWith("Content-Length: ")) {
+            length = Integer.parseInt(line.substring("Content-Length: ".length()));
+          }
+        }
+        in.skip(length);
+        client.getOutputStream().write(response(first, url).getBytes(ISO_8859_1));
+      } catch (IOException ended) {
+        // The client closed the connection, or the training run has ended.
+      }
+    }
+  }
+
+  private static String response(String request, String url) {
+    String body =
+        request.startsWith("GET /v2/members")
+            ? "{\"members\":[{\"id\":\"1\",\"name\":\"a\",\"peerURLs\":[],\"clientURLs\":[\""
+                + url
+                + "\"]}]}"
+            : request.contains("recursive=true")
+                ? "{\"action\":\"get\",\"node\":{\"dir\":true,\"nodes\":[" + NODE + "]}}"
+                : "{\"action\":\"set\",\"node\":" + NODE + ",\"prevNode\":" + NODE + "}";
+    return "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nX-Etcd-Index: 5\r\n"
+        + "Transfer-Encoding: chunked\r\n\r\n"
+        + Integer.toHexString(body.length())
+        + "\r\n"
+        + body
+        + "\r\n0\r\n\r\n";
+  }
+}

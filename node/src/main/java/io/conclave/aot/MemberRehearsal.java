@@ -1,0 +1,244 @@
+package io.conclave.aot;
+
+import io.conclave.member.peer.FreePort;
+import io.conclave.net.grpc.MalformedMessage;
+import io.conclave.node.RunningMember;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.persistence.DurableFiles;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The training run for the AOT cache with which the launchers start members (JEP 483, 514, 515).
+ * Three members in this JVM go through the typical events of a member's first seconds: founding a
+ * cluster, load, a leader that stops, and a member that rejoins. The build runs it; only speed
+ * depends on it.
+ */
+final class MemberRehearsal {
+  private static final int MEMBERS = 3;
+  private static final int CLIENTS_PER_MEMBER = 8;
+  private static final int ROUNDS = 3;
+  private static final String SNAPSHOT_COUNT = "500";
+  private static final int CHANGES_OF_LEADER = 2;
+  private static final int MINUTES_MAX = 5;
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final int FIRST_ERROR_STATUS = 400;
+  private static final String ROOT = "Basic cm9vdDp4"; // root:x
+  private static final String FORM = "application/x-www-form-urlencoded";
+
+  private final List<TrainingMember> members;
+  private final HttpClient client = HttpClient.newHttpClient();
+
+  private MemberRehearsal(List<TrainingMember> members) {
+    this.members = members;
+  }
+
+  /**
+   * Runs the training.
+   *
+   * @param args the directory in which temporary data directories are created and deleted again
+   */
+  public static void main(String[] args) {
+    CompletableFuture.delayedExecutor(MINUTES_MAX, TimeUnit.MINUTES)
+        .execute(MemberRehearsal::giveUp);
+    try {
+      Path directory = Files.createTempDirectory(Path.of(args[0]), "rehearsal");
+      new MemberRehearsal(members(directory)).play();
+      DurableFiles.deleteTree(directory);
+    } catch (StartRefused
+        | IOException
+        | ExecutionException
+        | InterruptedException
+        | MalformedMessage
+        | RuntimeException failure) {
+      System.err.println("Members will start slowly, their rehearsal failed: " + failure);
+    }
+    System.exit(0);
+  }
+
+  /** Halts without writing a cache, because writing one could take as long again. */
+  private static void giveUp() {
+    System.err.println("Members will start slowly, their rehearsal took too long.");
+    Runtime.getRuntime().halt(0);
+  }
+
+  private void play()
+      throws StartRefused, IOException, InterruptedException, ExecutionException, MalformedMessage {
+    for (TrainingMember member : members) {
+      member.start();
+    }
+    serve();
+    GrpcRehearsal.play(URI.create(members.getFirst().clientUrl));
+    for (int change = 0; change < CHANGES_OF_LEADER; change++) {
+      TrainingMember leader = leader();
+      leader.stop();
+      TrainingMember other =
+          members.stream().filter(member -> member != leader).findFirst().orElseThrow();
+      awaitWrite(other);
+      leader.start();
+      awaitWrite(leader);
+    }
+    serve();
+    members.parallelStream().forEach(TrainingMember::stop);
+  }
+
+  /** Sends all kinds of requests to all members concurrently. */
+  private void serve() throws IOException, InterruptedException, ExecutionException {
+    for (TrainingMember member : members) {
+      awaitWrite(member);
+      administer(member.clientUrl);
+    }
+    try (var clients = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<?>> all = new ArrayList<>();
+      for (TrainingMember member : members) {
+        for (int number = 0; number < CLIENTS_PER_MEMBER; number++) {
+          String key = member.clientUrl + "/v2/keys/" + member.name + "/" + number;
+          all.add(clients.submit(() -> request(key)));
+        }
+      }
+      for (Future<?> one : all) {
+        one.get();
+      }
+    }
+  }
+
+  /**
+   * Sends the requests that {@code etcdctl} makes besides those for keys. It waits only one second
+   * for each.
+   */
+  private void administer(String url) throws InterruptedException {
+    String auth = url + "/v2/auth/";
+    send("GET", url + "/version", "");
+    send("GET", url + "/v2/members", "");
+    send("PUT", auth + "users/root", "{\"user\":\"root\",\"password\":\"x\"}");
+    send("PUT", auth + "roles/r", "{\"role\":\"r\",\"permissions\":{\"kv\":{\"read\":[\"/*\"]}}}");
+    send("PUT", auth + "enable", "");
+    send("GET", auth + "users", "");
+    send("DELETE", auth + "enable", "");
+  }
+
+  private Void request(String key) throws IOException, InterruptedException {
+    for (int round = 0; round < ROUNDS; round++) {
+      send("PUT", key, "value=" + round);
+      send("GET", key + "?quorum=true", "");
+      send("GET", key + "?wait=true&waitIndex=1", "");
+      send("PUT", key, "prevExist=true&ttl=60&value=" + round);
+      send("GET", key, "");
+      send("DELETE", key + "?prevValue=" + round, "");
+      send("POST", key, "value=" + round);
+      send("GET", key + "?recursive=true&sorted=true", "");
+      send("DELETE", key + "?recursive=true", "");
+    }
+    return null;
+  }
+
+  private TrainingMember leader() throws IOException, InterruptedException {
+    for (TrainingMember member : members) {
+      if (send("GET", member.clientUrl + "/v2/stats/self", "").contains("StateLeader")) {
+        return member;
+      }
+    }
+    return members.getFirst();
+  }
+
+  private void awaitWrite(TrainingMember member) throws IOException, InterruptedException {
+    String key = member.clientUrl + "/v2/keys/ready";
+    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+    while (send("PUT", key, "value=" + member.name).isEmpty()) {
+      if (System.nanoTime() > deadlineNanos) {
+        throw new IOException(member.name + " does not serve");
+      }
+      Thread.sleep(PAUSE);
+    }
+  }
+
+  /** Sends a request, and returns the response body on success, otherwise "". */
+  private String send(String method, String uri, String form) throws InterruptedException {
+    BodyPublisher body = form.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(form);
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(uri))
+            .method(method, body)
+            .header("Content-Type", form.startsWith("{") ? "application/json" : FORM)
+            .header("Authorization", ROOT)
+            .timeout(RESPONSE_TIMEOUT)
+            .build();
+    try {
+      var response = client.send(request, BodyHandlers.ofString());
+      return response.statusCode() < FIRST_ERROR_STATUS ? response.body() : "";
+    } catch (IOException notServing) {
+      return "";
+    }
+  }
+
+  /** Configures the members, on ports that are currently free. */
+  private static List<TrainingMember> members(Path directory) {
+    List<String> urls = freeUrls(2 * MEMBERS);
+    List<String> cluster = new ArrayList<>();
+    for (int number = 0; number < MEMBERS; number++) {
+      cluster.add("m" + number + "=" + urls.get(number));
+    }
+    List<TrainingMember> members = new ArrayList<>();
+    for (int number = 0; number < MEMBERS; number++) {
+      String name = "m" + number;
+      String clientUrl = urls.get(MEMBERS + number);
+      List<String> flags = new ArrayList<>();
+      flags.addAll(List.of("--name", name, "--data-dir", directory.resolve(name).toString()));
+      flags.addAll(List.of("--listen-client-urls", clientUrl));
+      flags.addAll(List.of("--advertise-client-urls", clientUrl));
+      flags.addAll(List.of("--listen-peer-urls", urls.get(number)));
+      flags.addAll(List.of("--initial-advertise-peer-urls", urls.get(number)));
+      flags.addAll(List.of("--initial-cluster", String.join(",", cluster)));
+      flags.addAll(
+          List.of(
+              "--snapshot-count", SNAPSHOT_COUNT, "--log-package-levels", "*=ERROR,pekko=ERROR"));
+      members.add(new TrainingMember(name, clientUrl, flags));
+    }
+    return members;
+  }
+
+  private static List<String> freeUrls(int count) {
+    return Stream.generate(() -> "http://127.0.0.1:" + FreePort.take()).limit(count).toList();
+  }
+
+  /** One member of the training cluster, which can be started and stopped repeatedly. */
+  private static final class TrainingMember {
+    private final String name;
+    private final String clientUrl;
+    private final List<String> flags;
+    private RunningMember member;
+
+    private TrainingMember(String name, String clientUrl, List<String> flags) {
+      this.name = name;
+      this.clientUrl = clientUrl;
+      this.flags = flags;
+    }
+
+    private void start() throws StartRefused {
+      member = RunningMember.start(flags);
+    }
+
+    /** Stops the member, and waits until its sockets and files are released. */
+    private void stop() {
+      member.close();
+      member.ended().toCompletableFuture().join();
+    }
+  }
+}
