@@ -87,6 +87,7 @@ final class CtlRehearsal {
                 ? "{\"action\":\"get\",\"node\":{\"dir\":true,\"nodes\":[" + NODE + "]}}"
                 : "{\"action\":\"set\",\"node\":" + NODE + ",\"prevNode\":" + NODE + "}";
     return "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nX-Etcd-Index: 5\r\n"
+        + "X-Etcd-Cluster-Id: 1\r\n"
         + "Transfer-Encoding: chunked\r\n\r\n"
         + Integer.toHexString(body.length())
         + "\r\n"
