@@ -62,13 +62,7 @@ public final class KeyCalls implements Calls {
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     if (call.name().equals("Compact")) {
-      return writes.write(
-          from,
-          new Command.Compact(Math.max(0, request.number("revision"))),
-          outcome ->
-              Reply.of(
-                  Message.of("CompactionResponse")
-                      .set("header", header.at(((Outcome.Done) outcome).index()))));
+      return compact(from, request.number("revision"));
     }
     KeyOperation operation;
     try {
@@ -115,6 +109,26 @@ public final class KeyCalls implements Calls {
   /** As in etcd, a transaction is serializable if all its operations are serializable reads. */
   private static boolean isSerializable(Message txn) {
     return isSerializable(txn.messages("success")) && isSerializable(txn.messages("failure"));
+  }
+
+  private CompletionStage<Reply> compact(Credentials from, long revision) {
+    Command command = new Command.Compact(Math.max(0, revision));
+    if (revision != 0) {
+      return writes.write(from, command, outcome -> compacted(((Outcome.Done) outcome).index()));
+    }
+    // Revision 0 removes nothing. As in etcd, it is accepted before the first real compaction.
+    return reads.linearizable(
+        from,
+        (tree, caller) -> tree.allows(caller, command),
+        tree ->
+            Reply.now(
+                tree.changes().compacted() == 0
+                    ? compacted(tree.revision())
+                    : refused(Outcome.Rejected.COMPACTED)));
+  }
+
+  private Reply compacted(long currentRevision) {
+    return Reply.of(Message.of("CompactionResponse").set("header", header.at(currentRevision)));
   }
 
   private static boolean isSerializable(List<Message> operations) {

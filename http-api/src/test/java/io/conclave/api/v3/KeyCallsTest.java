@@ -112,4 +112,13 @@ final class KeyCallsTest {
     Message tooMany = Message.of("TxnRequest").setAll("success", Collections.nCopies(17, inner));
     assertEquals("3", V3.client().call(SERVICE + "Txn", tooMany).status());
   }
+
+  @Test
+  void revisionZeroCanBeCompactedOnlyBeforeAnyOther() throws Exception {
+    Message zero = Message.of("CompactionRequest");
+    assertEquals("0", V3.client().call(SERVICE + "Compact", zero).status());
+    long current = revision(put("/c").as("PutResponse"));
+    V3.call(SERVICE + "Compact", Message.of("CompactionRequest").set("revision", current));
+    assertEquals("11", V3.client().call(SERVICE + "Compact", zero).status());
+  }
 }
