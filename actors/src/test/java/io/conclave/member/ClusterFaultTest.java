@@ -41,8 +41,10 @@ final class ClusterFaultTest {
   void aFollowerWhoseDiskFailsEndsAndTheOthersGoOn() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember broken = cluster.follower();
+      // Looked up first: an entry of the start may end the follower, which then knows no leader.
+      LoopbackMember leader = cluster.leader();
       broken.disk.set(JournalDisk.Fault.WRITE_FAILS);
-      cluster.leader().put("/a", "1");
+      leader.put("/a", "1");
       await("its end", () -> broken.exits.equals(List.of(ExitCode.JOURNAL_FAILED)));
       broken.kill();
       cluster.leader().put("/b", "2");
