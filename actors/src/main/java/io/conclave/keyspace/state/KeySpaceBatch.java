@@ -56,6 +56,7 @@ public final class KeySpaceBatch {
   public static final int REVISION_VERSION = 6;
 
   private final KeyWrites writes;
+  private final V2Writes v2;
   private ClusterState cluster;
   private AuthState auth;
   private Stamp stamp;
@@ -63,6 +64,7 @@ public final class KeySpaceBatch {
 
   KeySpaceBatch(KeySpace before) {
     this.writes = new KeyWrites(before);
+    this.v2 = new V2Writes(writes);
     this.cluster = before.cluster();
     this.auth = before.auth();
     this.stamp = before.stamp();
@@ -129,14 +131,14 @@ public final class KeySpaceBatch {
 
   private Outcome outcome(Command command) {
     return switch (command) {
-      case Command.Set set -> writes.set(set);
+      case Command.Set set -> v2.set(set);
       case Command.Create(KeyPath key, Bytes value, boolean dir, Ttl ttl) ->
-          writes.create(key, value, dir, ttl);
-      case Command.CreateInOrder create -> writes.createInOrder(create);
-      case Command.Update update -> writes.update(update);
-      case Command.CompareAndSwap swap -> writes.compareAndSwap(swap);
-      case Command.Delete delete -> writes.delete(delete);
-      case Command.CompareAndDelete delete -> writes.compareAndDelete(delete);
+          v2.create(key, value, dir, ttl);
+      case Command.CreateInOrder create -> v2.createInOrder(create);
+      case Command.Update update -> v2.update(update);
+      case Command.CompareAndSwap swap -> v2.compareAndSwap(swap);
+      case Command.Delete delete -> v2.delete(delete);
+      case Command.CompareAndDelete delete -> v2.compareAndDelete(delete);
       case Command.Operate(KeyOperation operation) ->
           new Transaction(writes, cluster.commandVersion() < UNLIMITED_VERSION).apply(operation);
       case Command.Grant grant -> writes.grant(grant);

@@ -9,8 +9,6 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.Outcome;
-import io.conclave.keyspace.command.V2Error;
-import io.conclave.keyspace.command.V2Error.Code;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
@@ -20,7 +18,6 @@ import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
-import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.StoreStats.Counter;
@@ -36,8 +33,8 @@ import java.util.List;
 
 /**
  * Applies the writes of one {@link KeySpaceBatch} to keys and leases, and updates the store index,
- * both histories and the statistics. v2 commands are checked in the order of spec v2-keys §5, and
- * their refusals are counted as in spec v2-cluster §8.
+ * both histories and the statistics. {@link V2Writes} and {@link Transaction} decide which keys to
+ * write.
  */
 final class KeyWrites {
   private final TreeEdit tree;
@@ -54,7 +51,6 @@ final class KeyWrites {
   /** The stamp of the command that is being applied. */
   private Stamp now;
 
-  private boolean keepsRevisions;
   private boolean keepsChanges;
   private boolean syncEndsLeases;
 
@@ -101,7 +97,6 @@ final class KeyWrites {
     }
     this.version = version;
     omitsEvents = false;
-    keepsRevisions = version >= KeySpaceBatch.OPERATE_VERSION;
     syncEndsLeases = version < KeySpaceBatch.LEASE_CLOCK_VERSION;
     if (!keepsChanges) {
       changes = ChangeHistory.notKept(history, tree.root());
@@ -131,6 +126,16 @@ final class KeyWrites {
 
   Directory root() {
     return tree.root();
+  }
+
+  /** The stamp of the command that is being applied. */
+  Stamp now() {
+    return now;
+  }
+
+  /** Whether all members store the v3 revisions of keys. */
+  boolean keepsRevisions() {
+    return version >= KeySpaceBatch.OPERATE_VERSION;
   }
 
   Leases leases() {
@@ -187,150 +192,6 @@ final class KeyWrites {
     flushChanges();
     changes = changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
     return new Outcome.Done(revision());
-  }
-
-  Outcome set(Command.Set set) {
-    KeyPath key = set.key();
-    Node before = tree.findOrNull(key);
-    if (before == null) {
-      V2Error missing = whyMissing(key);
-      if (set.refresh() || missing.code() == Code.NOT_A_DIRECTORY) {
-        return refused(Counter.SETS_FAIL, missing);
-      }
-    } else if (key.isRoot()) {
-      return refused(Counter.SETS_FAIL, Code.ROOT_READ_ONLY, KeyPath.ROOT.bytes());
-    } else if (before.isDirectory()) {
-      return refused(Counter.SETS_FAIL, Code.NOT_A_FILE, key.bytes());
-    }
-    Bytes value = set.refresh() ? before.value() : set.value();
-    Node node = newNode(key, value, set.dir(), set.ttl(), before);
-    return changed(Counter.SETS_SUCCESS, Action.SET, key, node, before, set.refresh());
-  }
-
-  Outcome createInOrder(Command.CreateInOrder create) {
-    KeyPath key = create.parent().child(inOrderName());
-    return create(key, create.value(), create.dir(), create.ttl());
-  }
-
-  Outcome create(KeyPath key, Bytes value, boolean dir, Ttl ttl) {
-    if (key.isRoot()) {
-      return refused(Counter.CREATE_FAIL, Code.ROOT_READ_ONLY, KeyPath.ROOT.bytes());
-    }
-    if (tree.findOrNull(key) != null) {
-      return refused(Counter.CREATE_FAIL, Code.KEY_EXISTS, key.bytes());
-    }
-    V2Error missing = whyMissing(key);
-    if (missing.code() == Code.NOT_A_DIRECTORY) {
-      count(Counter.SETS_FAIL);
-      return refused(Counter.CREATE_FAIL, missing);
-    }
-    Node node = newNode(key, value, dir, ttl, null);
-    return changed(Counter.CREATE_SUCCESS, Action.CREATE, key, node, null, false);
-  }
-
-  Outcome update(Command.Update update) {
-    KeyPath key = update.key();
-    if (key.isRoot()) {
-      return refused(Counter.UPDATE_SUCCESS, Code.ROOT_READ_ONLY, KeyPath.ROOT.bytes());
-    }
-    Node before = tree.findOrNull(key);
-    if (before == null) {
-      return refused(Counter.UPDATE_FAIL, whyMissing(key));
-    }
-    if (before instanceof Directory directory) {
-      return update.value().isEmpty()
-          ? updateDirectory(update, directory)
-          : refused(Counter.UPDATE_SUCCESS, Code.NOT_A_FILE, key.bytes());
-    }
-    if (update.dir()) {
-      return refused(Counter.UPDATE_FAIL, Code.NOT_A_DIRECTORY, key.bytes());
-    }
-    Bytes value = update.refresh() ? before.value() : update.value();
-    Node node = updatedFile(key, value, before, update.ttl());
-    return changed(Counter.UPDATE_SUCCESS, Action.UPDATE, key, node, before, update.refresh());
-  }
-
-  /** Changes only the TTL. The response shows the new index, but later reads show the old one. */
-  private Outcome updateDirectory(Command.Update update, Directory before) {
-    Directory after = before.withDeadline(Deadline.ofUpdatedNode(update.ttl(), now));
-    KeyPath key = update.key();
-    NodeView shown = after.view(key, now, leases).modifiedAt(index + 1);
-    NodeView shownBefore = before.view(key, now, leases);
-    count(Counter.UPDATE_SUCCESS);
-    index++;
-    tree.put(key, after, index);
-    return recordEvent(
-        new KeyEvent(Action.UPDATE, shown, shownBefore, index, update.refresh(), false), null);
-  }
-
-  Outcome compareAndSwap(Command.CompareAndSwap swap) {
-    KeyPath key = swap.key();
-    if (key.isRoot()) {
-      return refused(Counter.COMPARE_AND_SWAP_SUCCESS, Code.ROOT_READ_ONLY, KeyPath.ROOT.bytes());
-    }
-    Node before = tree.findOrNull(key);
-    if (before == null) {
-      return refused(Counter.COMPARE_AND_SWAP_FAIL, whyMissing(key));
-    }
-    if (before.isDirectory()) {
-      return refused(Counter.COMPARE_AND_SWAP_FAIL, Code.NOT_A_FILE, key.bytes());
-    }
-    if (swap.dir()) {
-      return refused(Counter.COMPARE_AND_SWAP_FAIL, Code.NOT_A_DIRECTORY, key.bytes());
-    }
-    List<Bytes> mismatch = Comparison.mismatch(swap.condition(), before);
-    if (!mismatch.isEmpty()) {
-      return refused(
-          Counter.COMPARE_AND_SWAP_FAIL, new V2Error(Code.COMPARE_FAILED, mismatch, index));
-    }
-    Bytes value = swap.refresh() ? before.value() : swap.value();
-    Node node = updatedFile(key, value, before, swap.ttl());
-    return changed(
-        Counter.COMPARE_AND_SWAP_SUCCESS,
-        Action.COMPARE_AND_SWAP,
-        key,
-        node,
-        before,
-        swap.refresh());
-  }
-
-  Outcome delete(Command.Delete delete) {
-    KeyPath key = delete.key();
-    if (key.isRoot()) {
-      return refused(Counter.DELETE_SUCCESS, Code.ROOT_READ_ONLY, KeyPath.ROOT.bytes());
-    }
-    Node before = tree.findOrNull(key);
-    if (before == null) {
-      return refused(Counter.DELETE_FAIL, whyMissing(key));
-    }
-    if (before instanceof Directory directory && !delete.recursive()) {
-      if (!delete.dir()) {
-        return refused(Counter.DELETE_FAIL, Code.NOT_A_FILE, key.bytes());
-      }
-      if (directory.hasChildren()) {
-        return refused(Counter.DELETE_FAIL, Code.DIRECTORY_NOT_EMPTY, key.bytes());
-      }
-    }
-    return removed(Counter.DELETE_SUCCESS, Action.DELETE, key, before, before.isDirectory());
-  }
-
-  Outcome compareAndDelete(Command.CompareAndDelete delete) {
-    KeyPath key = delete.key();
-    Node before = tree.findOrNull(key);
-    if (before == null) {
-      return refused(Counter.COMPARE_AND_DELETE_FAIL, whyMissing(key));
-    }
-    if (before.isDirectory()) {
-      Bytes cause = key.isRoot() ? Bytes.EMPTY : key.bytes();
-      return refused(Counter.COMPARE_AND_DELETE_SUCCESS, Code.NOT_A_FILE, cause);
-    }
-    List<Bytes> mismatch = Comparison.mismatch(delete.condition(), before);
-    if (!mismatch.isEmpty()) {
-      return refused(
-          Counter.COMPARE_AND_DELETE_SUCCESS, new V2Error(Code.COMPARE_FAILED, mismatch, index));
-    }
-    return removed(
-        Counter.COMPARE_AND_DELETE_SUCCESS, Action.COMPARE_AND_DELETE, key, before, false);
   }
 
   /**
@@ -510,44 +371,21 @@ final class KeyWrites {
     }
   }
 
-  private Bytes inOrderName() {
-    String digits = Long.toUnsignedString(index + 1);
-    return Bytes.utf8("0".repeat(20 - digits.length()) + digits);
+  /** Changes only the TTL. The response shows the new index, but later reads show the old one. */
+  Outcome updateDirectory(Command.Update update, Directory before) {
+    Directory after = before.withDeadline(Deadline.ofUpdatedNode(update.ttl(), now));
+    KeyPath key = update.key();
+    NodeView shown = after.view(key, now, leases).modifiedAt(index + 1);
+    NodeView shownBefore = before.view(key, now, leases);
+    count(Counter.UPDATE_SUCCESS);
+    index++;
+    tree.put(key, after, index);
+    return recordEvent(
+        new KeyEvent(Action.UPDATE, shown, shownBefore, index, update.refresh(), false), null);
   }
 
-  private Node newNode(KeyPath key, Bytes value, boolean dir, Ttl ttl, Node beforeOrNull) {
-    byte[] name = key.name().unsafeArray();
-    long deadline = Deadline.ofNewNode(ttl, now);
-    return dir
-        ? Directory.empty(name, index + 1, deadline)
-        : FileNode.of(
-            name, value, index + 1, index + 1, deadline, revisions(beforeOrNull, index + 1));
-  }
-
-  /**
-   * Returns the v3 revisions of a file that a v2 command is about to write.
-   *
-   * @param createdIndex the create revision to use while the cluster does not store revisions yet
-   */
-  private Revisions revisions(Node beforeOrNull, long createdIndex) {
-    return !keepsRevisions
-        ? new Revisions(createdIndex, index + 1, 1)
-        : beforeOrNull instanceof FileNode before
-            ? before.revisions().next(index + 1)
-            : Revisions.first(index + 1);
-  }
-
-  private Node updatedFile(KeyPath key, Bytes value, Node before, Ttl ttl) {
-    return FileNode.of(
-        key.name().unsafeArray(),
-        value,
-        before.createdIndex(),
-        index + 1,
-        Deadline.ofUpdatedNode(ttl, now),
-        revisions(before, before.createdIndex()));
-  }
-
-  private Outcome changed(
+  /** Writes a node at the next index, for a v2 command that has passed its checks. */
+  Outcome changed(
       Counter counter, Action action, KeyPath key, Node node, Node beforeOrNull, boolean refresh) {
     count(counter);
     index++;
@@ -568,8 +406,8 @@ final class KeyWrites {
     return recordEvent(new KeyEvent(action, shown, before, index, refresh, before == null), null);
   }
 
-  private Outcome removed(
-      Counter counter, Action action, KeyPath key, Node before, boolean showDir) {
+  /** Removes a node with all below it at the next index. */
+  Outcome removed(Counter counter, Action action, KeyPath key, Node before, boolean showDir) {
     count(counter);
     index++;
     detach(key.bytes(), before);
@@ -615,18 +453,5 @@ final class KeyWrites {
 
   void count(Counter counter) {
     counts[counter.ordinal()]++;
-  }
-
-  private V2Error whyMissing(KeyPath key) {
-    return TreeEdit.whyMissing(tree.root(), key, index);
-  }
-
-  private Outcome refused(Counter counter, V2Error error) {
-    count(counter);
-    return new Outcome.Refused(error);
-  }
-
-  private Outcome refused(Counter counter, Code code, Bytes cause) {
-    return refused(counter, new V2Error(code, cause, index));
   }
 }
