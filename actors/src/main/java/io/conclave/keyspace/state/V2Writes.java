@@ -1,6 +1,5 @@
 package io.conclave.keyspace.state;
 
-
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent.Action;
