@@ -186,7 +186,7 @@ final class ModuleRulesTest {
             ROOT + "member.MemberAccess.read", Set.of());
     // These return no keys: only members, users, the revision, and for root a hash.
     Set<String> withoutKeys =
-        Set.of("AuthCalls", "ClusterCalls", "MaintenanceCalls", "ReplyHeader");
+        Set.of("AuthCalls", "ClusterCalls", "MaintenanceCalls", "ReplyHeader", "V3Access");
     List<String> wrong = new ArrayList<>();
     for (ClassReferences c : modules.get("http-api")) {
       for (String called : c.name().startsWith(v3) ? c.methods() : Set.<String>of()) {

@@ -3,7 +3,6 @@ package io.conclave.api.auth;
 import io.conclave.api.MemberGateways;
 import io.conclave.auth.AccessRule;
 import io.conclave.auth.AccessRule.Caller;
-import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
@@ -14,9 +13,6 @@ import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.log.Causes;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
-import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.Responses;
@@ -24,7 +20,6 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,9 +33,9 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
- * Authenticates the caller of a request and authorizes it, for all APIs: HTTP requests by the
- * {@link AccessRule}, v3 calls by the permissions in the tree. While authentication is off, a check
- * costs only a read of the published state.
+ * Authenticates the caller of a request and authorizes it, by the {@link AccessRule}. It also
+ * tracks, for all APIs, whether this member's copy of the permissions is recent enough. While
+ * authentication is off, a check costs only a read of the published state.
  */
 public final class AccessControl {
   /** The message of the 401 response that the HTTP APIs send for a denied request. */
@@ -49,17 +44,16 @@ public final class AccessControl {
   /** The error that the v1 and v2 keys APIs send for a denied request. */
   public static final V2Error REFUSED = V2Error.of(V2Error.Code.UNAUTHORIZED, DENIED_TEXT, 0);
 
+  /** The cause with which a member refuses requests when its permissions may be outdated. */
+  public static final String CUT_OFF_TEXT =
+      "this member has lost its cluster too long ago to know what you may do: ask another one";
+
   private static final Caller GUEST = new Caller.Guest();
   private static final Caller OWNER = new Caller.Owner();
-  private static final Caller STRANGER = new Caller.InvalidCredentials();
-  private static final Command ANY_AUTH_CHANGE =
-      new Command.ChangeAuth(new AuthChange.Switch(true));
 
   private static final Verdict DENIED = new Verdict.Denied();
 
-  private static final Verdict.Unknown CUT_OFF =
-      new Verdict.Unknown(
-          "this member has lost its cluster too long ago to know what you may do: ask another one");
+  private static final Verdict.Unknown CUT_OFF = new Verdict.Unknown(CUT_OFF_TEXT);
 
   private final MemberGateways gateways;
   private final boolean applies;
@@ -74,14 +68,12 @@ public final class AccessControl {
   private final boolean certificatesNameUsers;
   private final FairQueue queue = new FairQueue();
   private final Passwords passwords = new Passwords(queue);
-  private final Tokens tokens;
 
   /**
    * @param applies false to allow every request
    * @param valid how long a member that is cut off from its cluster keeps trusting its permissions
    * @param certificatesNameUsers whether a verified client certificate authenticates a user without
    *     a password
-   * @param tokenTtl time after its last use at which a token expires
    * @param nanoTime the monotonic clock that measures {@code valid}
    */
   public AccessControl(
@@ -89,7 +81,6 @@ public final class AccessControl {
       boolean applies,
       Duration valid,
       boolean certificatesNameUsers,
-      Duration tokenTtl,
       LongSupplier nanoTime) {
     this.gateways = gateways;
     this.applies = applies;
@@ -97,7 +88,6 @@ public final class AccessControl {
     this.nanoTime = nanoTime;
     this.freshNanos = nanoTime.getAsLong();
     this.certificatesNameUsers = certificatesNameUsers;
-    this.tokens = new Tokens(tokenTtl);
     gateways.published().caughtUp().thenRun(passwords::warm);
   }
 
@@ -219,79 +209,14 @@ public final class AccessControl {
                 });
   }
 
-  /** Authenticates a v3 call against the users in {@code tree}. */
-  public Caller caller(Credentials from, KeySpace tree) {
-    if (!applies) {
-      return OWNER;
-    }
-    return tree.auth().isEnabled() && !from.token().isEmpty()
-        ? tokens.check(from.token(), tree.auth(), clusterTime())
-        : GUEST;
+  /** Returns false if this member was started to allow every request. */
+  public boolean applies() {
+    return applies;
   }
 
-  /** Issues the token that a v3 client sends from now on instead of its password. */
-  public String token(Caller.Known user) {
-    return tokens.issue(user, clusterTime());
-  }
-
-  /**
-   * Returns why a v3 call is refused, in etcd's words, or empty if it is allowed.
-   *
-   * @param command the call's read or write, in the form that {@link KeySpace#allows} expects
-   */
-  public Optional<Status> refusal(Caller caller, KeySpace tree, Command command) {
-    return refusal(caller, tree, tree.allows(caller, command));
-  }
-
-  /**
-   * Returns why a v3 call is refused, given the verdict of the rules in {@code tree}. Empty if the
-   * rules allow it, the token is valid, and this member knows the current rules.
-   */
-  public Optional<Status> refusal(Caller caller, KeySpace tree, boolean allowedByRules) {
-    if (!caller.equals(STRANGER) && allowedByRules) {
-      return cutOffRefusal(tree);
-    }
-    return Optional.of(refusal(caller));
-  }
-
-  /**
-   * Authenticates a v3 call, and returns why {@code command} is refused, or empty if it is allowed.
-   */
-  public Optional<Status> refusal(Credentials from, KeySpace tree, Command command) {
-    return refusal(caller(from, tree), tree, command);
-  }
-
-  /**
-   * Returns why a v3 call that needs root (for members, users or roles) is refused, or empty if it
-   * is allowed.
-   */
-  public Optional<Status> rootRefusal(Credentials from, KeySpace tree) {
-    return rootRefusal(caller(from, tree), tree);
-  }
-
-  public Optional<Status> rootRefusal(Caller caller, KeySpace tree) {
-    return refusal(caller, tree, ANY_AUTH_CHANGE);
-  }
-
-  /** Returns the error status for a denied call from {@code caller}. */
-  public static Status refusal(Caller caller) {
-    return switch (caller) {
-      case Caller.Guest() -> new Status(Code.INVALID_ARGUMENT, "etcdserver: user name is empty");
-      case Caller.InvalidCredentials() ->
-          new Status(Code.UNAUTHENTICATED, "etcdserver: invalid auth token");
-      default -> new Status(Code.PERMISSION_DENIED, "etcdserver: permission denied");
-    };
-  }
-
-  /** Refuses a v3 call if this member has been cut off for too long to know the current rights. */
-  public Optional<Status> cutOffRefusal(KeySpace tree) {
-    return applies && tree.auth().isEnabled() && isCutOff()
-        ? Optional.of(new Status(Code.UNAVAILABLE, CUT_OFF.cause()))
-        : Optional.empty();
-  }
-
-  private long clusterTime() {
-    return gateways.published().now().get().at(System.nanoTime()).clusterTime();
+  /** Whether the permissions in {@code tree} count, but this member has been cut off too long. */
+  public boolean isCutOff(KeySpace tree) {
+    return applies && tree.auth().isEnabled() && isCutOff();
   }
 
   private Command withCaller(Access access, Command command) {

@@ -53,7 +53,7 @@ public final class Tokens {
   }
 
   /** Returns the token's user, or a stranger if the token is invalid or has expired. */
-  Caller check(String token, AuthState auth, long clusterTime) {
+  public Caller check(String token, AuthState auth, long clusterTime) {
     ByteBuffer read;
     try {
       read = ByteBuffer.wrap(Base64.getUrlDecoder().decode(token));

@@ -34,6 +34,7 @@ import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
 import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.ReplyHeader;
+import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.WatchCalls;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.grpc.GrpcServer;
@@ -116,7 +117,6 @@ public final class ClientRoutes implements RequestHandler {
             settings.auth(),
             settings.rightsValid(),
             settings.clientCertUsers(),
-            settings.v3Api().tokenTtl(),
             nanoTime);
     this.watches = watches(system, settings, gateways);
     Metrics metrics = Metrics.of(system);
@@ -145,19 +145,20 @@ public final class ClientRoutes implements RequestHandler {
     this.slow = new SlowRequests(gateways, settings.slowRequest());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
-    this.keyCalls = new KeyCalls(gateway, limits, access, responseBudget, header);
+    var v3Access = new V3Access(gateways, access, settings.v3Api().tokenTtl());
+    this.keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, header);
     this.longResponses =
         new LongResponses(responseBudget, gateway::newest, gateways.treeLimit().bytesMax());
     var watchCalls =
         new WatchCalls(
             gateways.published().tree(),
             gateway,
-            access,
+            v3Access,
             header,
             MemberLoops.of(system.classicSystem()).all(),
             settings.watchBytesMax(),
             settings.v3Api().progressInterval());
-    var maintenance = new MaintenanceCalls(gateways, gateway, access, header);
+    var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, header);
     this.monitoring =
         new MonitoringRoutes(
             this.metrics, Probes.atMetricsUrls(gateways, maintenance::hasSpaceAlarm));
@@ -165,13 +166,13 @@ public final class ClientRoutes implements RequestHandler {
         new EtcdCalls(
             gateways,
             keyCalls,
-            new LeaseCalls(gateways, gateway, access, header),
+            new LeaseCalls(gateways, gateway, v3Access, header),
             watchCalls,
-            new LockCalls(gateway, limits, watchCalls, access, header),
-            new ElectionCalls(gateway, limits, watchCalls, access, header),
-            new ClusterCalls(gateways, access, header),
+            new LockCalls(gateway, limits, watchCalls, v3Access, header),
+            new ElectionCalls(gateway, limits, watchCalls, v3Access, header),
+            new ClusterCalls(gateways, v3Access, header),
             maintenance,
-            new AuthCalls(gateways, access, header));
+            new AuthCalls(gateways, v3Access, header));
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
     this.jsonGateway =

@@ -56,10 +56,10 @@ public final class AuthCalls implements Calls {
   private static final String NOT_FOR_ROOT = "etcdserver: invalid auth management";
 
   private final MemberGateways gateways;
-  private final AccessControl access;
+  private final V3Access access;
   private final ReplyHeader header;
 
-  public AuthCalls(MemberGateways gateways, AccessControl access, ReplyHeader header) {
+  public AuthCalls(MemberGateways gateways, V3Access access, ReplyHeader header) {
     this.gateways = gateways;
     this.access = access;
     this.header = header;
@@ -92,6 +92,7 @@ public final class AuthCalls implements Calls {
       return failed(Code.FAILED_PRECONDITION, "etcdserver: authentication is not enabled");
     }
     return access
+        .shared()
         .passwords()
         .check(
             request.bytes("name"), request.bytes("password"), tree.auth(), from.client().address())
@@ -269,6 +270,7 @@ public final class AuthCalls implements Calls {
             ? Bytes.utf8(UUID.randomUUID().toString())
             : context.get("password");
     return access
+        .shared()
         .passwords()
         .hash(password, context.from.client().address())
         .handle(
@@ -305,7 +307,7 @@ public final class AuthCalls implements Calls {
     if (refusal.isPresent()) {
       return failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + refusal.get().message());
     }
-    Command command = access.withCaller(context.caller, new Command.ChangeAuth(change));
+    Command command = access.shared().withCaller(context.caller, new Command.ChangeAuth(change));
     return gateways
         .member()
         .propose(CommandCodec.encode(command), gateways.deadlineNanos())
@@ -317,7 +319,7 @@ public final class AuthCalls implements Calls {
       case MemberReply.Done(Outcome.AuthChanged(Result.Refused(int status, String why)), var at) ->
           refused(context, status, why);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition at) ->
-          new Reply.Failed(AccessControl.refusal(context.caller));
+          new Reply.Failed(V3Access.refusal(context.caller));
       case MemberReply.Done<Outcome> done -> done(context);
       case MemberReply.Failed(Failure why) -> Reply.failed(Code.UNAVAILABLE, why.cause());
     };

@@ -3,7 +3,6 @@ package io.conclave.api.v3;
 import io.conclave.api.MemberChanges;
 import io.conclave.api.MemberChanges.Result;
 import io.conclave.api.MemberGateways;
-import io.conclave.api.auth.AccessControl;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
@@ -31,11 +30,11 @@ public final class ClusterCalls implements Calls {
   private static final String NOT_FOUND = "etcdserver: member not found";
 
   private final MemberGateways gateways;
-  private final AccessControl access;
+  private final V3Access access;
   private final ReplyHeader header;
   private final MemberChanges changes;
 
-  public ClusterCalls(MemberGateways gateways, AccessControl access, ReplyHeader header) {
+  public ClusterCalls(MemberGateways gateways, V3Access access, ReplyHeader header) {
     this.gateways = gateways;
     this.access = access;
     this.header = header;

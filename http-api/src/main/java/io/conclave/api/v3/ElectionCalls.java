@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.auth.AccessRule.Caller;
@@ -29,15 +28,11 @@ public final class ElectionCalls implements Calls {
   private final Reads reads;
   private final KeyLimits limits;
   private final WatchCalls watches;
-  private final AccessControl access;
+  private final V3Access access;
   private final ReplyHeader header;
 
   public ElectionCalls(
-      KeyGateway keys,
-      KeyLimits limits,
-      WatchCalls watches,
-      AccessControl access,
-      ReplyHeader header) {
+      KeyGateway keys, KeyLimits limits, WatchCalls watches, V3Access access, ReplyHeader header) {
     this.keys = keys;
     this.reads = new Reads(keys, access);
     this.limits = limits;

@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.v3.Reads.Permission;
@@ -43,7 +42,7 @@ public final class KeyCalls implements Calls {
   public KeyCalls(
       KeyGateway keys,
       KeyLimits limits,
-      AccessControl access,
+      V3Access access,
       ResponseBudget budget,
       ReplyHeader header) {
     this.keys = keys;

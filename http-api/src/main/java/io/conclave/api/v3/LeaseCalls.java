@@ -1,7 +1,6 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.Reads.Permission;
 import io.conclave.collection.LazyList;
@@ -54,8 +53,7 @@ public final class LeaseCalls implements Calls {
    */
   private final long secondsMin;
 
-  public LeaseCalls(
-      MemberGateways gateways, KeyGateway keys, AccessControl access, ReplyHeader header) {
+  public LeaseCalls(MemberGateways gateways, KeyGateway keys, V3Access access, ReplyHeader header) {
     this.gateways = gateways;
     this.secondsMin = Math.ceilDiv(gateways.electionTimeout().toMillis() * 3 / 2, 1000);
     this.keys = keys;

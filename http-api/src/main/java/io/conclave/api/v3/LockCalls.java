@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.base.Bytes;
@@ -21,14 +20,10 @@ public final class LockCalls implements Calls {
   private final KeyLimits limits;
   private final ReplyHeader header;
   private final WatchCalls watches;
-  private final AccessControl access;
+  private final V3Access access;
 
   public LockCalls(
-      KeyGateway keys,
-      KeyLimits limits,
-      WatchCalls watches,
-      AccessControl access,
-      ReplyHeader header) {
+      KeyGateway keys, KeyLimits limits, WatchCalls watches, V3Access access, ReplyHeader header) {
     this.keys = keys;
     this.limits = limits;
     this.header = header;

@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.auth.AccessRule.Caller;
@@ -53,11 +52,7 @@ final class LockQueue {
    * @param from the client's credentials
    */
   LockQueue(
-      KeyGateway keys,
-      KeyLimits limits,
-      WatchCalls watches,
-      AccessControl access,
-      Credentials from) {
+      KeyGateway keys, KeyLimits limits, WatchCalls watches, V3Access access, Credentials from) {
     this.reads = new Reads(keys, access);
     this.requests = new KeyRequests(limits);
     this.writes = new Writes(keys, access);

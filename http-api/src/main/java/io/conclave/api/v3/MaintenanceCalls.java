@@ -2,7 +2,6 @@ package io.conclave.api.v3;
 
 import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
@@ -45,11 +44,11 @@ public final class MaintenanceCalls implements Calls {
 
   private final MemberGateways gateways;
   private final KeyGateway keys;
-  private final AccessControl access;
+  private final V3Access access;
   private final ReplyHeader header;
 
   public MaintenanceCalls(
-      MemberGateways gateways, KeyGateway keys, AccessControl access, ReplyHeader header) {
+      MemberGateways gateways, KeyGateway keys, V3Access access, ReplyHeader header) {
     this.gateways = gateways;
     this.keys = keys;
     this.access = access;

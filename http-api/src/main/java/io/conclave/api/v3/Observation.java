@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.v3.Reads.Permission;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
@@ -67,7 +66,7 @@ final class Observation implements StreamedCall {
       if (next.get().number("compact_revision") > 0) {
         createWatch();
       } else if (next.get().flag("canceled")) {
-        refusal = Optional.of(AccessControl.refusal(caller));
+        refusal = Optional.of(V3Access.refusal(caller));
       }
     }
     return end().isPresent() ? Optional.empty() : changedLeader(name.get());

@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.command.Command;
@@ -25,7 +24,7 @@ import java.util.function.Function;
  */
 final class Reads {
   private final KeyGateway keys;
-  private final AccessControl access;
+  private final V3Access access;
 
   /** The permission that a read needs. */
   @FunctionalInterface
@@ -41,7 +40,7 @@ final class Reads {
     }
   }
 
-  Reads(KeyGateway keys, AccessControl access) {
+  Reads(KeyGateway keys, V3Access access) {
     this.keys = keys;
     this.access = access;
   }

@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
@@ -54,7 +53,7 @@ public final class WatchCalls {
   private static final Bytes FIRST_KEY = Bytes.adopt(new byte[1]);
 
   private final Published<KeySpace> tree;
-  private final AccessControl access;
+  private final V3Access access;
   private final Reads reads;
   private final ReplyHeader header;
   private final ByteBudget budget;
@@ -68,7 +67,7 @@ public final class WatchCalls {
   public WatchCalls(
       Published<KeySpace> tree,
       KeyGateway keys,
-      AccessControl access,
+      V3Access access,
       ReplyHeader header,
       List<? extends EventLoop> loops,
       long bytesMax,

@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.auth.AccessControl;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.command.Command;
@@ -24,9 +23,9 @@ import java.util.function.Function;
 /** Authorizes and proposes the writes of v3 clients, and converts failures to gRPC statuses. */
 final class Writes {
   private final KeyGateway keys;
-  private final AccessControl access;
+  private final V3Access access;
 
-  Writes(KeyGateway keys, AccessControl access) {
+  Writes(KeyGateway keys, V3Access access) {
     this.keys = keys;
     this.access = access;
   }
@@ -44,7 +43,7 @@ final class Writes {
     if (access.refusal(caller, newest, command).isPresent()) {
       return writeWithFreshPermissions(from, command, toReply);
     }
-    return keys.write(access.withCaller(caller, command), from.hasGone())
+    return keys.write(access.shared().withCaller(caller, command), from.hasGone())
         .thenCompose(
             reply ->
                 reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition entry)
@@ -73,7 +72,7 @@ final class Writes {
                         .map(why -> Reply.now(new Reply.Failed(why)))
                         .orElseGet(
                             () ->
-                                keys.write(access.withCaller(now, command), from.hasGone())
+                                keys.write(access.shared().withCaller(now, command), from.hasGone())
                                     .thenApply(done -> reply(now, done, toReply)));
                   }
                   case MemberReply.Failed(Failure why) ->
@@ -86,7 +85,7 @@ final class Writes {
     return switch (reply) {
       case MemberReply.Done(Outcome.Rejected why, LogPosition entry) -> KeyCalls.refused(why);
       case MemberReply.Done(Outcome.Forbidden why, LogPosition entry) ->
-          new Reply.Failed(AccessControl.refusal(caller));
+          new Reply.Failed(V3Access.refusal(caller));
       case MemberReply.Done(Outcome done, LogPosition entry) -> toReply.apply(done);
       case MemberReply.Failed(Failure why) when isFull(why) ->
           Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
