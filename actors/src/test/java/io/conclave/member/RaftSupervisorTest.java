@@ -208,6 +208,7 @@ final class RaftSupervisorTest {
                 .thenRun(() -> handedOver.complete(null));
     single.propose(Bytes.copyOf(new byte[] {1, 99}));
     LoopbackMember.get(handedOver);
+    await("exit", () -> !exits.isEmpty());
     assertEquals(List.of(ExitCode.DAMAGED_DATA), exits);
     stop();
   }
