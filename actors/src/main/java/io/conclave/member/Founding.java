@@ -7,7 +7,7 @@ import io.conclave.raft.core.Membership;
  * that record, an empty journal could belong to a new member or to one that lost all its data.
  */
 public interface Founding {
-  /** What an empty journal means now. */
+  /** The way in which a member with an empty journal starts. */
   sealed interface Beginning {
     /**
      * The member is an initial member of a new cluster.

@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
- * What to do after the journal has been recovered: run, write initial entries first, or refuse to
+ * The next step after the journal has been recovered: run, write initial entries, or refuse to
  * start. {@link #after} makes that decision.
  */
 sealed interface RecoveryOutcome {

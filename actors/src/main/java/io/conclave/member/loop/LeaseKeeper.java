@@ -32,7 +32,7 @@ final class LeaseKeeper {
   /** A new leader's clock is logged often, so that short terms count toward expiry as well. */
   private static final int AGE_PER_LOG_INTERVAL = 4;
 
-  /** What the keeper needs of its member. */
+  /** The operations of the leading member that the lease keeper calls. */
   interface Leader {
     /** The present cluster time in milliseconds. */
     long now();
