@@ -1,7 +1,7 @@
 package io.conclave.node;
 
 import io.conclave.api.RecoveryGate;
-import io.conclave.api.routes.ClientRoutes;
+import io.conclave.api.routes.Apis;
 import io.conclave.api.routes.PeerRoutes;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.ExitHandler;
@@ -66,7 +66,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private final Member member;
   private final MemberActors actors;
   private final Publications published;
-  private final ClientRoutes clientRoutes;
+  private final Apis apis;
   private final PeerUrls knownAtStart;
   private final Relocation relocation;
   private volatile List<ClusterMember> savedMembers = List.of();
@@ -152,24 +152,24 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     member.peerTls().ifPresent(tls -> tls.setPlainTextPeers(this::isPlain));
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
-    this.clientRoutes =
-        new ClientRoutes(
+    this.apis =
+        new Apis(
             system,
             http,
             actors.gateways(),
             url -> MemberActors.peer(url, member.settings()),
             System::nanoTime);
-    PeerRoutes peerRoutes = new PeerRoutes(actors.gateways(), clientRoutes::metrics);
+    PeerRoutes peerRoutes = new PeerRoutes(actors.gateways(), apis::metrics);
     context.pipeToSelf(
         Listeners.open(
             system,
             member,
             http,
             new Listeners.Handlers(
-                afterRecovery(clientRoutes),
+                afterRecovery(apis),
                 afterRecovery(peerRoutes),
-                clientRoutes.monitoring(),
-                clientRoutes.grpc(),
+                apis.monitoring(),
+                apis.grpc(),
                 messages),
             new PeerPortEvents(actors.gateways().member())),
         (bound, failure) -> failure == null ? new Bound(bound) : new NotBound(failure));
@@ -391,7 +391,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * the listeners are still being opened, this is called again when that has succeeded or failed.
    */
   private void stopHttp() {
-    clientRoutes.endWatches();
+    apis.endWatches();
     published.caughtUp().completeExceptionally(new CancellationException("stopping"));
     published.founded().completeExceptionally(new CancellationException("stopping"));
     if (refused) {

@@ -50,7 +50,7 @@ public final class TestServer implements AutoCloseable {
   private final ActorTestKit kit;
   private final MemberGateways gateways;
   private final List<Level> levels = new ArrayList<>();
-  private final ClientRoutes routes;
+  private final Apis routes;
   private final HttpServer client;
   private final HttpServer peer;
   private final HttpServer monitoring;
@@ -91,7 +91,7 @@ public final class TestServer implements AutoCloseable {
             });
     var settings = HttpSettings.from(config);
     routes =
-        new ClientRoutes(
+        new Apis(
             kit.system(),
             settings,
             gateways,

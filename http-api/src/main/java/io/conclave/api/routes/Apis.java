@@ -62,7 +62,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * The root handler of the client port. It constructs all routes and v3 services, and dispatches
  * each request by its path (spec v2-cluster §1).
  */
-public final class ClientRoutes implements RequestHandler {
+public final class Apis implements RequestHandler {
   /** Maximum length of a path outside the keys APIs. Some responses repeat the path. */
   private static final int PATH_BYTES_MAX = 4 << 10;
 
@@ -100,7 +100,7 @@ public final class ClientRoutes implements RequestHandler {
   /**
    * @param nanoTime the monotonic clock by which this member's copy of the rights expires
    */
-  public ClientRoutes(
+  public Apis(
       ActorSystem<?> system,
       HttpSettings settings,
       MemberGateways gateways,
