@@ -2,19 +2,16 @@ package io.conclave.member;
 
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
-import io.conclave.keyspace.ExpiryScheduler;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
-import io.conclave.member.loop.Request;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerHandshakes;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
-import io.conclave.member.peer.PeerTransport;
-import io.conclave.member.peer.SnapshotTransferActor;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -30,11 +27,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.PostStop;
-import org.apache.pekko.actor.typed.Signal;
-import org.apache.pekko.actor.typed.javadsl.AbstractMatchingBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
@@ -42,13 +38,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Runs a {@link MemberLoop} in an actor. It provides the mailbox, the timer and the {@link
- * MemberPort}, and makes no decisions.
+ * The actor that runs a {@link MemberLoop}. Its protocol is {@link MemberCommand}, and its
+ * behaviours are the Raft roles: {@link FollowerBehavior}, {@link CandidateBehavior} and {@link
+ * LeaderBehavior}. The core decides the role, and the actor switches its behaviour to match before
+ * it carries out the next effect.
  *
- * <p>It accepts messages from the other actors of the subtree, and {@link PeerEnvelope}, which is
- * the only one that can arrive over the network.
+ * <p>This class holds the state that outlives a role, handles the messages that are common to all
+ * roles, and implements the loop's {@link MemberPort} with the other actors of the subtree.
  */
-final class RaftMember extends AbstractMatchingBehavior<Object> implements MemberPort {
+final class RaftMember implements MemberPort {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
 
   /**
@@ -59,11 +57,14 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
 
   private final Environment environment;
   private final MemberSetup setup;
-  private final ActorRef<Object> self;
+  private final ActorContext<MemberCommand> context;
+  private final ActorRef<MemberCommand> self;
+  private final ActorRef<Journal.Reply> fromJournal;
+  private final ActorRef<KeySpaceActor.Applied> fromKeySpace;
   private final MemberAccess.Session session;
-  private final Leadership leadership;
   private final MemberLoop loop;
   private final ViewPublisher view;
+  private RoleBehavior behavior;
   private boolean begun;
   private long tickedNanos = System.nanoTime();
   private boolean flushQueued;
@@ -74,6 +75,8 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
    * @param keySpace the key space actor, which starts from the recovered snapshot
    * @param files the executor for blocking file operations
    * @param directory the links to the peers, for this boot
+   * @param transport creates the I/O of the handshakes, given the callback that receives whether
+   *     saving the pins succeeded
    */
   record Environment(
       MemberSetup setup,
@@ -82,33 +85,18 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
       ActorRef<KeySpaceActor.Command> keySpace,
       Executor files,
       PeerDirectory directory,
+      Function<Consumer<Boolean>, PeerHandshakes.Effects> transport,
       ActorRef<RaftSupervisor.Command> supervisor) {}
 
-  /** Fails all pending requests and stops the member; sent by the supervisor. */
-  enum Stop {
-    NOW
-  }
-
-  private enum Wakeup {
-    TICK,
-    /** Flushes the loop, after all messages that are already in the mailbox. */
-    FLUSH,
-    /** Requests are queued in {@link MemberAccess}. */
-    REQUESTS
-  }
-
-  private record OfferRead(Optional<SnapshotOffer> offer, MemberId to) {}
-
-  /** An envelope that arrived on {@link PeerLane#BULK}. */
-  record Bulk(PeerEnvelope envelope) {}
-
   private RaftMember(
-      ActorContext<Object> context, Environment environment, RecoveryOutcome.Run start) {
-    super(context);
+      ActorContext<MemberCommand> context, Environment environment, RecoveryOutcome.Run start) {
+    this.context = context;
     this.environment = environment;
     this.setup = environment.setup();
     this.self = context.getSelf();
-    this.leadership = new Leadership(context, environment.directory(), setup.published());
+    this.fromJournal = context.messageAdapter(Journal.Reply.class, MemberCommand.FromJournal::new);
+    this.fromKeySpace =
+        context.messageAdapter(KeySpaceActor.Applied.class, MemberCommand.FromKeySpace::new);
     RaftSettings raft = setup.raft();
     this.loop =
         new MemberLoop(
@@ -126,85 +114,91 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
                 setup.peers().address()),
             setup.clocks(),
             this,
-            new PeerTransport(
-                context,
-                environment.directory(),
-                setup.peers().pins(),
-                setup.streams(),
-                environment.files(),
-                refused -> environment.supervisor().tell(new RaftSupervisor.SelfRefused(refused))),
+            environment
+                .transport()
+                .apply(durable -> self.tell(new MemberCommand.PinsSaved(durable))),
             setup.random());
     this.begun = loop.core().lastPosition().index() > 0;
     this.view = new ViewPublisher(setup, environment.directory(), loop);
-    this.session = setup.access().connect(() -> self.tell(Wakeup.REQUESTS));
-    flushSoon();
+    this.session = setup.access().connect(() -> self.tell(new MemberCommand.RequestsQueued()));
+    setup
+        .streams()
+        .receive(
+            environment.directory().origin().boot(),
+            PeerLane.MEMBER,
+            context.messageAdapter(PeerEnvelope.class, MemberCommand.FromPeer::new));
+    this.behavior = RoleBehavior.enter(this, loop.core());
   }
 
-  static Behavior<Object> create(Environment environment, RecoveryOutcome.Run start) {
-    // cleared on use, to free the tree and log
+  static Behavior<MemberCommand> create(Environment environment, RecoveryOutcome.Run start) {
+    // The reference is cleared on use, so that the first tree and log can be freed.
     AtomicReference<RecoveryOutcome.Run> once = new AtomicReference<>(start);
     return Behaviors.withTimers(
         timers ->
             Behaviors.setup(
                 context -> {
-                  timers.startTimerAtFixedRate(Wakeup.TICK, environment.setup().raft().tick());
-                  return new RaftMember(context, environment, once.getAndSet(null));
+                  timers.startTimerAtFixedRate(
+                      new MemberCommand.Tick(), environment.setup().raft().tick());
+                  return new RaftMember(context, environment, once.getAndSet(null)).afterInput();
                 }));
   }
 
-  @Override
-  public Behavior<Object> onMessage(Object message) {
-    switch (message) {
-      case Wakeup.FLUSH -> {
+  /** Handles a message that does not depend on the role, and returns the next behaviour. */
+  Behavior<MemberCommand> onCommon(MemberCommand.Common command) {
+    switch (command) {
+      case MemberCommand.Flush() -> {
         flushQueued = false;
         loop.flush();
-        return this;
+        return behavior;
       }
-      case Stop.NOW -> {
+      case MemberCommand.Stop() -> {
         return Behaviors.stopped();
       }
-      case Wakeup.TICK -> {
+      case MemberCommand.Tick() -> {
         long now = System.nanoTime();
         if (now - tickedNanos < setup.raft().tick().toNanos() / 2) {
-          return this; // skips the burst of timer messages after a pause
+          return behavior; // skips the burst of timer messages after a pause
         }
         tickedNanos = now;
         loop.tick();
         setup.published().now().set(loop.now());
       }
-      case Wakeup.REQUESTS -> session.takeAll(loop::take);
-      case Request request -> loop.take(request);
-      case PeerEnvelope envelope -> loop.received(envelope);
-      case Bulk(PeerEnvelope envelope) -> {
+      case MemberCommand.RequestsQueued() -> session.takeAll(loop::take);
+      case MemberCommand.FromPeer(PeerEnvelope envelope) -> loop.received(envelope);
+      case MemberCommand.BulkFromPeer(PeerEnvelope envelope) -> {
         if (!onBulk(envelope)) {
-          return this;
+          return behavior;
         }
       }
-      case Journal.Reply reply -> onJournal(reply);
-      case KeySpaceActor.Applied(KeySpace tree, LogPosition position) ->
-          loop.applied(tree, position);
-      case ExpiryScheduler.SyncDue.NOW -> loop.expire();
-      case SnapshotOffer complete -> loop.snapshotReceived(complete);
-      case SnapshotTransferActor.Fetched(MemberId by) -> loop.snapshotChunkFetched(by);
-      case OfferRead(Optional<SnapshotOffer> offer, MemberId to) -> loop.snapshotFound(offer, to);
-      case PeerTransport.PinsSaved(boolean durable) -> loop.pinsSaved(durable);
-      case LaterVersion outdated -> throw outdated; // unreadable data must not reach the log
-      default -> {
-        return Behaviors.unhandled();
-      }
+      case MemberCommand.FromJournal(Journal.Reply reply) -> onJournal(reply);
+      case MemberCommand.FromKeySpace(KeySpaceActor.Applied applied) ->
+          loop.applied(applied.tree(), applied.position());
+      case MemberCommand.PinsSaved(boolean durable) -> loop.pinsSaved(durable);
+      case MemberCommand.SnapshotReceived(SnapshotOffer offer) -> loop.snapshotReceived(offer);
+      case MemberCommand.SnapshotFound found -> loop.snapshotFound(found.offer(), found.to());
+      // The supervisor ends the process, so that unreadable data does not reach the log.
+      case MemberCommand.SnapshotTooNew(LaterVersion cause) -> throw cause;
     }
-    flushSoon();
-    return this;
+    return afterInput();
   }
 
   /**
    * Queues a flush behind the messages in the mailbox, so that they share one journal event and one
-   * sync.
+   * sync. Returns the behaviour for the next message.
    */
-  private void flushSoon() {
+  Behavior<MemberCommand> afterInput() {
     if (!flushQueued) {
       flushQueued = true;
-      self.tell(Wakeup.FLUSH);
+      self.tell(new MemberCommand.Flush());
+    }
+    return behavior;
+  }
+
+  /** Switches the behaviour if the core has changed its role. */
+  private void followRole(RaftCore core) {
+    if (!behavior.covers(core.role())) {
+      behavior.leave(core);
+      behavior = RoleBehavior.enter(this, core);
     }
   }
 
@@ -241,24 +235,21 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
   }
 
   /** Fails all pending requests when the actor stops, for whatever reason. */
-  @Override
-  public Behavior<Object> onSignal(Signal signal) {
-    if (signal instanceof PostStop) {
-      setup.access().disconnect(new Failure.Stopped());
-      view.stopped();
-      loop.stop();
-    }
-    return this;
+  Behavior<MemberCommand> onPostStop() {
+    setup.access().disconnect(new Failure.Stopped());
+    view.stopped();
+    loop.stop();
+    return Behaviors.same();
   }
 
   @Override
   public void append(JournalEvent event) {
-    environment.journal().tell(new Journal.Append(event, self.narrow()));
+    environment.journal().tell(new Journal.Append(event, fromJournal));
   }
 
   @Override
   public void save(Snapshot snapshot) {
-    environment.journal().tell(new Journal.SaveSnapshot(snapshot, self.narrow()));
+    environment.journal().tell(new Journal.SaveSnapshot(snapshot, fromJournal));
   }
 
   @Override
@@ -294,7 +285,9 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
 
   @Override
   public void findSnapshot(SnapshotMeta saved, MemberId to) {
-    environment.files().execute(() -> self.tell(new OfferRead(readOffer(saved), to)));
+    environment
+        .files()
+        .execute(() -> self.tell(new MemberCommand.SnapshotFound(readOffer(saved), to)));
   }
 
   private Optional<SnapshotOffer> readOffer(SnapshotMeta saved) {
@@ -310,21 +303,19 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
   public void apply(List<Attached<Proposer>> entries) {
     for (int from = 0; from < entries.size(); from += APPLY_BATCH_MAX) {
       int to = Math.min(from + APPLY_BATCH_MAX, entries.size());
-      environment
-          .keySpace()
-          .tell(new KeySpaceActor.Apply(entries.subList(from, to), self.narrow()));
+      environment.keySpace().tell(new KeySpaceActor.Apply(entries.subList(from, to), fromKeySpace));
     }
   }
 
   @Override
   public void replace(KeySpace tree, LogPosition position) {
     log(LOG.atInfo(), position).log("installed a snapshot of the leader");
-    environment.keySpace().tell(new KeySpaceActor.Replace(tree, position, self.narrow()));
+    environment.keySpace().tell(new KeySpaceActor.Replace(tree, position, fromKeySpace));
   }
 
   @Override
   public void send(MemberId to, RaftMessage message) {
-    leadership.send(to, message);
+    behavior.send(to, message);
   }
 
   @Override
@@ -334,17 +325,41 @@ final class RaftMember extends AbstractMatchingBehavior<Object> implements Membe
 
   @Override
   public void stepped(Input input, RaftCore core) {
+    followRole(core);
+    behavior.stepped(input, core);
     view.stepped(input, core);
   }
 
   @Override
   public void drained(List<Effect> effects, RaftCore core) {
-    for (Effect effect : effects) {
-      if (effect instanceof Effect.RoleChanged || effect instanceof Effect.MembershipChanged) {
-        leadership.update(core);
-      }
-    }
+    followRole(core);
+    behavior.drained(effects, core);
     view.drained(effects, loop);
+  }
+
+  ActorContext<MemberCommand> context() {
+    return context;
+  }
+
+  MemberLoop loop() {
+    return loop;
+  }
+
+  PeerDirectory directory() {
+    return environment.directory();
+  }
+
+  RaftSettings settings() {
+    return setup.raft();
+  }
+
+  Publications published() {
+    return setup.published();
+  }
+
+  /** Reads the member's monotonic clock. */
+  long nanos() {
+    return setup.clocks().nanos().getAsLong();
   }
 
   private LoggingEventBuilder log(LoggingEventBuilder event, LogPosition position) {

@@ -9,14 +9,18 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerHandshakes;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerStreams;
+import io.conclave.member.peer.PeerTransport;
 import io.conclave.member.peer.SnapshotTransferActor;
 import io.conclave.watch.WatchFeed;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
@@ -29,8 +33,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  */
 final class RaftSubtree {
   private final ActorRef<KeySpaceActor.Command> keySpace;
-  private final ActorRef<Object> member;
+  private final ActorRef<MemberCommand> member;
   private final ActorRef<PeerEnvelope> greetings;
+  private final ActorRef<PeerEnvelope> arteryLane;
   private final ActorRef<Void> bulk;
   private final ActorRef<Void> snapshots;
 
@@ -62,18 +67,35 @@ final class RaftSubtree {
                 start.tree(), start.recovered().covered(), setup.published().tree(), feed),
             "keyspace",
             dispatcher);
+    PeerStreams streams = setup.streams();
+    ActorSystem<?> system = context.getSystem();
+    ActorRef<RaftSupervisor.Command> supervisor = context.getSelf();
+    Function<Consumer<Boolean>, PeerHandshakes.Effects> transport =
+        onPinsSaved ->
+            new PeerTransport(
+                system,
+                directory,
+                setup.peers().pins(),
+                streams,
+                files,
+                onPinsSaved,
+                refused -> supervisor.tell(new RaftSupervisor.SelfRefused(refused)));
     RaftMember.Environment environment =
         new RaftMember.Environment(
-            setup, journals, journal, keySpace, files, directory, context.getSelf());
-    member =
-        context.spawn(
-            RaftMember.create(environment, start), PeerLane.MEMBER.name(boot), dispatcher);
-    greetings = context.spawn(forward(member, greeting -> greeting), "peers", dispatcher);
-    PeerStreams streams = setup.streams();
-    streams.receive(boot, PeerLane.MEMBER, member.narrow());
+            setup, journals, journal, keySpace, files, directory, transport, supervisor);
+    member = context.spawn(RaftMember.create(environment, start), "member", dispatcher);
+    // Artery delivers bare envelopes to a path. Streams deliver to the member's mailbox directly.
+    Behavior<PeerEnvelope> fromArtery = forward(member, MemberCommand.FromPeer::new);
+    greetings = context.spawn(fromArtery, "peers", dispatcher);
+    arteryLane = context.spawn(fromArtery, PeerLane.MEMBER.name(boot), dispatcher);
     bulk =
         context.spawn(
-            lanes(boot, streams, dispatcher, _ -> forward(member, RaftMember.Bulk::new), BULK),
+            lanes(
+                boot,
+                streams,
+                dispatcher,
+                _ -> forward(member, MemberCommand.BulkFromPeer::new),
+                BULK),
             "bulk");
     snapshots =
         context.spawn(
@@ -81,21 +103,32 @@ final class RaftSubtree {
                 boot,
                 streams,
                 DispatcherSelector.fromConfig(RaftSettings.FILES_DISPATCHER),
-                lane -> SnapshotTransferActor.create(directory, lane, journals.snapshots(), member),
+                lane ->
+                    SnapshotTransferActor.create(
+                        directory,
+                        lane,
+                        journals.snapshots(),
+                        report -> member.tell(MemberCommand.of(report))),
                 SNAPSHOT_RECEIVER,
                 SNAPSHOT_SENDER),
             "snapshots",
             dispatcher);
   }
 
-  /** Returns an actor that forwards the envelopes arriving at its own path to the member. */
+  /**
+   * Returns an actor that forwards the envelopes arriving at its own path to the member. It ignores
+   * messages of other types, which Artery can deliver too.
+   */
   private static Behavior<PeerEnvelope> forward(
-      ActorRef<Object> member, Function<PeerEnvelope, Object> as) {
-    return Behaviors.receiveMessage(
-        envelope -> {
-          member.tell(as.apply(envelope));
-          return Behaviors.same();
-        });
+      ActorRef<MemberCommand> member, Function<PeerEnvelope, MemberCommand> as) {
+    return Behaviors.receive(PeerEnvelope.class)
+        .onMessage(
+            PeerEnvelope.class,
+            envelope -> {
+              member.tell(as.apply(envelope));
+              return Behaviors.same();
+            })
+        .build();
   }
 
   /**
@@ -120,7 +153,7 @@ final class RaftSubtree {
   }
 
   List<ActorRef<?>> actors() {
-    return List.of(member, keySpace, greetings, bulk, snapshots);
+    return List.of(member, keySpace, greetings, arteryLane, bulk, snapshots);
   }
 
   /**
@@ -129,7 +162,7 @@ final class RaftSubtree {
    */
   void stop(ActorRef<?> actor, ActorContext<?> context) {
     if (actor.equals(member)) {
-      member.tell(RaftMember.Stop.NOW);
+      member.tell(new MemberCommand.Stop());
     } else if (actor.equals(keySpace)) {
       keySpace.tell(KeySpaceActor.Stop.NOW);
     } else {

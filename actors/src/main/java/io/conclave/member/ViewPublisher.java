@@ -9,9 +9,6 @@ import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftCore;
-import io.conclave.raft.core.RaftMessage.AppendEntries;
-import io.conclave.raft.core.RaftMessage.AppendEntriesRejected;
-import io.conclave.raft.core.RaftMessage.AppendEntriesResponse;
 import io.conclave.raft.core.Role;
 import java.util.List;
 import java.util.TreeSet;
@@ -19,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Observes the core's inputs and effects, and updates the member's {@link Publications}: its view,
- * progress, reachability and replication statistics. It also logs changes of roles and members.
+ * Observes the core's inputs and effects, and publishes the member's view and the reachability of
+ * its peers in {@link Publications}. It also logs changes of roles and members.
  */
 final class ViewPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
@@ -32,7 +29,6 @@ final class ViewPublisher {
   private final ReplicationStats stats;
   private final long recoveredCommit;
   private final boolean joins;
-  private int ticks;
 
   /**
    * @param loop the member loop, just after its start
@@ -52,24 +48,8 @@ final class ViewPublisher {
   }
 
   void stepped(Input input, RaftCore core) {
-    switch (input) {
-      case Input.PeerMessage(MemberId _, AppendEntries append) when !append.entries().isEmpty() ->
-          stats.received(append, nanos());
-      case Input.PeerMessage(MemberId from, AppendEntriesResponse response)
-          when response.term() == core.term() && core.role() == Role.LEADER ->
-          stats.acknowledged(from, response.matchIndex(), nanos());
-      case Input.PeerMessage(MemberId from, AppendEntriesRejected response)
-          when response.term() == core.term() && core.role() == Role.LEADER ->
-          stats.failed(from);
-      case Input.Tick() -> {
-        if (++ticks % setup.raft().core().timing().heartbeatTicks() == 0) {
-          setup.published().progress().set(core.peers());
-        }
-        if (reachability.isCheckDue(nanos())) {
-          setup.published().reachable().set(reachability.check(known(core), nanos()));
-        }
-      }
-      default -> {}
+    if (input instanceof Input.Tick && reachability.isCheckDue(nanos())) {
+      setup.published().reachable().set(reachability.check(known(core), nanos()));
     }
   }
 
@@ -83,8 +63,6 @@ final class ViewPublisher {
         case Effect.RoleChanged change -> onRoleChanged(change, loop.core());
         case Effect.MembershipChanged(Membership membership) ->
             reachability.changed(known(loop.core()), membership);
-        case Effect.Send(MemberId to, AppendEntries append) when !append.entries().isEmpty() ->
-            stats.sent(to, append, nanos());
         default -> {}
       }
     }
@@ -92,9 +70,6 @@ final class ViewPublisher {
   }
 
   private void onRoleChanged(Effect.RoleChanged change, RaftCore core) {
-    if (change.role() == Role.LEADER) {
-      stats.lead();
-    }
     reachability.leader(known(core));
     LOG.atDebug()
         .addKeyValue("member", setup.identity().self())

@@ -108,7 +108,7 @@ final class ClusterFaultTest {
       LoopbackMember leader = cluster.leader();
       long term = leader.view().term();
       ActorSelection replicators =
-          Adapter.toClassic(leader.system()).actorSelection("/user/raft/member-*/replicator-*");
+          Adapter.toClassic(leader.system()).actorSelection("/user/raft/member/replicator-*");
       for (int i = 0; i < 20; i++) {
         replicators.tell("no message", org.apache.pekko.actor.ActorRef.noSender());
         leader.put("/" + i, "v");
@@ -123,7 +123,7 @@ final class ClusterFaultTest {
     try (LoopbackCluster cluster = new LoopbackCluster(3, LoopbackCluster.CALM).start()) {
       LoopbackMember leader = cluster.leader();
       ActorSelection scheduler =
-          Adapter.toClassic(leader.system()).actorSelection("/user/raft/member-*/expiry-*");
+          Adapter.toClassic(leader.system()).actorSelection("/user/raft/member/expiry-*");
       for (int i = 0; i < 5; i++) {
         scheduler.tell("no message", org.apache.pekko.actor.ActorRef.noSender());
       }
@@ -133,13 +133,30 @@ final class ClusterFaultTest {
   }
 
   @Test
+  void aForeignMessageAtThePathsOfTheMemberIsIgnored() {
+    try (LoopbackCluster cluster = new LoopbackCluster(3, LoopbackCluster.CALM).start()) {
+      LoopbackMember leader = cluster.leader();
+      for (String path : List.of("member", "member-*", "peers")) {
+        Adapter.toClassic(leader.system())
+            .actorSelection("/user/raft/" + path)
+            .tell("no message", org.apache.pekko.actor.ActorRef.noSender());
+      }
+      leader.put("/a", "1");
+      cluster.awaitEverywhere("/a", "1");
+      assertEquals(1, leader.disk.recoveries());
+    }
+  }
+
+  @Test
   void aMemberThatFailsComesBackFromItsDisk() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK).start()) {
       LoopbackMember failing = cluster.leader();
       failing.put("/a", "1");
       Adapter.toClassic(failing.system())
-          .actorSelection("/user/raft/member-*")
-          .tell(new SnapshotOffer(null, 0, 0), org.apache.pekko.actor.ActorRef.noSender());
+          .actorSelection("/user/raft/member")
+          .tell(
+              new MemberCommand.SnapshotReceived(new SnapshotOffer(null, 0, 0)),
+              org.apache.pekko.actor.ActorRef.noSender());
       await("restart", () -> failing.disk.recoveries() == 2);
       cluster.awaitReady();
       cluster.leader().put("/b", "2");

@@ -34,7 +34,7 @@ final class MemberRig {
   final AtomicBoolean diskHasSpace = new AtomicBoolean(true);
   final SingleMember single;
   final TestProbe<Journal.Command> journal;
-  final ActorRef<Object> member;
+  final ActorRef<MemberCommand> member;
   private final ActorTestKit kit;
   private long confirmed;
 
@@ -54,11 +54,12 @@ final class MemberRig {
     RaftMember.Environment environment =
         new RaftMember.Environment(
             single.setup,
-            new Disk(),
+            new Disk(diskHasSpace),
             journal.getRef(),
             keySpace,
             Runnable::run,
             new PeerDirectory(self),
+            NoHandshakes::new,
             kit.<RaftSupervisor.Command>createTestProbe().getRef());
     member =
         kit.spawn(
@@ -66,7 +67,8 @@ final class MemberRig {
                 environment, new RecoveryOutcome.Run(founded, 0, KeySpace.initial(1000), true)));
   }
 
-  private final class Disk implements JournalFactory {
+  /** A disk without snapshots, for tests that play the journal themselves. */
+  record Disk(AtomicBoolean diskHasSpace) implements JournalFactory {
     @Override
     public Props create(ActorRef<Journal.Reply> owner, ExitHandler exit) {
       throw new UnsupportedOperationException("the test is the journal");

@@ -65,7 +65,7 @@ final class RaftMemberTest {
     rig.confirmUntilReady();
     TestProbe<MemberReply<Outcome>> write = rig.single.propose(set("/a", "v"));
     rig.nextAppend();
-    rig.member.tell(RaftMember.Stop.NOW);
+    rig.member.tell(new MemberCommand.Stop());
     write.expectMessage(new MemberReply.Failed<>(new Failure.Stopped()));
     rig.read().expectMessage(new MemberReply.Failed<>(new Failure.Stopped()));
     assertFalse(rig.single.published.view().get().hasLeader());

@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +25,12 @@ import org.slf4j.LoggerFactory;
 public final class PeerTransport implements PeerHandshakes.Effects {
   private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
 
-  private final ActorContext<Object> context;
+  private final ActorSystem<?> system;
   private final PeerDirectory directory;
   private final PinStore pins;
   private final PeerStreams streams;
   private final Executor files;
+  private final Consumer<Boolean> onPinsSaved;
   private final Consumer<SelfRefused> onSelfRefused;
   private final Set<String> warned = new HashSet<>();
 
@@ -38,28 +39,28 @@ public final class PeerTransport implements PeerHandshakes.Effects {
    */
   private volatile boolean failing;
 
-  /** The result of saving the pins, sent to the actor that owns the context. */
-  public record PinsSaved(boolean durable) {}
-
   /** A peer refuses this very process, which must end (exit code 13, or 0 if it was removed). */
   public record SelfRefused(MemberId by, IdentityRefusal why, String text) {}
 
   /**
    * @param files the executor for the blocking calls to {@code pins}
+   * @param onPinsSaved called on {@code files} after each save, with whether it succeeded
    * @param onSelfRefused called when the process has to exit
    */
   public PeerTransport(
-      ActorContext<Object> context,
+      ActorSystem<?> system,
       PeerDirectory directory,
       PinStore pins,
       PeerStreams streams,
       Executor files,
+      Consumer<Boolean> onPinsSaved,
       Consumer<SelfRefused> onSelfRefused) {
-    this.context = context;
+    this.system = system;
     this.directory = directory;
     this.pins = pins;
     this.streams = streams;
     this.files = files;
+    this.onPinsSaved = onPinsSaved;
     this.onSelfRefused = onSelfRefused;
   }
 
@@ -69,7 +70,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
    */
   @Override
   public void send(String address, Boot receiver, PeerMessage message) {
-    Adapter.toClassic(context)
+    Adapter.toClassic(system)
         .actorSelection(PeerAddress.path(address, PeerLane.GREETINGS_PATH))
         .tell(
             new PeerEnvelope(directory.origin(), receiver, 0, message),
@@ -78,7 +79,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
 
   @Override
   public void reconnect(String address) {
-    ArteryConnections.renew(Adapter.toClassic(context.getSystem()), address);
+    ArteryConnections.renew(Adapter.toClassic(system), address);
     streams.reconnect(address);
   }
 
@@ -89,7 +90,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
         .addKeyValue("address", PeerAddress.forDisplay(address))
         .addKeyValue("boot", boot.counter())
         .log("met a peer");
-    ActorRefResolver resolver = ActorRefResolver.get(context.getSystem());
+    ActorRefResolver resolver = ActorRefResolver.get(system);
     Map<PeerLane, ActorRef<PeerEnvelope>> targets = new EnumMap<>(PeerLane.class);
     for (PeerLane lane : PeerLane.values()) {
       targets.put(lane, resolver.resolveActorRef(PeerAddress.path(address, lane.path(boot))));
@@ -104,8 +105,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
 
   @Override
   public void save(Pins changed) {
-    ActorRef<Object> self = context.getSelf();
-    files.execute(() -> self.tell(new PinsSaved(trySave(changed))));
+    files.execute(() -> onPinsSaved.accept(trySave(changed)));
   }
 
   /**

@@ -4,7 +4,7 @@ import io.conclave.base.LaterVersion;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
-import org.apache.pekko.actor.typed.ActorRef;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.Signal;
@@ -24,18 +24,26 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
   private final PeerDirectory directory;
   private final PeerLane lane;
   private final SnapshotTransfer transfer;
-  private final ActorRef<Object> member;
+  private final Consumer<Report> member;
+
+  /** An event of a transfer that the member has to know about. */
+  public sealed interface Report {}
+
+  /** The offered snapshot is on disk and verified. */
+  public record Received(SnapshotOffer offer) implements Report {}
 
   /** The peer is fetching, and needs no other offer. */
-  public record Fetched(MemberId peer) {}
+  public record Fetched(MemberId peer) implements Report {}
+
+  /** The snapshot has a format that this program can't read, so the process has to exit. */
+  public record TooNew(LaterVersion cause) implements Report {}
 
   /**
    * @param lane the lane whose envelopes this actor receives
-   * @param member receives each {@link SnapshotOffer} that is on disk and verified, {@link
-   *     Fetched}, and {@link LaterVersion} if this program has to stop
+   * @param member passes the reports to the member; called on this actor's thread
    */
   public static Behavior<PeerEnvelope> create(
-      PeerDirectory directory, PeerLane lane, SnapshotFiles files, ActorRef<Object> member) {
+      PeerDirectory directory, PeerLane lane, SnapshotFiles files, Consumer<Report> member) {
     return Behaviors.setup(
         context -> new SnapshotTransferActor(context, directory, lane, files, member));
   }
@@ -45,13 +53,16 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
       PeerDirectory directory,
       PeerLane lane,
       SnapshotFiles files,
-      ActorRef<Object> member) {
+      Consumer<Report> member) {
     super(context);
     this.directory = directory;
     this.lane = lane;
     this.transfer =
         new SnapshotTransfer(
-            directory, files, member::tell, peer -> member.tell(new Fetched(peer)));
+            directory,
+            files,
+            offer -> member.accept(new Received(offer)),
+            peer -> member.accept(new Fetched(peer)));
     this.member = member;
   }
 
@@ -62,7 +73,7 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
         transfer.received(envelope.origin().member(), envelope.message());
       }
     } catch (LaterVersion outdated) {
-      member.tell(outdated);
+      member.accept(new TooNew(outdated));
     } catch (IOException failed) {
       LOG.atError()
           .addKeyValue("peer", envelope.origin().member())

@@ -249,7 +249,7 @@ final class PeerTransportTest {
       greeter = started.join();
     }
 
-    private Behavior<Object> greeter(Pins recovered, Introduction introduction) {
+    private Behavior<Order> greeter(Pins recovered, Introduction introduction) {
       return Behaviors.withTimers(
           timers ->
               Behaviors.setup(
@@ -258,11 +258,12 @@ final class PeerTransportTest {
                         new Order(PeerHandshakes::tick), Duration.ofMillis(200));
                     var post =
                         new PeerTransport(
-                            context,
+                            context.getSystem(),
                             directory,
                             new PinStore(recovered, this::save),
                             new NoStreams(),
                             Runnable::run,
+                            saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),
                             news::add);
                     var acquaintances =
                         new PeerHandshakes(
@@ -272,15 +273,8 @@ final class PeerTransportTest {
                             post,
                             peer -> news.add(directory.peer(peer).orElseThrow()));
                     return Behaviors.receiveMessage(
-                        message -> {
-                          switch (message) {
-                            case Order(Consumer<PeerHandshakes> action) ->
-                                action.accept(acquaintances);
-                            case PeerTransport.PinsSaved(boolean isDurable) ->
-                                acquaintances.saved(isDurable);
-                            default ->
-                                acquaintances.received((PeerEnvelope) message, MemberId.NONE);
-                          }
+                        order -> {
+                          order.action().accept(acquaintances);
                           return Behaviors.same();
                         });
                   }));
@@ -331,12 +325,20 @@ final class PeerTransportTest {
   private static final class Subtree extends AbstractActor {
     private Subtree(
         PeerDirectory directory,
-        Behavior<Object> greeter,
+        Behavior<Order> greeter,
         BlockingQueue<Object> received,
         CompletableFuture<ActorRef> started) {
       getContext()
           .actorOf(PeerSystem.collector(received), PeerLane.MEMBER.name(directory.origin().boot()));
-      started.complete(Adapter.toClassic(Adapter.spawn(getContext(), greeter, "peers")));
+      var handshakes = Adapter.spawn(getContext(), greeter, "handshakes");
+      Behavior<PeerEnvelope> greetings =
+          Behaviors.receiveMessage(
+              envelope -> {
+                handshakes.tell(new Order(each -> each.received(envelope, MemberId.NONE)));
+                return Behaviors.same();
+              });
+      Adapter.spawn(getContext(), greetings, "peers");
+      started.complete(Adapter.toClassic(handshakes));
     }
 
     @Override

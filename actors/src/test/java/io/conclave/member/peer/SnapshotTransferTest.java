@@ -33,16 +33,17 @@ final class SnapshotTransferTest {
   private final LocalPeer follower = new LocalPeer(2);
   private final Disk disk = new Disk();
   private final Map<LogPosition, Bytes> snapshots = new HashMap<>();
-  private final TestInbox<Object> fetched = TestInbox.create();
-  private final TestInbox<Object> received = TestInbox.create();
+  private final TestInbox<SnapshotTransferActor.Report> fetched = TestInbox.create();
+  private final TestInbox<SnapshotTransferActor.Report> received = TestInbox.create();
   private final PeerLink toFollower = leader.meet(follower);
   private final BehaviorTestKit<PeerEnvelope> sender = actor(leader, fetched);
   private final BehaviorTestKit<PeerEnvelope> receiver = actor(follower, received);
 
-  private BehaviorTestKit<PeerEnvelope> actor(LocalPeer of, TestInbox<Object> member) {
+  private BehaviorTestKit<PeerEnvelope> actor(
+      LocalPeer of, TestInbox<SnapshotTransferActor.Report> member) {
     return BehaviorTestKit.create(
         SnapshotTransferActor.create(
-            of.directory(), PeerLane.SNAPSHOT_SENDER, disk, member.getRef()));
+            of.directory(), PeerLane.SNAPSHOT_SENDER, disk, member.getRef()::tell));
   }
 
   @Test
@@ -50,7 +51,7 @@ final class SnapshotTransferTest {
     SnapshotOffer offer = offer(10, 99 * CHUNK + 77);
     toFollower.send(PeerLane.SNAPSHOT_RECEIVER, offer);
     exchange(5);
-    assertEquals(offer, received.receiveMessage());
+    received.expectMessage(new SnapshotTransferActor.Received(offer));
     assertEquals(snapshots.get(offer.meta().position()), disk.content());
     assertEquals(100, fetched.getAllReceived().size());
   }
@@ -71,7 +72,7 @@ final class SnapshotTransferTest {
     exchange(1);
     toFollower.send(PeerLane.SNAPSHOT_RECEIVER, offer(20, 5 * CHUNK));
     exchange(9);
-    assertEquals(first, received.receiveMessage());
+    received.expectMessage(new SnapshotTransferActor.Received(first));
     assertFalse(received.hasMessages());
     assertEquals(1, disk.opened);
   }
@@ -93,7 +94,7 @@ final class SnapshotTransferTest {
     toFollower.send(PeerLane.SNAPSHOT_RECEIVER, offer);
     exchange(5);
     assertEquals(snapshots.get(offer.meta().position()), disk.content());
-    assertEquals(offer, received.receiveMessage());
+    received.expectMessage(new SnapshotTransferActor.Received(offer));
   }
 
   @Test
@@ -104,7 +105,7 @@ final class SnapshotTransferTest {
     SnapshotOffer older = offer(10, 5 * CHUNK);
     toFollower.send(PeerLane.SNAPSHOT_RECEIVER, older);
     exchange(5);
-    assertEquals(older, received.receiveMessage());
+    received.expectMessage(new SnapshotTransferActor.Received(older));
   }
 
   @Test
