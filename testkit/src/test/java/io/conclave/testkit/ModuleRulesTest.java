@@ -181,7 +181,7 @@ final class ModuleRulesTest {
     Map<String, Set<String>> allowedCallers =
         Map.of(
             ROOT + "api.keys.KeyGateway.newest", Set.of("Reads", "Writes"),
-            ROOT + "api.keys.KeyGateway.linearizable", Set.of("Reads", "Writes"),
+            ROOT + "api.keys.KeyGateway.linearizable", Set.of("Reads"),
             ROOT + "keyspace.Published.get", Set.of("WatchCalls"),
             ROOT + "member.MemberAccess.read", Set.of());
     // These return no keys: only members, users, the revision, and for root a hash.

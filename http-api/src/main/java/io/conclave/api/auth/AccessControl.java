@@ -172,9 +172,7 @@ public final class AccessControl {
   }
 
   /**
-   * Proposes a command on behalf of its caller. The command is authorized again when it is applied.
-   * If it is forbidden there, this member's permissions may have been stale, so it makes a
-   * linearizable read, repeats the check, and retries once.
+   * Proposes a command on behalf of the caller of an HTTP request; see {@link #retryIfForbidden}.
    *
    * @param by encodes and proposes a command
    */
@@ -183,30 +181,41 @@ public final class AccessControl {
       Access access,
       Command command,
       Function<Command, CompletionStage<MemberReply<Outcome>>> by) {
-    return by.apply(withCaller(access, command))
-        .thenCompose(
-            reply ->
-                reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition at)
-                    ? proposeAgain(request, access, command, by, reply)
-                    : CompletableFuture.completedFuture(reply));
+    CompletionStage<MemberReply<Outcome>> first = by.apply(withCaller(access, command));
+    return retryIfForbidden(
+        first,
+        _ ->
+            check(request, access.path(), access.recursive())
+                .thenCompose(
+                    verdict ->
+                        switch (verdict) {
+                          case Verdict.Allowed(Access now) -> by.apply(withCaller(now, command));
+                          case Verdict.Denied() -> first;
+                          case Verdict.Unknown(String cause) -> notProposed(cause);
+                        }));
   }
 
-  private CompletionStage<MemberReply<Outcome>> proposeAgain(
-      HttpRequest request,
-      Access access,
-      Command command,
-      Function<Command, CompletionStage<MemberReply<Outcome>>> by,
-      MemberReply<Outcome> forbidden) {
-    return confirm(request, access)
-        .thenCompose(
-            verdict ->
-                switch (verdict) {
-                  case Verdict.Allowed(Access now) -> by.apply(withCaller(now, command));
-                  case Verdict.Denied() -> CompletableFuture.completedFuture(forbidden);
-                  case Verdict.Unknown(String cause) ->
-                      CompletableFuture.completedFuture(
-                          new MemberReply.Failed<>(new Failure.NotYet(cause)));
-                });
+  /**
+   * Repeats a forbidden write once, for all APIs. A command is authorized before it is proposed and
+   * again when it is applied. A denial may be due to stale users and roles on this member, so the
+   * second attempt follows a linearizable read.
+   *
+   * @param first the first attempt
+   * @param retry authenticates and authorizes the caller again, given the tree of that read, and
+   *     proposes the command if it is allowed
+   */
+  public CompletionStage<MemberReply<Outcome>> retryIfForbidden(
+      CompletionStage<MemberReply<Outcome>> first,
+      Function<KeySpace, CompletionStage<MemberReply<Outcome>>> retry) {
+    return first.thenCompose(
+        reply ->
+            reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition _)
+                ? afterRead(retry, AccessControl::notProposed)
+                : CompletableFuture.completedFuture(reply));
+  }
+
+  private static CompletionStage<MemberReply<Outcome>> notProposed(String cause) {
+    return CompletableFuture.completedFuture(new MemberReply.Failed<>(new Failure.NotYet(cause)));
   }
 
   /** Returns false if this member was started to allow every request. */
@@ -240,14 +249,20 @@ public final class AccessControl {
 
   /** Repeats an access check after a linearizable read, so that it sees all committed changes. */
   public CompletionStage<Verdict> confirm(HttpRequest request, Access access) {
+    return afterRead(
+        _ -> check(request, access.path(), access.recursive()),
+        cause -> CompletableFuture.completedFuture(new Verdict.Unknown(cause)));
+  }
+
+  /** Continues with the tree of a linearizable read, or with the cause of its failure. */
+  private <T> CompletionStage<T> afterRead(
+      Function<KeySpace, CompletionStage<T>> next, Function<String, CompletionStage<T>> failed) {
     return read()
         .thenCompose(
             reply ->
                 switch (reply) {
-                  case MemberReply.Done<KeySpace> ready ->
-                      check(request, access.path(), access.recursive());
-                  case MemberReply.Failed(Failure why) ->
-                      CompletableFuture.completedFuture(new Verdict.Unknown(why.cause()));
+                  case MemberReply.Done(KeySpace tree, LogPosition _) -> next.apply(tree);
+                  case MemberReply.Failed(Failure why) -> failed.apply(why.cause());
                 });
   }
 

@@ -16,6 +16,7 @@ import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import java.util.Collections;
@@ -253,25 +254,28 @@ public final class KeyCalls implements Calls {
         : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
   }
 
-  /** Converts a rejected operation to etcd's error code and message. */
+  /** Returns the reply to a rejected operation. */
   public static Reply refused(Outcome.Rejected why) {
+    return new Reply.Failed(status(why));
+  }
+
+  /** Converts a rejected operation to etcd's error code and message. */
+  static Status status(Outcome.Rejected why) {
     return switch (why) {
-      case KEY_NOT_FOUND -> Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: key not found");
+      case KEY_NOT_FOUND -> new Status(Code.INVALID_ARGUMENT, "etcdserver: key not found");
       case TOO_LARGE ->
-          Reply.failed(
+          new Status(
               Code.INVALID_ARGUMENT,
               "etcdserver: request is too large: it visits too many keys; compare fewer or narrower"
                   + " ranges, or finish upgrading all members");
       case COMPACTED ->
-          Reply.failed(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted");
+          new Status(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted");
       case FUTURE_REVISION ->
-          Reply.failed(
-              Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision");
-      case LEASE_NOT_FOUND -> Reply.failed(Code.NOT_FOUND, "etcdserver: requested lease not found");
-      case LEASE_EXISTS ->
-          Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: lease already exists");
+          new Status(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision");
+      case LEASE_NOT_FOUND -> new Status(Code.NOT_FOUND, "etcdserver: requested lease not found");
+      case LEASE_EXISTS -> new Status(Code.FAILED_PRECONDITION, "etcdserver: lease already exists");
       case LEASE_FULL ->
-          Reply.failed(
+          new Status(
               Code.INVALID_ARGUMENT,
               "etcdserver: request is too large: the lease has too many keys; the limit ends when"
                   + " all members are upgraded");

@@ -79,10 +79,31 @@ final class KeyRequests {
         && (WrittenKeys.overlap(txn.success()) || WrittenKeys.overlap(txn.failure()))) {
       throw invalid("etcdserver: duplicate key given in txn request");
     }
-    if (!operation.isRead() && request.encodedBytes() > limits.requestBytesMax()) {
-      throw invalid("etcdserver: request is too large");
+    if (!operation.isRead()) {
+      checkSize(request.encodedBytes(), limits.requestBytesMax());
     }
     return operation;
+  }
+
+  /** Validates a put that the lock or election service makes for a client. */
+  Put put(Bytes key, Bytes value, long lease) throws Refused {
+    checkKey(key, 0);
+    checkSize(value.length(), limits.valueBytesMax());
+    checkSize((long) key.length() + value.length(), limits.requestBytesMax());
+    return new Put(key, value, lease, false, false, false);
+  }
+
+  /** Validates a deletion that the lock or election service makes for a client. */
+  DeleteRange delete(Bytes key) throws Refused {
+    checkKey(key, 0);
+    checkSize(key.length(), limits.requestBytesMax());
+    return new DeleteRange(KeyRange.of(key), false);
+  }
+
+  private static void checkSize(long bytes, long bytesMax) throws Refused {
+    if (bytes > bytesMax) {
+      throw invalid("etcdserver: request is too large");
+    }
   }
 
   private static int ranges(KeyOperation operation) {
@@ -148,9 +169,7 @@ final class KeyRequests {
     if (keepsLease && lease != 0) {
       throw invalid("etcdserver: lease is provided");
     }
-    if (value.length() > limits.valueBytesMax()) {
-      throw invalid("etcdserver: request is too large");
-    }
+    checkSize(value.length(), limits.valueBytesMax());
     return new Put(key, value, lease, keepsValue, keepsLease, request.flag("prev_kv"));
   }
 
@@ -204,11 +223,16 @@ final class KeyRequests {
 
   private Bytes key(Message request) throws Refused {
     Bytes key = request.bytes("key");
+    int end = request.type().name().equals("PutRequest") ? 0 : request.bytes("range_end").length();
+    checkKey(key, end);
+    return key;
+  }
+
+  private void checkKey(Bytes key, int rangeEndBytes) throws Refused {
     if (key.isEmpty()) {
       throw invalid("etcdserver: key is not provided");
     }
-    int end = request.type().name().equals("PutRequest") ? 0 : request.bytes("range_end").length();
-    int length = Math.max(key.length(), end);
+    int length = Math.max(key.length(), rangeEndBytes);
     if (length > limits.keyBytesMax()) {
       throw invalid(
           "the key has %d bytes, the limit is %d".formatted(length, limits.keyBytesMax()));
@@ -221,7 +245,6 @@ final class KeyRequests {
       throw invalid(
           "the key has %d components, the limit is %d".formatted(names, limits.keyDepthMax()));
     }
-    return key;
   }
 
   /** Reads an enum field. The constants in {@code all} must be in the order of etcd's numbers. */

@@ -21,13 +21,10 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.LongReply.Refused;
-import io.conclave.net.grpc.Message;
-import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -95,8 +92,8 @@ final class LockQueue {
    * otherwise.
    */
   Outcome.Operated putIf(Bytes key, long created, Bytes value, long lease) throws Refused {
-    Message put = Message.of("PutRequest").set("key", key).set("value", value).set("lease", lease);
-    return operate(new Txn(created(key, created), List.of(read(put)), List.of(get(key))));
+    KeyOperation put = validated(() -> requests.put(key, value, lease));
+    return operate(new Txn(created(key, created), List.of(put), List.of(get(key))));
   }
 
   /** Removes an entry, if its key still has the create revision {@code created}. */
@@ -107,13 +104,18 @@ final class LockQueue {
   }
 
   KeyOperation deletion(Bytes key) throws Refused {
-    return read(Message.of("DeleteRangeRequest").set("key", key));
+    return validated(() -> requests.delete(key));
   }
 
-  /** Converts a request to an operation, with the same validation as the KV service. */
-  private KeyOperation read(Message request) throws Refused {
+  @FunctionalInterface
+  private interface Validation {
+    KeyOperation run() throws KeyRequests.Refused;
+  }
+
+  /** Builds an operation within the limits of the KV service. */
+  private static KeyOperation validated(Validation validation) throws Refused {
     try {
-      return requests.read(request);
+      return validation.run();
     } catch (KeyRequests.Refused why) {
       throw refused(why.status().message());
     }
@@ -136,22 +138,20 @@ final class LockQueue {
    * Performs a write and waits for it uninterruptibly, because the caller must know the outcome.
    */
   private Outcome write(Credentials client, Command command) throws Refused {
-    CompletableFuture<Outcome> done = new CompletableFuture<>();
-    Reply reply =
-        writes
-            .write(
-                client,
-                command,
-                outcome -> {
-                  done.complete(outcome);
-                  return Reply.failed(Code.OK, "");
-                })
-            .toCompletableFuture()
-            .join();
-    if (!done.isDone() && reply instanceof Reply.Failed(Status why)) {
-      throw refused(why.message());
+    Written written =
+        writes.write(client, command, Written::done, Written::failed).toCompletableFuture().join();
+    return written.outcome().orElseThrow(() -> refused(written.error()));
+  }
+
+  /** The outcome of a write, or the message of its failure. */
+  private record Written(Optional<Outcome> outcome, String error) {
+    private static Written done(Outcome outcome) {
+      return new Written(Optional.of(outcome), "");
     }
-    return done.join();
+
+    private static Written failed(Status why) {
+      return new Written(Optional.empty(), why.message());
+    }
   }
 
   /**

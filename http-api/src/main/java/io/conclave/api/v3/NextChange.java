@@ -2,22 +2,22 @@ package io.conclave.api.v3;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Message;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.StreamedCall;
+import io.conclave.watch.range.WatchResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * A future that completes when any of the given keys may have changed. It uses an ordinary watch
- * stream, like a client. The result is empty after a change, and holds the status if the stream
- * fails. Cancel the future to close the watch.
+ * A future that completes when any of the given keys may have changed. It uses a watch stream with
+ * the permissions of the client. The result is empty after a change, and holds the status if the
+ * stream fails. Cancel the future to close the watch.
  */
 final class NextChange extends CompletableFuture<Optional<Status>> {
   /** The watch stream, which is used on one event loop only. */
-  private StreamedCall watch;
+  private WatchCalls.Stream watch;
 
   /**
    * @param from the first revision whose changes count
@@ -30,20 +30,17 @@ final class NextChange extends CompletableFuture<Optional<Status>> {
 
   private void begin(WatchCalls watches, Caller caller, List<Bytes> keys, long from) {
     watch = watches.open(caller, this::poll);
-    for (Bytes key : keys) {
-      Message create = Message.of("WatchCreateRequest").set("key", key).set("start_revision", from);
-      watch.receive(Message.of("WatchRequest").set("create_request", create));
-    }
+    keys.forEach(key -> watch.watch(KeyRange.of(key), from));
     poll();
   }
 
   private void poll() {
-    Optional<Message> next = watch.next();
+    Optional<WatchResponse> next = watch.nextResponse();
     while (!isDone() && next.isPresent()) {
-      if (next.get().flag("canceled") || !next.get().messages("events").isEmpty()) {
+      if (!(next.get() instanceof WatchResponse.Created)) {
         complete(Optional.empty());
       }
-      next = watch.next();
+      next = watch.nextResponse();
     }
     if (watch.end().isPresent()) {
       complete(watch.end());

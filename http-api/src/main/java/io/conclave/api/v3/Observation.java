@@ -3,12 +3,12 @@ package io.conclave.api.v3;
 import io.conclave.api.v3.Reads.Permission;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
-import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
+import io.conclave.watch.range.WatchResponse;
 import java.util.Optional;
 
 /**
@@ -18,7 +18,7 @@ import java.util.Optional;
 final class Observation implements StreamedCall {
   private final Reads reads;
   private final Caller caller;
-  private final StreamedCall watch;
+  private final WatchCalls.Stream watch;
   private final ReplyHeader header;
   private Optional<Bytes> name = Optional.empty();
   private long sentRevision;
@@ -27,7 +27,7 @@ final class Observation implements StreamedCall {
   /**
    * @param watch only wakes the client's connection; its events are discarded
    */
-  Observation(Reads reads, Caller caller, StreamedCall watch, ReplyHeader header) {
+  Observation(Reads reads, Caller caller, WatchCalls.Stream watch, ReplyHeader header) {
     this.reads = reads;
     this.caller = caller;
     this.watch = watch;
@@ -44,14 +44,7 @@ final class Observation implements StreamedCall {
   }
 
   private void createWatch() {
-    KeyRange all = LockQueue.all(name.orElseThrow());
-    watch.receive(
-        Message.of("WatchRequest")
-            .set(
-                "create_request",
-                Message.of("WatchCreateRequest")
-                    .set("key", all.key())
-                    .set("range_end", all.end())));
+    watch.watch(LockQueue.all(name.orElseThrow()), 0);
   }
 
   @Override
@@ -62,11 +55,12 @@ final class Observation implements StreamedCall {
     if (name.isEmpty() || refusal.isPresent()) {
       return Optional.empty();
     }
-    for (Optional<Message> next = watch.next(); next.isPresent(); next = watch.next()) {
-      if (next.get().number("compact_revision") > 0) {
-        createWatch();
-      } else if (next.get().flag("canceled")) {
-        refusal = Optional.of(V3Access.refusal(caller));
+    for (var next = watch.nextResponse(); next.isPresent(); next = watch.nextResponse()) {
+      switch (next.get()) {
+        case WatchResponse.Canceled(_, _, long compacted, _) when compacted > 0 -> createWatch();
+        case WatchResponse.Canceled _, WatchResponse.Refused _ ->
+            refusal = Optional.of(V3Access.refusal(caller));
+        default -> {}
       }
     }
     return end().isPresent() ? Optional.empty() : changedLeader(name.get());

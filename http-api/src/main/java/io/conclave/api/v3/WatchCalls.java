@@ -129,20 +129,16 @@ public final class WatchCalls {
     return open(rights -> access.caller(from, rights), wakeUp);
   }
 
-  /** Opens a watch stream for a caller that is already identified. */
-  StreamedCall open(Caller caller, Runnable wakeUp) {
+  /** Opens a watch stream that the lock or election service reads for an identified caller. */
+  Stream open(Caller caller, Runnable wakeUp) {
     return open(rights -> caller, wakeUp);
   }
 
-  private StreamedCall open(Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
-    if (tree.get().commandVersion() < KeySpaceBatch.LEASE_VERSION) {
-      return StreamedCall.failed(
-          Code.UNAVAILABLE, tree.get().unsupportedVersionMessage(KeySpaceBatch.LEASE_VERSION));
-    }
+  private Stream open(Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
     return loops.stream()
         .filter(loop -> loop.thread.inEventLoop())
         .findFirst()
-        .<StreamedCall>map(loop -> new Stream(loop, callerBy, wakeUp))
+        .map(loop -> new Stream(loop, callerBy, wakeUp))
         .orElseThrow();
   }
 
@@ -151,7 +147,11 @@ public final class WatchCalls {
     return loops.get(ThreadLocalRandom.current().nextInt(loops.size())).thread;
   }
 
-  private final class Stream implements StreamedCall {
+  /**
+   * The watches of one call. A client uses it through {@link StreamedCall}; other services use
+   * {@link #watch} and {@link #nextResponse}, which need no protobuf messages.
+   */
+  final class Stream implements StreamedCall {
     private final Loop loop;
 
     private final Function<KeySpace, Caller> callerBy;
@@ -176,6 +176,12 @@ public final class WatchCalls {
       this.caller = callerBy.apply(tree.get());
       this.wakeUp = wakeUp;
       this.watches = new WatchStream(loop.watches, wakeUp);
+      KeySpace newest = tree.get();
+      if (newest.commandVersion() < KeySpaceBatch.LEASE_VERSION) {
+        String why = newest.unsupportedVersionMessage(KeySpaceBatch.LEASE_VERSION);
+        fail(new Status(Code.UNAVAILABLE, why));
+        return;
+      }
       loop.streams.add(watches);
       loop.advance();
       this.auth = loop.currentOrNull.auth();
@@ -192,6 +198,23 @@ public final class WatchCalls {
           .message("cancel_request")
           .ifPresent(cancel -> watches.cancel(cancel.number("watch_id")));
       request.message("progress_request").ifPresent(progress -> watches.requestProgress());
+      enforceLimits();
+    }
+
+    /**
+     * Watches all changes of {@code keys}.
+     *
+     * @param from the first revision whose changes count; 0 for the next one
+     */
+    void watch(KeyRange keys, long from) {
+      if (!closed) {
+        loop.advance();
+        create(new WatchSpec(0, keys, true, true, false, false, false), from);
+        enforceLimits();
+      }
+    }
+
+    private void enforceLimits() {
       if (watches.responses() > UNREAD_MAX || !resizeReservation(watches.bytes())) {
         fail(Status.TOO_MANY_REQUESTS);
       }
@@ -214,14 +237,9 @@ public final class WatchCalls {
     private void create(Message request) {
       Bytes key = request.bytes("key");
       KeyRange keys = new KeyRange(key.isEmpty() ? FIRST_KEY : key, request.bytes("range_end"));
-      Optional<String> refusal = refusal(keys);
-      if (refusal.isPresent()) {
-        watches.refuse(refusal.get());
-        return;
-      }
       List<Long> filters = request.numbers("filters");
       long from = request.number("start_revision");
-      watches.create(
+      create(
           new WatchSpec(
               request.number("watch_id"),
               keys,
@@ -231,6 +249,10 @@ public final class WatchCalls {
               request.flag("fragment"),
               request.flag("progress_notify")),
           from < 0 ? 1 : from);
+    }
+
+    private void create(WatchSpec spec, long from) {
+      refusal(spec.keys()).ifPresentOrElse(watches::refuse, () -> watches.create(spec, from));
     }
 
     private Optional<String> refusal(KeyRange keys) {
@@ -246,6 +268,11 @@ public final class WatchCalls {
 
     @Override
     public Optional<Message> next() {
+      return nextResponse().map(this::message);
+    }
+
+    /** Like {@link #next}, but does not convert the response to a message. */
+    Optional<WatchResponse> nextResponse() {
       if (closed) {
         return Optional.empty();
       }
@@ -260,7 +287,7 @@ public final class WatchCalls {
         auth = now.auth();
         watches.cancelIf(this::refusal);
       }
-      Optional<Message> next = watches.next().map(this::message);
+      Optional<WatchResponse> next = watches.next();
       if (next.isEmpty() && watches.isBehind()) {
         loop.thread.execute(wakeUp);
       }

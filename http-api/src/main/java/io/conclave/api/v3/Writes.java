@@ -17,11 +17,20 @@ import io.conclave.net.http.ResponseBudget;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Authorizes and proposes the writes of v3 clients, and converts failures to gRPC statuses. */
 final class Writes {
+  /** The reply to a command that this member denies without proposing it. */
+  private static final MemberReply<Outcome> DENIED =
+      new MemberReply.Done<>(new Outcome.Forbidden(), new LogPosition(0, 0));
+
+  private static final Status NO_SPACE =
+      new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
+
   private final KeyGateway keys;
   private final V3Access access;
 
@@ -31,24 +40,57 @@ final class Writes {
   }
 
   /**
-   * Proposes a command if the client has permission. Before denying permission, it checks again
-   * after a linearizable read, because this member's users and roles may be stale.
+   * Proposes a command if the client has permission.
    *
    * @param toReply builds the reply from a successful outcome
    */
   CompletionStage<Reply> write(
       Credentials from, Command command, Function<Outcome, Reply> toReply) {
-    KeySpace newest = keys.newest();
-    Caller caller = access.caller(from, newest);
-    if (access.refusal(caller, newest, command).isPresent()) {
-      return writeWithFreshPermissions(from, command, toReply);
-    }
-    return keys.write(access.shared().withCaller(caller, command), from.hasGone())
-        .thenCompose(
+    return write(from, command, toReply, Reply.Failed::new);
+  }
+
+  /** Proposes a command if the client has permission, and converts its outcome or its failure. */
+  <T> CompletionStage<T> write(
+      Credentials from, Command command, Function<Outcome, T> done, Function<Status, T> failed) {
+    Write write = new Write(from, command);
+    return access
+        .shared()
+        .retryIfForbidden(write.attempt(keys.newest()), write::attempt)
+        .thenApply(
             reply ->
-                reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition entry)
-                    ? writeWithFreshPermissions(from, command, toReply)
-                    : Reply.now(reply(caller, reply, toReply)));
+                switch (reply) {
+                  case MemberReply.Done(Outcome.Rejected why, LogPosition _) ->
+                      failed.apply(KeyCalls.status(why));
+                  case MemberReply.Done(Outcome.Forbidden _, LogPosition _) ->
+                      failed.apply(write.denial);
+                  case MemberReply.Done(Outcome outcome, LogPosition _) -> done.apply(outcome);
+                  case MemberReply.Failed(Failure why) ->
+                      failed.apply(isFull(why) ? NO_SPACE : unavailable(why.cause()));
+                });
+  }
+
+  /** One client's command, which is attempted once or twice. */
+  private final class Write {
+    private final Credentials from;
+    private final Command command;
+
+    /** The status that the client gets if the latest attempt is forbidden. */
+    private Status denial;
+
+    private Write(Credentials from, Command command) {
+      this.from = from;
+      this.command = command;
+    }
+
+    /** Proposes the command if the users and roles in {@code tree} allow it. */
+    private CompletionStage<MemberReply<Outcome>> attempt(KeySpace tree) {
+      Caller caller = access.caller(from, tree);
+      Optional<Status> refusal = access.refusal(caller, tree, command);
+      denial = refusal.orElse(V3Access.refusal(caller));
+      return refusal.isPresent()
+          ? CompletableFuture.completedFuture(DENIED)
+          : keys.write(access.shared().withCaller(caller, command), from.hasGone());
+    }
   }
 
   /** Returns the heap that the result of a write may take; 0 if it is always small. */
@@ -57,40 +99,6 @@ final class Writes {
     return copied <= ResponseBudget.SMALL_BYTES && !ResultSize.returnsKeys(operation)
         ? 0
         : copied + ResultSize.sortBytes(keys.newest(), operation);
-  }
-
-  private CompletionStage<Reply> writeWithFreshPermissions(
-      Credentials from, Command command, Function<Outcome, Reply> toReply) {
-    return keys.linearizable()
-        .thenCompose(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition applied) -> {
-                    Caller now = access.caller(from, tree);
-                    yield access
-                        .refusal(now, tree, command)
-                        .map(why -> Reply.now(new Reply.Failed(why)))
-                        .orElseGet(
-                            () ->
-                                keys.write(access.shared().withCaller(now, command), from.hasGone())
-                                    .thenApply(done -> reply(now, done, toReply)));
-                  }
-                  case MemberReply.Failed(Failure why) ->
-                      Reply.now(new Reply.Failed(unavailable(why.cause())));
-                });
-  }
-
-  private static Reply reply(
-      Caller caller, MemberReply<Outcome> reply, Function<Outcome, Reply> toReply) {
-    return switch (reply) {
-      case MemberReply.Done(Outcome.Rejected why, LogPosition entry) -> KeyCalls.refused(why);
-      case MemberReply.Done(Outcome.Forbidden why, LogPosition entry) ->
-          new Reply.Failed(V3Access.refusal(caller));
-      case MemberReply.Done(Outcome done, LogPosition entry) -> toReply.apply(done);
-      case MemberReply.Failed(Failure why) when isFull(why) ->
-          Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
-      case MemberReply.Failed(Failure why) -> new Reply.Failed(unavailable(why.cause()));
-    };
   }
 
   private static boolean isFull(Failure why) {
