@@ -17,6 +17,7 @@ import io.conclave.member.MemberReply;
 import io.conclave.member.MemberView;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
@@ -152,7 +153,7 @@ public final class KeyGateway {
     if (copied <= ResponseBudget.SMALL_BYTES) {
       return lookup(tree, get);
     }
-    Optional<ResponseBudget.Reservation> reservation = budget.reserve(copied);
+    Optional<Reservation> reservation = budget.reserve(copied);
     if (reservation.isEmpty()) {
       counters.fail();
       return new Lookup.Refused(

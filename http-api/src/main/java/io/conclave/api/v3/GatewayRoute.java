@@ -22,6 +22,7 @@ import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -168,13 +169,14 @@ public final class GatewayRoute implements RequestHandler {
 
   private HttpResponse response(EtcdApi.Call call, Reply reply) {
     return switch (reply) {
-      case Reply.Done(Message message, Optional<ResponseBudget.Reservation> reservation) ->
+      case Reply.Done(Message message, Optional<Reservation> reservation) ->
           (longResponses.needsPieces(message, reservation)
                   ? longResponses
                       .open(message, reservation, MessageJsonWriter.between("", ""))
                       .map(body -> Responses.streamed(HttpResponse.create(), Responses.JSON, body))
                   : whole(call, message, reservation))
               .orElseGet(() -> error(Status.TOO_MANY_REQUESTS));
+      case Reply.OverBudget _ -> error(Status.TOO_MANY_REQUESTS);
       case Reply.Failed(Status status) -> error(status);
     };
   }
@@ -184,7 +186,7 @@ public final class GatewayRoute implements RequestHandler {
    * reserved for the response.
    */
   private Optional<HttpResponse> whole(
-      EtcdApi.Call call, Message message, Optional<ResponseBudget.Reservation> reserved) {
+      EtcdApi.Call call, Message message, Optional<Reservation> reserved) {
     JsonBytes json = new JsonBytes(256);
     MessageJsonWriter.write(json, message);
     HttpResponse response = Responses.of(200, Responses.JSON, json.toByteString());

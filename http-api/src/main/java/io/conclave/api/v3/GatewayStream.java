@@ -9,23 +9,15 @@ import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.util.ByteString;
 
 /** The HTTP body of a streaming call on the JSON gateway: one line of JSON for each response. */
 final class GatewayStream implements StreamedBody {
-  /**
-   * Initial delay before retrying a line for which no memory could be reserved. It doubles with
-   * each retry.
-   */
-  private static final int RETRY_MILLIS_MIN = 50;
-
-  private static final int RETRY_MILLIS_MAX = 3_200;
-
   private static final String BEFORE = "{\"result\":";
   private static final String AFTER = "}\n";
 
@@ -35,12 +27,13 @@ final class GatewayStream implements StreamedBody {
   private StreamedCall call;
 
   /** The reservation for the line that is being sent. */
-  private Optional<ResponseBudget.Reservation> reservation = Optional.empty();
+  private Optional<Reservation> reservation = Optional.empty();
 
   /** The line that is being sent in pieces. */
   private Optional<PiecewiseBody> longLine = Optional.empty();
 
-  private int retryMillis = RETRY_MILLIS_MIN;
+  /** The wait for the memory of the next line; otherwise a completed future. */
+  private CompletableFuture<Void> awaitedMemory = CompletableFuture.completedFuture(null);
 
   private Optional<Status> end = Optional.empty();
 
@@ -118,7 +111,8 @@ final class GatewayStream implements StreamedBody {
     if (message.get().isLazy()) {
       var encoding = MessageJsonWriter.between(BEFORE, AFTER);
       longLine = longResponses.open(message.get(), Optional.empty(), encoding);
-      longLine.ifPresentOrElse(line -> line.begin(this::wakeUp), this::waitForBudget);
+      longLine.ifPresentOrElse(
+          line -> line.begin(this::wakeUp), () -> waitForBudget(LongResponses.SEND_BYTES_MIN));
       return Optional.empty();
     }
     JsonBytes json = new JsonBytes(256).raw(BEFORE);
@@ -133,18 +127,17 @@ final class GatewayStream implements StreamedBody {
         return end.map(GatewayStream::error);
       }
       if (reservation.isEmpty()) {
-        waitForBudget();
+        waitForBudget(line.length());
         return Optional.empty();
       }
     }
-    retryMillis = RETRY_MILLIS_MIN;
     return Optional.of(line.asByteBuffer());
   }
 
-  private void waitForBudget() {
+  private void waitForBudget(long bytes) {
     call.takeBack();
-    CompletableFuture.delayedExecutor(retryMillis, TimeUnit.MILLISECONDS).execute(wakeUp);
-    retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
+    awaitedMemory = budget.whenAvailable(bytes);
+    awaitedMemory.thenRunAsync(this::wakeUp); // never from within next()
   }
 
   private static ByteBuffer error(Status status) {
@@ -186,7 +179,8 @@ final class GatewayStream implements StreamedBody {
   }
 
   private void releaseLine() {
-    reservation.ifPresent(ResponseBudget.Reservation::release);
+    awaitedMemory.cancel(false);
+    reservation.ifPresent(Reservation::release);
     reservation = Optional.empty();
     longLine.ifPresent(PiecewiseBody::close);
     longLine = Optional.empty();

@@ -19,6 +19,7 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,7 @@ public final class KeyCalls implements Calls {
   private final ReplyHeader header;
   private final Writes writes;
   private final OldTrees old = new OldTrees();
-  private final WaitingReads waiting = new WaitingReads();
+  private final WaitingReads waiting;
 
   public KeyCalls(
       KeyGateway keys,
@@ -49,6 +50,7 @@ public final class KeyCalls implements Calls {
     this.keys = keys;
     this.limits = limits;
     this.budget = budget;
+    this.waiting = new WaitingReads(budget);
     this.reads = new Reads(keys, access);
     this.header = header;
     this.writes = new Writes(keys, access);
@@ -96,13 +98,14 @@ public final class KeyCalls implements Calls {
     long index = tree.index();
     return waiting.retryIfOverBudget(
         first,
+        from.hasGone(),
         () ->
             reads.serializable(
                 from,
                 Permission.toRun(operation),
                 now ->
                     now.index() < index
-                        ? Reply.now(WaitingReads.OVER_BUDGET)
+                        ? Reply.now(new Reply.Failed(Status.TOO_MANY_REQUESTS))
                         : run(from, now, operation, false)));
   }
 
@@ -206,7 +209,7 @@ public final class KeyCalls implements Calls {
         result.copiedBytes()
             + LongResponses.SEND_BYTES_MIN
             + (message.isLazy() ? lazyBytes.getAsLong() : 0);
-    Optional<ResponseBudget.Reservation> reservation = budget.reserve(bytes);
+    Optional<Reservation> reservation = budget.reserve(bytes);
     return reservation.isPresent() ? new Reply.Done(message, reservation) : overBudget(bytes);
   }
 
@@ -223,8 +226,7 @@ public final class KeyCalls implements Calls {
       long resultBytes,
       UnaryOperator<KeyResult> complete) {
     long bytes = resultBytes + LongResponses.SEND_BYTES_MIN;
-    Optional<ResponseBudget.Reservation> reservation =
-        resultBytes == 0 ? Optional.empty() : budget.reserve(bytes);
+    Optional<Reservation> reservation = resultBytes == 0 ? Optional.empty() : budget.reserve(bytes);
     if (resultBytes > 0 && reservation.isEmpty()) {
       return Reply.now(overBudget(bytes));
     }
@@ -250,7 +252,7 @@ public final class KeyCalls implements Calls {
 
   private Reply overBudget(long bytes) {
     return budget.canEverFit(bytes)
-        ? WaitingReads.OVER_BUDGET
+        ? new Reply.OverBudget(bytes)
         : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
   }
 

@@ -5,6 +5,7 @@ import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -47,14 +48,6 @@ final class GrpcCall {
   private static final Status DEADLINE_EXCEEDED =
       new Status(Code.DEADLINE_EXCEEDED, "context deadline exceeded");
 
-  /**
-   * Initial delay before retrying a message for which no memory could be reserved. It doubles with
-   * each retry.
-   */
-  private static final int RETRY_MILLIS_MIN = 50;
-
-  private static final int RETRY_MILLIS_MAX = 3_200;
-
   private final GrpcServer server;
   private final GrpcConnection connection;
   private final ChannelHandlerContext context;
@@ -75,8 +68,8 @@ final class GrpcCall {
    */
   private Future<?> awaited = CompletableFuture.completedFuture(null);
 
-  private boolean waitsForBudget;
-  private int retryMillis = RETRY_MILLIS_MIN;
+  /** The wait for the memory of the next streamed message; otherwise a completed future. */
+  private Future<?> awaitedMemory = awaited;
 
   private final byte[] prefix = new byte[GrpcResponseWriter.PREFIX_BYTES];
   private int prefixBytes;
@@ -88,7 +81,7 @@ final class GrpcCall {
 
   private int messageBytes;
   private int wantedBytes;
-  private final TransferBudget.Reservation requestReservation;
+  private final Reservation requestReservation;
 
   /** Whether further input is ignored, because the request is complete or the call has ended. */
   private boolean inputDone;
@@ -320,8 +313,9 @@ final class GrpcCall {
   private void response(Reply reply) {
     switch (reply) {
       case Reply.Failed(Status status) -> fail(status.code(), status.message());
+      case Reply.OverBudget _ -> end(Status.TOO_MANY_REQUESTS);
       case Reply.Done done when response.hasEnded() -> done.release(); // the client has gone
-      case Reply.Done(Message result, Optional<ResponseBudget.Reservation> reservation) -> {
+      case Reply.Done(Message result, Optional<Reservation> reservation) -> {
         if (response.send(result, reservation, true)) {
           break;
         }
@@ -358,7 +352,8 @@ final class GrpcCall {
    * Sends messages of the streaming call for as long as it has any and the client can take them.
    */
   private void sendMore() {
-    while (!response.hasEnded() && response.isWritable() && !waitsForBudget) {
+    awaitedMemory.cancel(false);
+    while (!response.hasEnded() && response.isWritable()) {
       Optional<Message> next = streamed.next();
       if (next.isEmpty()) {
         streamed.end().ifPresent(this::end);
@@ -371,7 +366,7 @@ final class GrpcCall {
                 : next.get().encodedBytes() + GrpcResponseWriter.OVERHEAD_BYTES;
         if (server.responseBudget().canEverFit(bytes)) {
           streamed.takeBack();
-          waitForBudget();
+          waitForBudget(bytes);
         } else {
           fail(
               Code.RESOURCE_EXHAUSTED,
@@ -379,19 +374,13 @@ final class GrpcCall {
         }
         break;
       }
-      retryMillis = RETRY_MILLIS_MIN;
     }
   }
 
-  private void waitForBudget() {
-    waitsForBudget = true;
-    Runnable again =
-        () -> {
-          waitsForBudget = false;
-          wakeUp();
-        };
-    context.executor().schedule(again, retryMillis, TimeUnit.MILLISECONDS);
-    retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
+  private void waitForBudget(long bytes) {
+    CompletableFuture<Void> available = server.responseBudget().whenAvailable(bytes);
+    available.thenRun(this::wakeUp);
+    awaitedMemory = available;
   }
 
   private void fail(Code code, String text) {
@@ -433,6 +422,7 @@ final class GrpcCall {
     deadlineTimer.cancel(false);
     response.close();
     awaited.cancel(false);
+    awaitedMemory.cancel(false);
     inputDone = true;
     message = new byte[0];
     requestReservation.release();

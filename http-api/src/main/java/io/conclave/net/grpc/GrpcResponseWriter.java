@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -110,7 +111,7 @@ final class GrpcResponseWriter {
    * @param isLast whether the call ends successfully with this message
    * @return false if the message was not sent because no memory can be reserved for it now
    */
-  boolean send(Message message, Optional<ResponseBudget.Reservation> reserved, boolean isLast) {
+  boolean send(Message message, Optional<Reservation> reserved, boolean isLast) {
     if (server.longResponses().needsPieces(message, reserved)) {
       Optional<PiecewiseBody> body =
           server.longResponses().open(message, reserved, GrpcResponseWriter::encode);
@@ -126,12 +127,11 @@ final class GrpcResponseWriter {
     sendWhole(message, Optional.of(server.responseBudget().reserveAnyway(bytes)), true);
   }
 
-  private boolean sendWhole(
-      Message message, Optional<ResponseBudget.Reservation> reserved, boolean isLast) {
+  private boolean sendWhole(Message message, Optional<Reservation> reserved, boolean isLast) {
     int length = Math.toIntExact(message.encodedBytes());
     boolean needsReservation =
         connection.addUnsent(length) > ResponseBudget.SMALL_BYTES && reserved.isEmpty();
-    Optional<ResponseBudget.Reservation> reservation =
+    Optional<Reservation> reservation =
         needsReservation ? server.responseBudget().reserve(length + OVERHEAD_BYTES) : reserved;
     if (needsReservation && reservation.isEmpty()) {
       connection.addUnsent(-length);
@@ -153,7 +153,7 @@ final class GrpcResponseWriter {
             : queue(head, encoded, reservation);
     written.addListener(
         sent -> {
-          reservation.ifPresent(ResponseBudget.Reservation::release);
+          reservation.ifPresent(Reservation::release);
           sent(length, !isShort);
         });
     if (isLast) {
@@ -228,9 +228,7 @@ final class GrpcResponseWriter {
 
   /** Queues a message in Netty, which sends it as the client's flow control window allows. */
   private ChannelFuture queue(
-      Optional<Http2Headers> head,
-      Bytes message,
-      Optional<ResponseBudget.Reservation> reservation) {
+      Optional<Http2Headers> head, Bytes message, Optional<Reservation> reservation) {
     head.ifPresent(fields -> write(fields, false));
     ByteBuf data = Unpooled.wrappedBuffer(prefix(message.length()), message.unsafeArray());
     while (data.readableBytes() > PIECE_BYTES_MAX) {

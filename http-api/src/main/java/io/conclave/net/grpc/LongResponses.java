@@ -2,6 +2,7 @@ package io.conclave.net.grpc;
 
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -64,7 +65,7 @@ public final class LongResponses {
    *
    * @param reserved the reservation of the message, if it has one: at least {@link #SEND_BYTES_MIN}
    */
-  public boolean needsPieces(Message message, Optional<ResponseBudget.Reservation> reserved) {
+  public boolean needsPieces(Message message, Optional<Reservation> reserved) {
     if (message.isLazy() || reserved.isEmpty()) {
       return message.isLazy();
     }
@@ -77,9 +78,7 @@ public final class LongResponses {
    * if the message has no reservation and there is no memory for one.
    */
   public Optional<PiecewiseBody> open(
-      Message message,
-      Optional<ResponseBudget.Reservation> reserved,
-      PiecewiseBody.Encoding encoding) {
+      Message message, Optional<Reservation> reserved, PiecewiseBody.Encoding encoding) {
     return reserved
         .or(() -> budget.reserve(SEND_BYTES_MIN))
         .map(

@@ -2,8 +2,8 @@ package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Status.Code;
-import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -24,7 +24,7 @@ public final class PiecewiseBody implements StreamedBody {
   private static final int FIRST_PROGRESS_BYTES = 1 << 20;
 
   private final BlockingQueue<Bytes> queue = new ArrayBlockingQueue<>(1);
-  private final ResponseBudget.Reservation reservation;
+  private final Reservation reservation;
   private final Consumer<PiecewiseBody> closed;
   private final Thread encoder;
   private volatile Runnable wakeUp = () -> {};
@@ -46,7 +46,7 @@ public final class PiecewiseBody implements StreamedBody {
       Message message,
       Encoding encoding,
       int pieceBytes,
-      ResponseBudget.Reservation reservation,
+      Reservation reservation,
       Consumer<PiecewiseBody> closed) {
     this.reservation = reservation;
     this.closed = closed;

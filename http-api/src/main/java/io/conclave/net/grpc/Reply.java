@@ -1,6 +1,6 @@
 package io.conclave.net.grpc;
 
-import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -13,13 +13,21 @@ public sealed interface Reply {
    * @param reservation the reservation for the message plus {@link LongResponses#SEND_BYTES_MIN},
    *     if it needs one; released when the message is sent
    */
-  record Done(Message message, Optional<ResponseBudget.Reservation> reservation) implements Reply {
+  record Done(Message message, Optional<Reservation> reservation) implements Reply {
     void release() {
-      reservation.ifPresent(ResponseBudget.Reservation::release);
+      reservation.ifPresent(Reservation::release);
     }
   }
 
   record Failed(Status status) implements Reply {}
+
+  /**
+   * A call for whose response no memory could be reserved. It has changed nothing. Unless it is
+   * retried, the client gets {@link Status#TOO_MANY_REQUESTS}.
+   *
+   * @param bytes the size of the reservation that failed
+   */
+  record OverBudget(long bytes) implements Reply {}
 
   static Reply of(Message message) {
     return new Done(message, Optional.empty());

@@ -3,6 +3,7 @@ package io.conclave.net.http;
 import io.conclave.member.MemberAccess;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.wire.TransferBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,7 @@ public final class ResponseBudget {
   public static final int SMALL_BYTES = 2 << 10;
 
   private static final AttributeKey<Reservation> RESERVATION =
-      AttributeKey.create("answer-place", Reservation.class);
+      AttributeKey.create("response-reservation", Reservation.class);
 
   private final TransferBudget budget;
   private final LongAdder refused = new LongAdder();
@@ -39,70 +40,20 @@ public final class ResponseBudget {
     this.budget = new TransferBudget(bytesMax, idleTimeout, System::nanoTime);
   }
 
-  /** The memory reserved for one response, until it is released. */
-  public static final class Reservation {
-    private final TransferBudget.Reservation transfer;
-    private final TransferBudget budget;
-    private volatile long bytes;
-    private volatile Runnable onEvicted;
-
-    private Reservation(TransferBudget budget, long bytes) {
-      this.budget = budget;
-      this.transfer = budget.newReservation(() -> onEvicted.run());
-      this.bytes = TransferBudget.OWN_BYTES + bytes;
-    }
-
-    /**
-     * Enlarges the reservation by bytes that are useful but not necessary. It succeeds only while
-     * half of the budget stays free for other responses.
-     */
-    public boolean tryGrow(long more) {
-      boolean grows =
-          budget.reserved() + more <= budget.bytesMax() / 2 && transfer.hold(bytes + more, false);
-      bytes += grows ? more : 0;
-      return grows;
-    }
-
-    /**
-     * Marks the response as waiting for the client to read it, which makes it eligible for
-     * eviction.
-     *
-     * @param onEvicted runs on any thread if the reservation is evicted, and must discard the
-     *     response
-     */
-    public void awaitReader(Runnable onEvicted) {
-      this.onEvicted = onEvicted;
-      transfer.hold(bytes, true);
-    }
-
-    /**
-     * Like {@link #awaitReader(Runnable)}, for one piece of a response: {@code offered} bytes are
-     * waiting, and the client has read all earlier ones.
-     */
-    public void awaitReader(int offered, Runnable onEvicted) {
-      awaitReader(onEvicted);
-      recordProgress(offered);
-    }
-
-    /** Records that the client has read {@code taken} more bytes. */
-    public void recordProgress(int taken) {
-      transfer.recordProgress(taken);
-    }
-
-    /** Releases the reservation. Idempotent, and may be called from any thread. */
-    public void release() {
-      transfer.release();
-    }
-  }
-
   /** Reserves memory for a response. Returns empty if the budget has too little left. */
   public Optional<Reservation> reserve(long bytes) {
-    Reservation reservation = new Reservation(budget, bytes);
-    if (!reservation.transfer.hold(reservation.bytes, false)) {
+    Optional<Reservation> reservation = budget.reserve(bytes);
+    if (reservation.isEmpty()) {
       refused.increment();
-      return Optional.empty();
     }
-    return Optional.of(reservation);
+    return reservation;
+  }
+
+  /**
+   * Waits for memory after {@link #reserve} has failed; see {@link TransferBudget#whenAvailable}.
+   */
+  public CompletableFuture<Void> whenAvailable(long bytes) {
+    return budget.whenAvailable(bytes);
   }
 
   /**
@@ -111,11 +62,7 @@ public final class ResponseBudget {
    * them while the budget {@link #isOverdrawn}.
    */
   public Reservation reserveAnyway(long bytes) {
-    Reservation reservation = new Reservation(budget, bytes);
-    if (!reservation.transfer.hold(reservation.bytes, false)) {
-      reservation.transfer.overdraw(reservation.bytes);
-    }
-    return reservation;
+    return budget.reserveAnyway(bytes);
   }
 
   /** Whether the budget is exceeded, even after evicting stalled responses. */

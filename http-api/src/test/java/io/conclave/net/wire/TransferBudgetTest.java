@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -71,6 +72,29 @@ final class TransferBudgetTest {
     nanoTime.addAndGet(Duration.ofMillis(100).toNanos());
     assertTrue(guest("third").hold(50_000, true));
     assertEquals(List.of("second"), out);
+  }
+
+  @Test
+  void aWaiterIsWokenWhenItCanEvictAStalledResponse() throws Exception {
+    room.reserve(100_000).orElseThrow().awaitReader(() -> out.add("stalled"));
+    assertTrue(room.reserve(1).isEmpty());
+    var available = room.whenAvailable(1);
+    seconds(2);
+    available.get(1, TimeUnit.MINUTES);
+    assertTrue(room.reserve(1).isPresent());
+    assertEquals(List.of("stalled"), out);
+  }
+
+  @Test
+  void aReleasedResponseIsNeitherCountedNorEvicted() {
+    TransferBudget.Reservation sent = room.reserve(100_000).orElseThrow();
+    sent.release();
+    sent.awaitReader(() -> out.add("sent"));
+    assertEquals(0, room.reserved());
+    assertTrue(first.hold(100_000, true));
+    seconds(2);
+    assertTrue(room.reserve(100_000).isPresent());
+    assertEquals(List.of("first"), out);
   }
 
   private TransferBudget.Reservation guest(String name) {
