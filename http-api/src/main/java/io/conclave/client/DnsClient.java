@@ -1,47 +1,38 @@
 package io.conclave.client;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.Socket;
+import java.net.PortUnreachableException;
 import java.net.SocketTimeoutException;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
-import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.SimpleResolver;
+import org.xbill.DNS.TextParseException;
+import org.xbill.DNS.Type;
+import org.xbill.DNS.WireParseException;
 
 /**
- * Looks up DNS SRV records (RFC 2782). The JDK's own client does not report whether a response is
- * complete, and a founder that mistook part of its cluster for all of it would found a different
- * cluster. The JDK's client also ignores the search list. Not thread-safe.
+ * Looks up DNS SRV records (RFC 2782). dnsjava sends each query, and repeats it over TCP if the
+ * response is truncated; this class chooses the names and the servers. A lookup returns all records
+ * or fails, because a founder that mistook part of its cluster for all of it would found a
+ * different cluster. Not thread-safe.
  */
 final class DnsClient {
-  private static final int SRV = 33;
-  private static final int INTERNET = 1;
+  /** The datagram size that queries announce with EDNS (RFC 6891). It avoids IP fragmentation. */
+  private static final int DATAGRAM_BYTES = 1232;
 
-  /** The EDNS record that announces the datagram size this client accepts (RFC 6891). */
-  private static final byte[] LARGE_DATAGRAMS = {0, 0, 41, 4, (byte) 0xd0, 0, 0, 0, 0, 0, 0};
-
-  private static final int HEAD_BYTES = 12;
-  private static final int DATAGRAM_BYTES_MAX = 4 << 10;
-  private static final int LABEL_BYTES_MAX = 63;
-  private static final int NAME_BYTES_MAX = 255;
-  private static final int NO_ERROR = 0;
-  private static final int FORMAT_ERROR = 1;
-  private static final int NO_SUCH_NAME = 3;
-  private static final int NOT_IMPLEMENTED = 4;
-  private static final int REFUSED = 5;
-  private static final List<String> CODES =
-      List.of("", "format error", "server failure", "", "not implemented", "refused");
+  /** The end of dnsjava's message for a response that consists of a header only. */
+  private static final String NO_QUESTION = "question section missing";
 
   private final ResolvConf settings;
 
@@ -51,7 +42,7 @@ final class DnsClient {
   /** The host and port of one SRV record. */
   record Target(String host, int port) {}
 
-  /** Signals that every name server responded with REFUSED: none of them serves that name. */
+  /** Signals the response code REFUSED: the servers that were asked do not serve that name. */
   private static final class Refused extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -103,195 +94,93 @@ final class DnsClient {
   }
 
   private List<Target> lookUp(String name) throws IOException {
-    byte[] question = question(name);
+    Record question = question(name);
     List<String> problems = new ArrayList<>();
+    boolean allRefused = true;
     for (int attempt = 0; attempt < settings.attempts(); attempt++) {
       for (InetSocketAddress server : List.copyOf(servers)) {
         try {
-          List<Target> targets = targets(exchange(server, question), question);
+          List<Target> targets = targets(exchange(server, question));
           servers.remove(server);
           servers.addFirst(server);
           return targets;
-        } catch (SocketTimeoutException silent) {
-          problems.add("name server " + server.getHostString() + " does not answer");
         } catch (IOException failed) {
-          problems.add("name server " + server.getHostString() + ": " + failed.getMessage());
+          allRefused &= failed instanceof Refused;
+          problems.add("name server " + server.getHostString() + ": " + describe(failed));
         }
       }
     }
     String problem =
-        "DNS does not tell about %s: %s"
+        "the DNS lookup of %s failed: %s"
             .formatted(name, String.join("; ", problems.stream().distinct().toList()));
-    throw problems.stream().allMatch(each -> each.endsWith(CODES.get(REFUSED)))
-        ? new Refused(problem)
-        : new IOException(problem);
+    throw allRefused ? new Refused(problem) : new IOException(problem);
   }
 
-  private static byte[] question(String name) throws IOException {
-    var bytes = new ByteArrayOutputStream();
-    for (String label : name.replaceFirst("\\.*$", "").split("\\.", -1)) {
-      if (label.isEmpty() || label.length() > LABEL_BYTES_MAX) {
-        throw new IOException(name + " is no name of DNS");
-      }
-      bytes.write(label.length());
-      bytes.write(label.getBytes(ISO_8859_1));
+  private static Record question(String name) throws IOException {
+    try {
+      Name absolute = Name.fromString(name.replaceFirst("\\.*$", "."));
+      return Record.newRecord(absolute, Type.SRV, DClass.IN);
+    } catch (TextParseException invalid) {
+      throw new IOException(name + " is not a valid DNS name", invalid);
     }
-    bytes.write(new byte[] {0, 0, SRV, 0, INTERNET});
-    if (bytes.size() > NAME_BYTES_MAX) {
-      throw new IOException(name + " is no name of DNS");
-    }
-    return bytes.toByteArray();
   }
 
   /**
-   * Returns a complete response. The query uses EDNS, because without it Consul returns three
+   * Returns a server's response. The query uses EDNS, because without it Consul returns three
    * records and does not flag the truncation. It is repeated without EDNS for old servers that
-   * reject it.
+   * reject it, some of which respond with a header only.
    */
-  private ByteBuffer exchange(InetSocketAddress server, byte[] question) throws IOException {
-    ByteBuffer response = exchange(server, question, true);
-    int code = code(response);
-    return code == FORMAT_ERROR || code == NOT_IMPLEMENTED
-        ? exchange(server, question, false)
-        : response;
-  }
-
-  private ByteBuffer exchange(InetSocketAddress server, byte[] question, boolean extended)
-      throws IOException {
-    byte[] tail = extended ? LARGE_DATAGRAMS : new byte[0];
-    ByteBuffer query = ByteBuffer.allocate(HEAD_BYTES + question.length + tail.length);
-    // recursion desired
-    query.putShort((short) new SecureRandom().nextInt()).putShort((short) 0x0100);
-    query.putShort((short) 1).putInt(0).putShort((short) (extended ? 1 : 0));
-    query.put(question).put(tail);
-    ByteBuffer response = byDatagram(server, query.array(), question);
-    boolean isTruncated = (response.get(2) & 2) != 0;
-    if (!isTruncated) {
-      return response;
+  private Message exchange(InetSocketAddress server, Record question) throws IOException {
+    if (server.isUnresolved()) {
+      throw new IOException("no such host");
     }
+    SimpleResolver resolver = new SimpleResolver(server);
+    resolver.setTimeout(settings.timeout());
+    resolver.setEDNS(0, DATAGRAM_BYTES, 0);
     try {
-      return byStream(server, query.array(), question);
-    } catch (IOException closed) {
-      String problem = "only a part of the answer came, and the whole can't be fetched by TCP: ";
-      throw new IOException(problem + closed.getMessage(), closed);
-    }
-  }
-
-  private ByteBuffer byDatagram(InetSocketAddress server, byte[] query, byte[] question)
-      throws IOException {
-    long deadline = System.nanoTime() + settings.timeout().toNanos();
-    try (var socket = new DatagramSocket()) {
-      socket.connect(server);
-      socket.send(new DatagramPacket(query, query.length));
-      var packet = new DatagramPacket(new byte[DATAGRAM_BYTES_MAX], DATAGRAM_BYTES_MAX);
-      while (true) {
-        long left = (deadline - System.nanoTime()) / 1_000_000;
-        if (left <= 0) {
-          throw new SocketTimeoutException();
-        }
-        socket.setSoTimeout((int) left);
-        packet.setLength(DATAGRAM_BYTES_MAX);
-        socket.receive(packet);
-        ByteBuffer response = ByteBuffer.wrap(packet.getData(), 0, packet.getLength()).slice();
-        if (isResponseTo(response, query, question)) {
-          return response;
-        }
+      Message response = resolver.send(Message.newQuery(question));
+      if (response.getRcode() != Rcode.FORMERR && response.getRcode() != Rcode.NOTIMP) {
+        return response;
+      }
+    } catch (WireParseException malformed) {
+      if (!String.valueOf(malformed.getMessage()).endsWith(NO_QUESTION)) {
+        throw malformed;
       }
     }
+    resolver.setEDNS(-1);
+    return resolver.send(Message.newQuery(question));
   }
 
-  private ByteBuffer byStream(InetSocketAddress server, byte[] query, byte[] question)
-      throws IOException {
-    int timeoutMillis = (int) settings.timeout().toMillis();
-    try (var socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(server, timeoutMillis);
-      socket.setSoTimeout(timeoutMillis);
-      var out = new ByteArrayOutputStream();
-      new DataOutputStream(out).writeShort(query.length);
-      out.write(query);
-      socket.getOutputStream().write(out.toByteArray());
-      var in = new DataInputStream(socket.getInputStream());
-      byte[] bytes = new byte[in.readUnsignedShort()];
-      in.readFully(bytes);
-      ByteBuffer response = ByteBuffer.wrap(bytes);
-      if (!isResponseTo(response, query, question)) {
-        throw new IOException("it answers something else");
-      }
-      return response;
+  private static List<Target> targets(Message response) throws IOException {
+    switch (response.getRcode()) {
+      case Rcode.NOERROR, Rcode.NXDOMAIN -> {}
+      case Rcode.REFUSED -> throw new Refused("refused");
+      case Rcode.SERVFAIL -> throw new IOException("server failure");
+      default -> throw new IOException("error " + Rcode.string(response.getRcode()));
     }
-  }
-
-  /** Returns whether the message responds to this query, and is neither stale nor spoofed. */
-  private static boolean isResponseTo(ByteBuffer response, byte[] query, byte[] question) {
-    int end = HEAD_BYTES + question.length;
-    return response.remaining() >= HEAD_BYTES
-        && response.get(0) == query[0]
-        && response.get(1) == query[1]
-        && response.get(2) < 0
-        && (code(response) == FORMAT_ERROR
-            || response.remaining() >= end
-                && Arrays.equals(response.array(), HEAD_BYTES, end, query, HEAD_BYTES, end));
-  }
-
-  private static int code(ByteBuffer response) {
-    return response.get(3) & 15;
-  }
-
-  private static List<Target> targets(ByteBuffer response, byte[] question) throws IOException {
-    int code = code(response);
-    if (code != NO_ERROR && code != NO_SUCH_NAME) {
-      throw new IOException(code < CODES.size() ? CODES.get(code) : "error " + code);
+    if (response.getHeader().getFlag(Flags.TC)) {
+      throw new IOException("the response is truncated even over TCP");
     }
     List<Target> targets = new ArrayList<>();
-    try {
-      int count = Short.toUnsignedInt(response.getShort(6));
-      response.position(HEAD_BYTES + question.length);
-      for (int i = 0; i < count; i++) {
-        name(response);
-        int type = response.getShort();
-        response.position(response.position() + 6); // class and time to live
-        int end = Short.toUnsignedInt(response.getShort()) + response.position();
-        if (type == SRV) { // a CNAME may come first
-          response.getInt(); // priority and weight
-          int port = Short.toUnsignedInt(response.getShort());
-          String host = name(response);
-          if (!host.isEmpty()) { // an empty target means "no such service"
-            targets.add(new Target(host, port));
-          }
-        }
-        response.position(end);
+    for (Record each : response.getSection(Section.ANSWER)) {
+      // A CNAME may come first. The root as a target means "no such service".
+      if (each instanceof SRVRecord service && !service.getTarget().equals(Name.root)) {
+        targets.add(new Target(service.getTarget().toString(true), service.getPort()));
       }
-    } catch (BufferUnderflowException | IllegalArgumentException broken) {
-      throw new IOException("its answer is broken", broken);
     }
     return targets;
   }
 
-  /** Reads a domain name, whose suffix may be a compression pointer to an earlier offset. */
-  private static String name(ByteBuffer message) {
-    var name = new StringBuilder();
-    int behind = -1;
-    for (int length = message.get(); length != 0; length = message.get()) {
-      if (length < 0) {
-        int pointer = message.position() - 1;
-        int at = (length & 0x3f) << 8 | message.get() & 0xff;
-        if (at >= pointer) {
-          throw new IllegalArgumentException("a name that stands further down");
-        }
-        behind = behind < 0 ? message.position() : behind;
-        message.position(at);
-      } else {
-        byte[] label = new byte[length];
-        message.get(label);
-        name.append(name.isEmpty() ? "" : ".").append(new String(label, ISO_8859_1));
-      }
-      if (name.length() > NAME_BYTES_MAX) {
-        throw new IllegalArgumentException("a name without an end");
-      }
-    }
-    if (behind >= 0) {
-      message.position(behind);
-    }
-    return name.toString();
+  private static String describe(IOException failure) {
+    boolean timedOut =
+        failure instanceof SocketTimeoutException || failure.getCause() instanceof TimeoutException;
+    return switch (failure) {
+      case IOException _ when timedOut -> "the query timed out";
+      case PortUnreachableException _ -> "the port is unreachable";
+      case ConnectException _ ->
+          "the response is truncated, and the retry over TCP failed: " + failure.getMessage();
+      case WireParseException _ -> "the response is malformed: " + failure.getMessage();
+      default -> failure.getMessage();
+    };
   }
 }

@@ -53,7 +53,7 @@ final class DnsClientTest {
     Server truncating = new Server(1, 0);
     DnsClient client = client(truncating);
     String problem = assertThrows(IOException.class, () -> find(client, SERVICE)).getMessage();
-    assertTrue(problem.contains("only a part of the answer came"), problem);
+    assertTrue(problem.contains("the response is truncated"), problem);
     truncating.listen();
     assertEquals(THREE, find(client, SERVICE));
   }
@@ -98,6 +98,17 @@ final class DnsClientTest {
       silent.receive(new DatagramPacket(new byte[99], 99));
     }
     assertThrows(IOException.class, () -> silent.receive(new DatagramPacket(new byte[99], 99)));
+  }
+
+  @Test
+  void anInvalidNameIsNotSent() throws Exception {
+    Server server = new Server(3, 0);
+    for (String name : List.of("a..test", "x".repeat(64) + ".test", "abc.".repeat(70))) {
+      String problem =
+          assertThrows(IOException.class, () -> find(client(server), name)).getMessage();
+      assertEquals(name + " is not a valid DNS name", problem);
+    }
+    assertEquals(0, server.queries.get());
   }
 
   @Test

@@ -252,6 +252,20 @@ final class ModuleRulesTest {
     }
   }
 
+  /** Members and commands that do not use DNS discovery must not pay for loading the library. */
+  @Test
+  void onlyTheDnsClientUsesDnsjava() {
+    Set<String> users = new TreeSet<>();
+    for (List<ClassReferences> classes : modules.values()) {
+      for (ClassReferences c : classes) {
+        if (c.classes().stream().anyMatch(used -> used.startsWith("org.xbill."))) {
+          users.add(c.name());
+        }
+      }
+    }
+    assertEquals(Set.of(ROOT + "client.DnsClient"), users);
+  }
+
   @Test
   void packagesFormNoCycle() {
     Map<String, Set<String>> uses = new TreeMap<>();
