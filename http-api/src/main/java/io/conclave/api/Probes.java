@@ -168,7 +168,7 @@ public final class Probes implements RequestHandler {
       case DISK_SPACE ->
           gateways.hasDiskSpace().getAsBoolean()
               ? PASSED
-              : "writes are refused, reads go on: the disk is nearly full, or the data directory"
+              : "only reads are served: the disk is nearly full, or the data directory is"
                   + " gone";
     };
   }
@@ -176,7 +176,7 @@ public final class Probes implements RequestHandler {
   private String startProblem() {
     return published.caughtUp().isDone()
         ? PASSED
-        : "starting: what was acknowledged before is still being read";
+        : "starting: the member is still recovering acknowledged writes";
   }
 
   /**

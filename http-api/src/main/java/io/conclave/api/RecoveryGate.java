@@ -23,8 +23,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * Liveness and readiness probes never wait.
  */
 public final class RecoveryGate implements RequestHandler {
-  private static final String STOPPING = "the member stops before it has its data back\n";
-  private static final String STARTING = "the member does not have its data back yet\n";
+  private static final String STOPPING = "the member is stopping and has not recovered its data\n";
+  private static final String STARTING = "the member has not recovered its data yet\n";
 
   private final RequestHandler handler;
   private final CompletableFuture<Void> recovered;

@@ -98,7 +98,7 @@ public final class ClusterClient {
     private static void requireText(String text, char lowest) {
       for (int i = 0; i < text.length(); i++) {
         if (text.charAt(i) < lowest || text.charAt(i) > '~') {
-          throw new IllegalArgumentException("not in the form of HTTP: " + text);
+          throw new IllegalArgumentException("not valid in an HTTP request: " + text);
         }
       }
     }
@@ -231,10 +231,10 @@ public final class ClusterClient {
 
   private static String reason(IOException failure) {
     return switch (failure) {
-      case SocketTimeoutException silent -> "no answer in time";
+      case SocketTimeoutException silent -> "the request timed out";
       case UnknownHostException unknown -> "no such host";
       case SSLException refused when isUntrustedIssuer(refused) ->
-          "its certificate is signed by no CA that is trusted here";
+          "its certificate is not signed by a trusted CA";
       default ->
           failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
     };

@@ -45,7 +45,7 @@ public final class Exchange implements AutoCloseable {
    * server accepts its certificate.
    */
   private static final String CLIENT_CERTIFICATE_HINT =
-      " (if the server has ended the connection, it may want a client's certificate, or another)";
+      " (if the server closed the connection, it may require a valid client certificate)";
 
   private final MemberUrl endpoint;
   private final ClusterClient.Settings settings;
@@ -95,9 +95,7 @@ public final class Exchange implements AutoCloseable {
    * stops a server that trickles bytes, which the read timeout would never catch.
    */
   private IOException asTimeoutIfExpired(IOException failed) {
-    return timedOut.getNow(false)
-        ? new SocketTimeoutException("the answer takes too long")
-        : failed;
+    return timedOut.getNow(false) ? new SocketTimeoutException("the response timed out") : failed;
   }
 
   private void exchange(Request request) throws IOException {
@@ -137,7 +135,7 @@ public final class Exchange implements AutoCloseable {
     try {
       byte[] bytes = body.readNBytes(bytesMax);
       if (body.read() >= 0) {
-        throw new IOException("the answer is longer than " + bytesMax + " bytes");
+        throw new IOException("the response is longer than " + bytesMax + " bytes");
       }
       responseBody = Bytes.adopt(bytes);
     } catch (IOException failed) {
@@ -191,7 +189,7 @@ public final class Exchange implements AutoCloseable {
   private void connect() throws IOException {
     MemberUrl first = proxy.isPresent() ? proxy.get().url() : endpoint;
     if (first.portNumber().isEmpty()) {
-      throw new IOException("no such port");
+      throw new IOException("the port is out of range");
     }
     int port = first.portNumber().get();
     int timeoutMillis = millis(settings.connectTimeout());
@@ -318,7 +316,7 @@ public final class Exchange implements AutoCloseable {
     for (String line = readLine(left); !line.isEmpty(); line = readLine(left)) {
       int colon = line.indexOf(':');
       if (colon < 1) {
-        throw new IOException("the answer is not HTTP");
+        throw new IOException("the response is not HTTP");
       }
       String name = line.substring(0, colon).toLowerCase(Locale.ROOT);
       String value = line.substring(colon + 1).strip();
@@ -338,7 +336,7 @@ public final class Exchange implements AutoCloseable {
         // Reported below.
       }
     }
-    throw new IOException("the answer is not HTTP");
+    throw new IOException("the response is not HTTP");
   }
 
   /** Reads one line, and returns it without its terminator. */
@@ -346,10 +344,10 @@ public final class Exchange implements AutoCloseable {
     var line = new StringBuilder(80);
     for (int next = in.read(); next != '\n'; next = in.read()) {
       if (next < 0) {
-        throw new EOFException("the answer ended early");
+        throw new EOFException("the response ended early");
       }
       if (line.length() == bytesMax) {
-        throw new IOException("the head of the answer is too long");
+        throw new IOException("the response headers are too long");
       }
       line.append((char) next);
     }
@@ -377,7 +375,7 @@ public final class Exchange implements AutoCloseable {
     } catch (NumberFormatException noLength) {
       // Reported below.
     }
-    throw new IOException("the answer is not HTTP");
+    throw new IOException("the response is not HTTP");
   }
 
   private static int millis(Duration limit) {
@@ -415,7 +413,7 @@ public final class Exchange implements AutoCloseable {
       }
       int count = in.read(into, offset, (int) Math.min(length, left));
       if (count < 0) {
-        throw new EOFException("the answer ended early");
+        throw new EOFException("the response ended early");
       }
       left -= count;
       return count;

@@ -142,17 +142,17 @@ final class ClusterClientTest {
   void whatIsNoWholeAnswerIsNone(String said) throws Exception {
     MemberUrl endpoint = serve(said);
     var refused = assertThrows(NoResponse.class, () -> ask(endpoint, Request.get("/")));
-    assertTrue(refused.getMessage().startsWith(endpoint + ": the answer "), refused.getMessage());
+    assertTrue(refused.getMessage().startsWith(endpoint + ": the response "), refused.getMessage());
   }
 
   @Test
   void longAnswersAndEndlessHeadsAreRefused() throws Exception {
     String body = "HTTP/1.1 200 OK\r\n\r\n" + "x".repeat(101);
     var refused = assertThrows(NoResponse.class, () -> ask(serve(body), Request.get("/")));
-    assertTrue(refused.getMessage().endsWith("the answer is longer than 100 bytes"));
+    assertTrue(refused.getMessage().endsWith("the response is longer than 100 bytes"));
     String head = "HTTP/1.1 200 OK\r\n" + "a: b\r\n".repeat(20_000);
     refused = assertThrows(NoResponse.class, () -> ask(serve(head), Request.get("/")));
-    assertTrue(refused.getMessage().endsWith("the head of the answer is too long"));
+    assertTrue(refused.getMessage().endsWith("the response headers are too long"));
   }
 
   @Test
@@ -186,7 +186,7 @@ final class ClusterClientTest {
         new Settings(PATIENCE, Duration.ofMillis(1), 9, Optional.empty(), Optional.empty());
     var client = new ClusterClient(List.of(url("http", silent)), settings);
     var refused = assertThrows(NoResponse.class, () -> client.send(Request.get("/")));
-    assertTrue(refused.getMessage().endsWith(": no answer in time"), refused.getMessage());
+    assertTrue(refused.getMessage().endsWith(": the request timed out"), refused.getMessage());
   }
 
   /** Each byte comes in time, but there is no end: of an answer, or of a record of TLS. */
@@ -214,7 +214,7 @@ final class ClusterClientTest {
     var client = new ClusterClient(List.of(url(scheme, dripping)), settings);
     Duration whole = Duration.ofMillis(200);
     var refused = assertThrows(NoResponse.class, () -> client.send(Request.get("/"), whole));
-    assertTrue(refused.getMessage().endsWith(": no answer in time"), refused.getMessage());
+    assertTrue(refused.getMessage().endsWith(": the request timed out"), refused.getMessage());
   }
 
   @Test

@@ -46,7 +46,7 @@ public final class AccessControl {
 
   /** The cause with which a member refuses requests when its permissions may be outdated. */
   public static final String CUT_OFF_TEXT =
-      "this member has lost its cluster too long ago to know what you may do: ask another one";
+      "this member has been cut off too long to check permissions: use another member";
 
   private static final Caller GUEST = new Caller.Guest();
   private static final Caller OWNER = new Caller.Owner();

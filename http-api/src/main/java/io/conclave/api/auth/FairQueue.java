@@ -61,7 +61,7 @@ final class FairQueue {
 
     Full() {
       super(
-          "too many passwords wait to be checked, try again in a second; those that were right once"
+          "too many password checks are queued, try again in a second; verified passwords"
               + " need no check",
           null,
           false,
@@ -170,7 +170,7 @@ final class FairQueue {
         running = true;
       }
     } catch (OutOfMemoryError noThread) {
-      LOG.warn("no thread to check passwords", noThread);
+      LOG.warn("could not start a thread to check passwords", noThread);
     }
     return running;
   }

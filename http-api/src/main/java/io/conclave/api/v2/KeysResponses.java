@@ -54,7 +54,7 @@ final class KeysResponses {
         V2Json.bytesMax(error),
         () -> error(error, headers),
         why -> {
-          String cause = "the cause is left out: " + why;
+          String cause = "the cause is omitted: " + why;
           return error(V2Error.of(error.code(), cause, error.index()), headers);
         });
   }

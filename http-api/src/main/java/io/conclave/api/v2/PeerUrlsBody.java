@@ -67,13 +67,13 @@ sealed interface PeerUrlsBody {
       }
       return malformed.getLocation() == null
           ? "the request body is nested too deeply"
-          : "the request body is no JSON from byte %d on"
+          : "the request body is not valid JSON at byte %d"
               .formatted(Math.max(0, malformed.getLocation().getByteOffset()));
     }
 
     private static PeerUrlsBody ofObject(JsonNode json) {
       if (!json.isObject() && !json.isNull()) {
-        return new Malformed("%s in place of an object with %s".formatted(kind(json), NAME));
+        return new Malformed("found %s instead of an object with %s".formatted(kind(json), NAME));
       }
       PeerUrlsBody urls = new Urls(List.of());
       for (Map.Entry<String, JsonNode> field : json.properties()) {
@@ -92,12 +92,12 @@ sealed interface PeerUrlsBody {
         return new Urls(List.of());
       }
       if (!array.isArray()) {
-        return new Malformed("%s in place of the array %s".formatted(kind(array), NAME));
+        return new Malformed("found %s instead of the array %s".formatted(kind(array), NAME));
       }
       List<String> given = new ArrayList<>(array.size());
       for (JsonNode url : array) {
         if (!url.isTextual() && !url.isNull()) {
-          return new Malformed("%s in place of a URL in %s".formatted(kind(url), NAME));
+          return new Malformed("found %s instead of a URL in %s".formatted(kind(url), NAME));
         }
         given.add(url.isNull() ? "" : url.textValue());
       }

@@ -65,7 +65,7 @@ final class UndecidedChanges {
     LOG.atWarn()
         .addKeyValue("change", requested.change())
         .addKeyValue("reason", cause)
-        .log("no quorum for a change of the members: it is made once there is one");
+        .log("a membership change has no quorum; it is retried until there is one");
     repeat(requested, again);
   }
 
@@ -92,7 +92,7 @@ final class UndecidedChanges {
       LOG.atInfo()
           .addKeyValue("change", requested.change())
           .addKeyValue("status", response.status().intValue())
-          .log("a change of the members that waited for a quorum is decided");
+          .log("a membership change that waited for a quorum has been decided");
     }
   }
 }

@@ -69,7 +69,8 @@ public final class HealthCalls {
     @Override
     public Optional<Status> end() {
       return clientEnded && response.isEmpty()
-          ? Optional.of(new Status(Code.INTERNAL, "the request has ended before its message"))
+          ? Optional.of(
+              new Status(Code.INTERNAL, "the request ended before its message was complete"))
           : Optional.empty();
     }
 

@@ -134,7 +134,9 @@ final class KeyRequests {
       case "PutRequest" -> put(request);
       case "DeleteRangeRequest" -> new DeleteRange(keys(request), request.flag("prev_kv"));
       case "TxnRequest" -> txn(request, operationsMax);
-      default -> throw new IllegalArgumentException(request.type().name() + " is for no keys");
+      default ->
+          throw new IllegalArgumentException(
+              request.type().name() + " is not a request of the KV service");
     };
   }
 

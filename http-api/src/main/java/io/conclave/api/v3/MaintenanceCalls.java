@@ -154,8 +154,8 @@ public final class MaintenanceCalls implements Calls {
     return isThisMember && isRaised(request)
         ? Reply.failed(
             Code.FAILED_PRECONDITION,
-            "etcdserver: there is still no space: delete keys or free the disk, and the alarm ends"
-                + " by itself")
+            "etcdserver: there is still no space: delete keys or free disk space, and the alarm"
+                + " clears by itself")
         : Reply.of(Message.of("AlarmResponse"));
   }
 

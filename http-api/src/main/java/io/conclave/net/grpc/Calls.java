@@ -19,6 +19,6 @@ public interface Calls {
    *     nothing
    */
   default StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
-    throw new IllegalArgumentException(call.path() + " has one answer");
+    throw new IllegalArgumentException(call.path() + " is not a streaming call");
   }
 }

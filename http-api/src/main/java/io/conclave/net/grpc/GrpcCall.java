@@ -224,7 +224,7 @@ final class GrpcCall {
       streamed.clientEnds();
       wakeUp();
     } else {
-      fail(Code.INTERNAL, "the request has ended before its message");
+      fail(Code.INTERNAL, "the request ended before its message was complete");
     }
   }
 
@@ -320,7 +320,7 @@ final class GrpcCall {
           break;
         }
         if (method.isRead()) {
-          fail(Code.UNAVAILABLE, "etcdserver: too many answers wait for their readers");
+          fail(Code.UNAVAILABLE, "etcdserver: too many responses are waiting for slow clients");
         } else {
           response.sendAnyway(result);
         }

@@ -50,7 +50,7 @@ public final class LongReply extends CompletableFuture<Reply> {
     } catch (Refused refused) {
       return new Reply.Failed(refused.status);
     } catch (InterruptedException gone) {
-      return Reply.failed(Code.UNAVAILABLE, "the client has gone");
+      return Reply.failed(Code.UNAVAILABLE, "the client has disconnected");
     } catch (RuntimeException bug) {
       return Reply.failed(Code.INTERNAL, "etcdserver: " + bug);
     }

@@ -55,7 +55,7 @@ public final class MessageJson {
       throws IOException, MalformedMessage {
     ReadLimits.checkDepth(depth);
     if (parser.currentToken() != JsonToken.START_OBJECT) {
-      throw new MalformedMessage("json: an object is wanted for " + type.name());
+      throw new MalformedMessage("json: expected an object for " + type.name());
     }
     Message message = new Message(type);
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
@@ -82,7 +82,7 @@ public final class MessageJson {
       return;
     }
     if (parser.currentToken() != JsonToken.START_ARRAY) {
-      throw new MalformedMessage("json: an array is wanted for " + field.name());
+      throw new MalformedMessage("json: expected an array for " + field.name());
     }
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       limits.count();
@@ -142,7 +142,7 @@ public final class MessageJson {
     try {
       return field.kind() == Kind.UINT64 ? Long.parseUnsignedLong(text) : Long.parseLong(text);
     } catch (NumberFormatException none) {
-      throw new MalformedMessage("json: %s is no number".formatted(field.name()));
+      throw new MalformedMessage("json: %s is not a number".formatted(field.name()));
     }
   }
 }

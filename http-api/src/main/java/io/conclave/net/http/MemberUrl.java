@@ -104,7 +104,7 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     if (!matcher.matches()) {
       return Optional.of(
           url.contains(":")
-              ? "parse " + url + ": a URL begins with http:// or https://"
+              ? "parse " + url + ": the URL must begin with http:// or https://"
               : "URL scheme must be http or https: " + url);
     }
     String scheme = matcher.group(1).toLowerCase(Locale.ROOT);
@@ -121,7 +121,7 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
       return Optional.of("parse " + url + ": the port is not a number");
     }
     if (!hostPort.get().isHost()) {
-      return Optional.of("parse " + url + ": no host has such a name");
+      return Optional.of("parse " + url + ": the host name is invalid");
     }
     return rest.length() > "//".length() + authority.length()
         ? Optional.of("URL must not contain a path: " + url)

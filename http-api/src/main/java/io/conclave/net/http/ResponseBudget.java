@@ -157,7 +157,7 @@ public final class ResponseBudget {
   public String refusalMessage(long bytes) {
     return canEverFit(bytes)
         ? MemberAccess.TOO_MANY_REQUESTS
-        : ("the answer would take %d MiB of memory, all answers together may take %d MiB;"
+        : ("the response needs %d MiB of memory, but all responses together are limited to %d MiB;"
                 + " read parts of it, or raise -Xmx in deploy/jvm.options or JAVA_OPTS")
             .formatted(mib(bytes), mib(budget.bytesMax()));
   }

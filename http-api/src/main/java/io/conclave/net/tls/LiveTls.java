@@ -110,7 +110,7 @@ public final class LiveTls<C> implements AutoCloseable {
       problemLogged = true;
       LOG.atWarn()
           .addKeyValue("reason", reason)
-          .log("new TLS files are unusable, the old ones stay");
+          .log("the new TLS files are unusable; the old ones stay in use");
     }
   }
 
@@ -131,7 +131,7 @@ public final class LiveTls<C> implements AutoCloseable {
       warnAt = now.plus(WARN_EVERY);
       var line = LOG.atWarn().addKeyValue("files", files).addKeyValue("end", expiry);
       (problem.isEmpty() ? line : line.addKeyValue("problem", problem))
-          .log("a certificate ends soon: put a new one in its place, a restart is not needed");
+          .log("a certificate expires soon: replace the file; no restart is needed");
     }
   }
 }

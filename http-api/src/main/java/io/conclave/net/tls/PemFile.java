@@ -111,7 +111,7 @@ record PemFile(String name, String text) {
   private static String problem(Exception broken) {
     String reason = String.valueOf(broken.getMessage());
     return reason.contains("Duplicate extensions")
-        ? "has an extension twice: make it anew, with each extension once"
+        ? "has a duplicate extension: issue it again with each extension once"
         : "is damaged: " + reason.replaceFirst(".*Exception: ", "");
   }
 
@@ -140,7 +140,7 @@ record PemFile(String name, String text) {
     Block key = keys.getFirst();
     if (key.label().startsWith("ENCRYPTED") || key.text().contains("ENCRYPTED")) {
       throw new UnusableFile(
-          name, "the key is encrypted; 'openssl pkey -in OLD -out NEW' writes another that is not");
+          name, "the key is encrypted; 'openssl pkey -in OLD -out NEW' writes an unencrypted copy");
     }
     try {
       return key(key.label().equals("PRIVATE KEY") ? key.bytes() : toPkcs8(key));

@@ -165,7 +165,7 @@ public final class ServerTls implements AutoCloseable {
         }
       }
     } catch (NamingException nobody) {
-      LOG.atDebug().setCause(nobody).log("a certificate without a name");
+      LOG.atDebug().setCause(nobody).log("could not read the name in a client certificate");
     }
     return name;
   }
@@ -191,8 +191,8 @@ public final class ServerTls implements AutoCloseable {
     Throwable first = Causes.root(cause);
     String text = String.valueOf(first.getMessage());
     return switch (first) {
-      case ClosedChannelException gone -> "the client went";
-      case NotSslRecordException garbage -> "it does not speak TLS";
+      case ClosedChannelException gone -> "the client closed the connection";
+      case NotSslRecordException garbage -> "the client does not use TLS";
       default ->
           text.startsWith("error:")
               ? text.substring(text.lastIndexOf(':') + 1).replace('_', ' ').toLowerCase(Locale.ROOT)
@@ -228,7 +228,8 @@ public final class ServerTls implements AutoCloseable {
       present = next;
       return next;
     } catch (SSLException refused) {
-      throw new IllegalStateException("no TLS with these files: " + refused.getMessage(), refused);
+      throw new IllegalStateException(
+          "cannot set up TLS with these files: " + refused.getMessage(), refused);
     }
   }
 

@@ -92,7 +92,7 @@ public final class SystemAuthorities {
       try {
         all.add(block.certificate());
       } catch (GeneralSecurityException | IllegalArgumentException damaged) {
-        LOG.atDebug().setCause(damaged).log("an authority of this machine is unusable");
+        LOG.atDebug().setCause(damaged).log("skipped an unusable CA certificate of the system");
       }
     }
     return all.isEmpty() ? ofJvm() : all;
@@ -116,7 +116,7 @@ public final class SystemAuthorities {
       factory.init((KeyStore) null);
       return List.of(((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
     } catch (GeneralSecurityException broken) {
-      throw new IllegalStateException("the JVM has no TLS", broken);
+      throw new IllegalStateException("the JVM does not support TLS", broken);
     }
   }
 }

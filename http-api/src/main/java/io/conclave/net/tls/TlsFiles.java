@@ -163,7 +163,7 @@ public record TlsFiles(
       own = own == null && isKeyOf(one, of) ? one : own;
     }
     if (own == null) {
-      throw new UnusableFile(key, "the key belongs to another certificate than " + certificate);
+      throw new UnusableFile(key, "the key does not match the certificate " + certificate);
     }
     Optional<String> problem = problem(own);
     if (problem.isPresent()) {

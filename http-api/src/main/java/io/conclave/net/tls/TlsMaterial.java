@@ -46,7 +46,7 @@ public record TlsMaterial(
       context.init(keyManagers(), new TrustManager[] {trust()}, null);
       return context;
     } catch (GeneralSecurityException | IOException broken) {
-      throw new IllegalStateException("the JVM has no TLS", broken);
+      throw new IllegalStateException("the JVM does not support TLS", broken);
     }
   }
 

@@ -76,17 +76,19 @@ final class Trust implements X509TrustManager {
       throws CertificateException {
     if (presented.length > CERTIFICATES_MAX) {
       throw new CertificateException(
-          "%d certificates were shown, more than %d".formatted(presented.length, CERTIFICATES_MAX));
+          "the peer presented %d certificates, the limit is %d"
+              .formatted(presented.length, CERTIFICATES_MAX));
     }
     List<X509Certificate> trusted = trustedAuthorities();
     if (trusted.isEmpty()) {
-      throw new CertificateException("all authorities are revoked or out of date");
+      throw new CertificateException(
+          "all trusted CA certificates are revoked, expired or not yet valid");
     }
     Deque<X509Certificate> chain = new ArrayDeque<>(List.of(presented[0]));
     if (!trusted.contains(presented[0])) {
       if (!extendToAuthority(chain, new ArrayList<>(Arrays.asList(presented)), trusted)) {
         throw new CertificateException(
-            "%s: no known authority signed it; its issuer is %s"
+            "%s: it is not signed by a trusted CA; its issuer is %s"
                 .formatted(name(presented[0]), presented[0].getIssuerX500Principal()));
       }
       validate(chain);
@@ -95,7 +97,7 @@ final class Trust implements X509TrustManager {
       List<String> allowed = one.getExtendedKeyUsage();
       if (allowed != null && allowed.stream().noneMatch(uses::contains)) {
         throw new CertificateException(
-            "%s is not for %s: see its extendedKeyUsage".formatted(name(one), whom));
+            "%s is not valid for %s: see its extendedKeyUsage".formatted(name(one), whom));
       }
     }
   }
@@ -172,7 +174,7 @@ final class Trust implements X509TrustManager {
     } catch (CertificateException refused) {
       throw refused;
     } catch (InvalidAlgorithmParameterException broken) {
-      throw new IllegalStateException("an authority is one", broken);
+      throw new IllegalStateException("the trusted CA was rejected as a trust anchor", broken);
     } catch (GeneralSecurityException refused) {
       throw new CertificateException(name(path.getFirst()) + ": " + refused.getMessage(), refused);
     }

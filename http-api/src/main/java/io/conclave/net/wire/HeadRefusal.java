@@ -14,10 +14,10 @@ enum HeadRefusal {
   VALUE_TOO_LONG(
       "431 Request Header Fields Too Large",
       ": Authorization, Content-Type, Origin or X-Forwarded-For is too long"),
-  BODY_TOO_LARGE("413 Content Too Large", ": this request needs no body, and has a huge one"),
+  BODY_TOO_LARGE("413 Content Too Large", ": this request takes no body, but has a large one"),
   NO_ROOM("503 Service Unavailable", ": too many large requests"),
-  INCOMPLETE("408 Request Timeout", ": the rest of the request did not come"),
-  BODY_INCOMPLETE("408 Request Timeout", ": the rest of the body did not come"),
+  INCOMPLETE("408 Request Timeout", ": timed out waiting for the rest of the request"),
+  BODY_INCOMPLETE("408 Request Timeout", ": timed out waiting for the rest of the body"),
   HEADER_NAME("400 Bad Request", ": invalid header name"),
   MALFORMED("400 Bad Request", ""),
   EXPECTATION("417 Expectation Failed", "") {

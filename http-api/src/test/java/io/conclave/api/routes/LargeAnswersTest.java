@@ -90,7 +90,7 @@ final class LargeAnswersTest {
       Answer failed = put(server, "/v2/keys/a", "x&prevValue=y");
       assertEquals(412, failed.status());
       assertTrue(failed.body().startsWith("{\"errorCode\":101,"), failed.body());
-      assertTrue(failed.body().contains("the cause is left out: "), failed.body());
+      assertTrue(failed.body().contains("the cause is omitted: "), failed.body());
       assertTrue(failed.body().length() < 400, failed.body());
     }
   }

@@ -70,7 +70,8 @@ public final class RequestBodiesTest {
       clock.start();
       Answer answer = stalled.answer("PUT");
       assertEquals(408, answer.status());
-      assertEquals("408 Request Timeout: the rest of the body did not come", answer.body());
+      assertEquals(
+          "408 Request Timeout: timed out waiting for the rest of the body", answer.body());
       assertTrue(stalled.isAtEnd());
       clock.stop();
       assertEquals(404, Wire.ask(server.clientPort(), "GET", "/v2/keys/a").status());
@@ -91,7 +92,7 @@ public final class RequestBodiesTest {
         String part = wire == small ? "body" : "request";
         assertEquals(408, answer.status());
         assertEquals(
-            "408 Request Timeout: the rest of the " + part + " did not come", answer.body());
+            "408 Request Timeout: timed out waiting for the rest of the " + part, answer.body());
         assertTrue(wire.isAtEnd());
       }
     }
@@ -175,7 +176,7 @@ public final class RequestBodiesTest {
             new Refusal("PUT", "/v2/auth/users/a", json, 413, "larger than"),
             new Refusal("PUT", "/config/local/log", json, 413, "larger than"),
             new Refusal("POST", "/nothing", json, 404, "not found"),
-            new Refusal("DELETE", "/v2/keys/a", FORM, 413, "needs no body"));
+            new Refusal("DELETE", "/v2/keys/a", FORM, 413, "takes no body"));
     try (TestServer server = TestServer.start("conclave.http.v3 = on")) {
       for (Refusal wanted : refusals) {
         for (String expect : List.of("Accept: */*", "Expect: 100-continue")) {

@@ -209,7 +209,7 @@ final class StreamedCallTest {
   void anAnswerThatNeverHasRoomEndsIt() throws Exception {
     GrpcStream stream = client.open(WATCH);
     stream.send(count(TOO_LARGE));
-    assertTrue(stream.status().startsWith("8 etcdserver: the answer would take 2 MiB"));
+    assertTrue(stream.status().startsWith("8 etcdserver: the response needs 2 MiB"));
   }
 
   /** Some clients open a stream for each watch. */

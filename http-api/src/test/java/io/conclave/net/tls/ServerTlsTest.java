@@ -379,7 +379,7 @@ final class ServerTlsTest {
           plain.getInputStream().readAllBytes();
           awaitRefused(served, count);
         }
-        told.await(clients.getFirst(), "it does not speak TLS");
+        told.await(clients.getFirst(), "the client does not use TLS");
       }
       // Other tests refuse connections, too.
       List<ILoggingEvent> own =
@@ -399,7 +399,7 @@ final class ServerTlsTest {
     own.make("--days", "20", "--member", "m1", "--client", "alice");
     try (Told told = Told.by(LiveTls.class);
         LiveTls<TlsMaterial> live = LiveTls.open(filesIn(own), Function.identity())) {
-      told.await("ending", "ends soon");
+      told.await("ending", "expires soon");
       Files.copy(Path.of(own.file("alice.key")), Path.of(own.file("m1.key")), REPLACE_EXISTING);
       live.checkFiles();
       live.checkFiles();

@@ -85,7 +85,7 @@ final class TlsFilesTest {
     assertEquals(key + ": there is no certificate in it", problem(key, key));
     assertEquals(crt + ": there is no private key in it", problem(crt, crt));
     assertEquals(
-        made.file("m2.key") + ": the key belongs to another certificate than " + crt,
+        made.file("m2.key") + ": the key does not match the certificate " + crt,
         problem(crt, made.file("m2.key")));
 
     made.openssl("ec -in " + key + " -aes128 -passout pass:x -out " + made.file("old.key"));
@@ -98,7 +98,7 @@ final class TlsFilesTest {
     String doubled = withDoubledExtension(key);
     assertEquals(
         doubled
-            + ": a certificate in it has an extension twice: make it anew, with each extension"
+            + ": a certificate in it has a duplicate extension: issue it again with each extension"
             + " once",
         problem(doubled, key));
     String half =
@@ -151,7 +151,7 @@ final class TlsFilesTest {
     String refused =
         assertThrows(CertificateException.class, () -> trust.checkClientTrusted(chain, "EC"))
             .getMessage();
-    assertEquals("all authorities are revoked or out of date", refused);
+    assertEquals("all trusted CA certificates are revoked, expired or not yet valid", refused);
   }
 
   /** As "openssl req -x509 -addext basicConstraints=CA:TRUE" of OpenSSL 1.1.1 makes it. */
