@@ -16,8 +16,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * The actor that applies committed log entries, and the only writer of the tree. For each batch it
- * publishes the new tree, sends the events to the watcher hub, and passes the outcomes to the
- * waiting proposers, in this order. A batch with large outcomes or many events is handled in
+ * publishes the new tree, appends the events to the log of the watches, and passes the outcomes to
+ * the waiting proposers, in this order. A batch with large outcomes or many events is handled in
  * several such parts.
  *
  * <p>It is supervised together with the Raft member: if it fails, both restart from disk.

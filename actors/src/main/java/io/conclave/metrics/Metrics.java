@@ -85,9 +85,9 @@ public final class Metrics implements Extension {
   // Watches.
   public final Value watchers = gauge("etcd_store_watchers", "Open watches.");
   public final Value watchWaitingBytes =
-      gauge("etcd_watch_waiting_bytes", "Bytes of events that wait for readers.");
+      gauge("etcd_watch_waiting_bytes", "Bytes of events that are kept for slow watches.");
   public final Value watchesGivenUp =
-      total("etcd_watch_given_up_total", "Watches that ended because all together held too much.");
+      total("etcd_watch_given_up_total", "Watches that were ended to free memory.");
   public final Value watchesSlow =
       total("etcd_watch_slow_consumers_total", "Watches whose reader fell behind.");
   public final Value watchesRefused =

@@ -7,15 +7,14 @@ import org.apache.pekko.actor.typed.ActorRef;
 public sealed interface WatchRequest extends WatcherHub.Command {
 
   /**
-   * Registers a watch; the hub replies immediately. Matching events from the history are passed to
-   * the sink before the reply is sent, so a sink must accept as many events as the history keeps,
-   * and some more.
+   * Registers a watch; the hub replies immediately. Once the reply has arrived, the cursor returns
+   * the matching events from the history, and then new events. The sender must close the cursor
+   * eventually, whatever the reply is.
    */
-  record Subscribe(WatchQuery query, WatchSink sink, ActorRef<Reply> replyTo)
-      implements WatchRequest {}
+  record Subscribe(WatchCursor cursor, ActorRef<Reply> replyTo) implements WatchRequest {}
 
-  /** Cancels the watch of a client that has gone. Unknown sinks are ignored. */
-  record Cancel(WatchSink sink) implements WatchRequest {}
+  /** Unregisters a watch that was ended outside the hub. Unknown cursors are ignored. */
+  record Cancel(WatchCursor cursor) implements WatchRequest {}
 
   /** The reply to {@link Subscribe}. */
   sealed interface Reply {

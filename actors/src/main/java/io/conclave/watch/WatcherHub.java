@@ -1,12 +1,12 @@
 package io.conclave.watch;
 
 import io.conclave.keyspace.command.KeyEvent;
-import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.state.KeySpace;
-import java.util.IdentityHashMap;
-import java.util.List;
-import java.util.Map;
+import io.conclave.watch.WatchRequest.Reply;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -19,17 +19,18 @@ import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.AbstractMatchingBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that serves all v2 watches of this member. It scans the history of the published tree
- * and registers a watcher in one step, so that no event is missed, and forwards applied events to
- * the bounded queues of the registered watchers.
+ * The actor that registers and wakes all v1 and v2 watches of this member. It looks at the history
+ * of the published tree and registers a {@link WatchCursor} in one step, so that no event is
+ * missed. For each new event in the {@link EventLog} it wakes the cursors that the event concerns.
+ * It also trims the log, and evicts the cursors that are too far behind.
  *
- * <p>It runs outside the Raft subtree, and nothing waits for it. After a failure it restarts
- * without watchers, whose response bodies are ended properly. However a watch ends, its queued
- * events are still delivered before the body ends (divergences 5 and 6).
+ * <p>It runs outside the Raft subtree, and nothing waits for it. If it fails, all watches end after
+ * their pending events, and it restarts without watchers (divergences 5 and 6).
  *
  * <p>This single actor visits every watch below a removed directory, and shares its threads with
  * large reads, so thousands of either delay all watches.
@@ -37,79 +38,85 @@ import org.slf4j.LoggerFactory;
 public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(WatcherHub.class);
 
+  /** A log that holds events is trimmed at least this often, even if no new events arrive. */
+  private static final Duration TRIM_INTERVAL = Duration.ofSeconds(1);
+
+  private final TimerScheduler<Command> timers;
   private final WatchSettings settings;
   private final Supplier<KeySpace> tree;
   private final Consumer<WatchStats> stats;
-  private final WatchBacklog backlog;
+  private final EventLog log;
   private final WatcherTable table = new WatcherTable();
-  private final Map<WatchSink, Watcher> bySink = new IdentityHashMap<>();
-
-  /** Index up to which events have been forwarded, or predate every watcher. */
-  private long forwardedIndex;
 
   private long slow;
   private long refused;
+  private long evicted;
+  private long retainedBytes;
 
   /** The messages that the hub accepts. */
-  public sealed interface Command permits WatchRequest, Publish, Missed {}
+  public sealed interface Command permits WatchRequest, LogTask {}
 
-  /** The events of a newly published tree, oldest first. Only {@link WatchFeed} sends this. */
-  record Publish(List<LiveEvent> events, long bytes) implements Command {}
-
-  /** Notifies the hub that the events after this point were dropped. */
-  enum Missed implements Command {
-    EVENTS
+  /** The hub's work on the log. */
+  enum LogTask implements Command {
+    /** Sent by {@link WatchFeed} when the log has new events or a gap. */
+    DISPATCH,
+    /** Sent by the hub's timer. */
+    TRIM
   }
 
   private WatcherHub(
       ActorContext<Command> context,
+      TimerScheduler<Command> timers,
       WatchSettings settings,
       Supplier<KeySpace> tree,
       Consumer<WatchStats> stats,
-      WatchBacklog backlog) {
+      EventLog log) {
     super(context);
+    this.timers = timers;
     this.settings = settings;
     this.tree = tree;
     this.stats = stats;
-    this.backlog = backlog;
-    this.forwardedIndex = tree.get().index();
-    backlog.watched(false);
+    this.log = log;
+    // A failed hub may have lost a notification, and the feed sends no other until this call.
+    dispatch();
     publishStats();
   }
 
   /**
    * Creates the hub's behavior, which restarts on failure.
    *
-   * @param tree supplies the published tree; the key space publishes a tree before it sends the
+   * @param tree supplies the published tree; the key space publishes a tree before it appends the
    *     events that produced it
    * @param stats receives the counters whenever they change
-   * @param backlog the same instance that this hub's {@link WatchFeed} is created with
+   * @param log the same instance that this hub's {@link WatchFeed} is created with
    */
   public static Behavior<Command> create(
-      WatchSettings settings,
-      Supplier<KeySpace> tree,
-      Consumer<WatchStats> stats,
-      WatchBacklog backlog) {
+      WatchSettings settings, Supplier<KeySpace> tree, Consumer<WatchStats> stats, EventLog log) {
     Behavior<Command> hub =
-        Behaviors.setup(context -> new WatcherHub(context, settings, tree, stats, backlog));
+        Behaviors.withTimers(
+            timers ->
+                Behaviors.setup(
+                    context -> new WatcherHub(context, timers, settings, tree, stats, log)));
     return Behaviors.supervise(hub).onFailure(SupervisorStrategy.restart());
   }
 
   @Override
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
-      case WatchRequest.Subscribe subscribe -> {
-        backlog.watched(true);
-        onSubscribe(subscribe);
+      case WatchRequest.Subscribe(var cursor, var replyTo) -> {
+        Reply reply = subscribe(cursor);
+        publishStats();
+        replyTo.tell(reply);
+        return this;
       }
-      case WatchRequest.Cancel(WatchSink sink) -> forget(sink);
-      case Publish(List<LiveEvent> events, long bytes) -> {
-        backlog.release(events.size(), bytes);
-        onPublish(events);
+      case WatchRequest.Cancel(var cursor) -> table.remove(cursor);
+      case LogTask.DISPATCH -> dispatch();
+      case LogTask.TRIM -> {
+        trim();
+        scheduleTrim();
       }
-      case Missed.EVENTS -> onMissed();
     }
-    backlog.watched(table.size() > 0);
+    publishStats();
     return this;
   }
 
@@ -117,124 +124,124 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   public Behavior<Command> onSignal(Signal signal) {
     if (signal instanceof PostStop || signal instanceof PreRestart) {
       endAll();
+      publishStats();
     }
     return this;
   }
 
-  private void onSubscribe(WatchRequest.Subscribe subscribe) {
-    KeySpace now = tree.get();
-    WatchQuery query = subscribe.query();
-    if (bySink.size() >= settings.watchersMax()) {
+  private Reply subscribe(WatchCursor cursor) {
+    if (table.size() >= settings.watchersMax()) {
       refused++;
-      publishStats();
-      subscribe.replyTo().tell(new WatchRequest.Reply.TooMany(settings.watchersMax()));
-      return;
+      return new Reply.TooMany(settings.watchersMax());
     }
-    if (query.waitIndex() == 0) {
-      register(query, subscribe.sink(), now.index() + 1);
-    } else {
-      Optional<Stream<LiveEvent>> since = now.history().from(query.waitIndex());
-      if (since.isEmpty()) {
-        V2Error cleared = now.history().cleared(query.waitIndex());
-        subscribe.replyTo().tell(new WatchRequest.Reply.Refused(cleared));
-        return;
+    // The cursor is opened before the tree is read. So an event that is being applied is either in
+    // that tree, or its publisher sees the cursor and appends the event to the log.
+    cursor.open(log);
+    KeySpace now = tree.get();
+    WatchQuery query = cursor.query();
+    Iterator<KeyEvent> replay = Collections.emptyIterator();
+    if (query.waitIndex() != 0) {
+      Optional<Stream<LiveEvent>> past = now.history().from(query.waitIndex());
+      if (past.isEmpty()) {
+        cursor.close();
+        return new Reply.Refused(now.history().cleared(query.waitIndex()));
       }
-      List<KeyEvent> past =
-          since
-              .get()
+      replay =
+          past.get()
               .filter(live -> live.concerns(query.key(), query.recursive(), query.hidden()))
               .limit(query.stream() ? Long.MAX_VALUE : 1)
               .map(LiveEvent::event)
-              .toList();
-      startFromPast(query, subscribe.sink(), past, now.index());
+              .iterator();
     }
-    subscribe.replyTo().tell(new WatchRequest.Reply.Watching(now.index()));
+    boolean startsInFuture = Long.compareUnsigned(query.waitIndex(), now.index()) > 0;
+    if (cursor.start(replay, startsInFuture ? query.waitIndex() : now.index() + 1)) {
+      table.add(cursor);
+    }
+    return new Reply.Watching(now.index());
   }
 
-  private void startFromPast(WatchQuery query, WatchSink sink, List<KeyEvent> past, long index) {
-    if (!past.isEmpty()) {
-      sink.past(past);
+  private void dispatch() {
+    // Trimming comes first, so that a large batch does not evict readers before they are woken.
+    if (log.isTrimDue()) {
+      trim();
     }
-    if (!past.isEmpty() && !query.stream()) {
-      sink.complete();
-      return;
-    }
-    boolean ahead = Long.compareUnsigned(query.waitIndex(), index) > 0;
-    register(query, sink, ahead ? query.waitIndex() : index + 1);
-  }
-
-  private void register(WatchQuery query, WatchSink sink, long first) {
-    Watcher watcher = new Watcher(query, sink, first);
-    Watcher before = bySink.put(sink, watcher);
-    if (before != null) {
-      table.remove(before);
-    }
-    table.add(watcher);
-    publishStats();
-  }
-
-  private void onPublish(List<LiveEvent> events) {
-    int registered = table.size();
-    for (LiveEvent live : events) {
-      // After a restart of the Raft subtree the same entries are applied once more.
-      if (Long.compareUnsigned(live.event().index(), forwardedIndex) > 0) {
-        forwardedIndex = live.event().index();
-        forward(live);
+    EventLog.Backlog backlog = log.takeBacklog();
+    for (long position = backlog.from(); position < backlog.to(); position++) {
+      for (WatchCursor cursor : table.matching(log.at(position))) {
+        offer(cursor, position);
       }
     }
-    if (table.size() != registered) {
-      publishStats();
+    if (backlog.gap()) {
+      onGap();
+    }
+    scheduleTrim();
+  }
+
+  private void offer(WatchCursor cursor, long position) {
+    WatchCursor.Offer result = cursor.offer(position);
+    if (result == WatchCursor.Offer.TOO_SLOW) {
+      countSlow();
+    }
+    if (result != WatchCursor.Offer.CONTINUES) {
+      table.remove(cursor);
     }
   }
 
-  private void forward(LiveEvent live) {
-    List<Watcher> watchers = table.matching(live);
-    if (watchers.isEmpty()) {
-      return;
+  /** Evicts the cursors beyond the log's byte limit, and discards the events that none needs. */
+  private void trim() {
+    long limit = log.oldestWithinLimit();
+    long needed = log.dispatched();
+    for (WatchCursor cursor : log.cursors()) {
+      long position = cursor.position();
+      if (position < limit) {
+        evict(cursor);
+      } else {
+        needed = Math.min(needed, position);
+      }
     }
-    for (Watcher watcher : watchers) {
-      boolean taken = watcher.sink().offer(live.event());
-      if (!taken) {
-        slow++;
-        LOG.atDebug().addKeyValue("index", live.event().index()).log("watcher fell behind");
-      }
-      if (!taken || !watcher.query().stream()) {
-        remove(watcher);
-        watcher.sink().complete();
-      }
+    log.trimTo(needed);
+    retainedBytes = log.retainedBytes();
+  }
+
+  private void scheduleTrim() {
+    if (log.retainedBytes() > 0 && !timers.isTimerActive(LogTask.TRIM)) {
+      timers.startSingleTimer(LogTask.TRIM, TRIM_INTERVAL);
     }
   }
 
-  private void onMissed() {
-    backlog.reset();
-    forwardedIndex = tree.get().index();
+  private void evict(WatchCursor cursor) {
+    evicted++;
+    if (!cursor.hasEnded()) {
+      countSlow();
+    }
+    table.remove(cursor);
+    cursor.close();
+  }
+
+  private void countSlow() {
+    slow++;
+    LOG.debug("ending a watch because its client reads too slowly");
+  }
+
+  private void onGap() {
     LOG.atWarn()
         .addKeyValue("watchers", table.size())
-        .addKeyValue("index", forwardedIndex)
-        .log("watcher hub fell behind, all watches end");
+        .addKeyValue("index", tree.get().index())
+        .log("ending all v1 and v2 watches because events were skipped; clients must watch again");
     endAll();
+    // The log's size no longer shows how outdated the history is that a replay keeps in memory.
+    for (WatchCursor cursor : log.cursors()) {
+      if (cursor.isReplaying()) {
+        cursor.close();
+      }
+    }
   }
 
   private void endAll() {
-    bySink.clear();
-    table.clear().forEach(watcher -> watcher.sink().complete());
-    publishStats();
-  }
-
-  private void forget(WatchSink sink) {
-    Watcher watcher = bySink.get(sink);
-    if (watcher != null) {
-      remove(watcher);
-      publishStats();
-    }
-  }
-
-  private void remove(Watcher watcher) {
-    bySink.remove(watcher.sink());
-    table.remove(watcher);
+    table.clear().forEach(WatchCursor::end);
   }
 
   private void publishStats() {
-    stats.accept(new WatchStats(table.size(), slow, refused));
+    stats.accept(new WatchStats(table.size(), slow, refused, evicted, retainedBytes));
   }
 }

@@ -22,7 +22,7 @@ final class WatcherTable {
     return size;
   }
 
-  void add(Watcher watcher) {
+  void add(WatchCursor watcher) {
     TrieNode node = root;
     for (Bytes name : watcher.query().key().components()) {
       node = node.below.computeIfAbsent(name, unseen -> new TrieNode());
@@ -32,13 +32,13 @@ final class WatcherTable {
     }
   }
 
-  void remove(Watcher watcher) {
+  void remove(WatchCursor watcher) {
     remove(root, watcher, watcher.query().key().components(), 0);
   }
 
   /** Removes and returns all watchers. */
-  List<Watcher> clear() {
-    List<Watcher> all = new ArrayList<>(size);
+  List<WatchCursor> clear() {
+    List<WatchCursor> all = new ArrayList<>(size);
     root.collect(all);
     root.below.clear();
     root.watchers.clear();
@@ -47,11 +47,11 @@ final class WatcherTable {
   }
 
   /** Returns the watchers that must receive {@code live}, each once. */
-  List<Watcher> matching(LiveEvent live) {
+  List<WatchCursor> matching(LiveEvent live) {
     if (live.event().refresh()) {
       return List.of(); // skip the walk: services refresh all the time
     }
-    List<Watcher> found = new ArrayList<>();
+    List<WatchCursor> found = new ArrayList<>();
     TrieNode node = root;
     for (Bytes name : live.event().key().components()) {
       node.addConcerned(live, found);
@@ -69,7 +69,7 @@ final class WatcherTable {
   }
 
   /** Removes the watcher from this subtree. Returns true if {@code node} is empty afterwards. */
-  private boolean remove(TrieNode node, Watcher watcher, List<Bytes> names, int depth) {
+  private boolean remove(TrieNode node, WatchCursor watcher, List<Bytes> names, int depth) {
     if (depth == names.size()) {
       if (node.watchers.remove(watcher)) {
         size--;
@@ -86,22 +86,22 @@ final class WatcherTable {
   /** A trie node: the watchers of one path, and the nodes of its children. */
   private static final class TrieNode {
     private final Map<Bytes, TrieNode> below = new HashMap<>(4);
-    private final Set<Watcher> watchers = new LinkedHashSet<>(4);
+    private final Set<WatchCursor> watchers = new LinkedHashSet<>(4);
 
-    private void addConcerned(LiveEvent live, List<Watcher> found) {
-      for (Watcher watcher : watchers) {
+    private void addConcerned(LiveEvent live, List<WatchCursor> found) {
+      for (WatchCursor watcher : watchers) {
         if (watcher.isConcernedBy(live)) {
           found.add(watcher);
         }
       }
     }
 
-    private void addAllConcerned(LiveEvent live, List<Watcher> found) {
+    private void addAllConcerned(LiveEvent live, List<WatchCursor> found) {
       addConcerned(live, found);
       below.values().forEach(lower -> lower.addAllConcerned(live, found));
     }
 
-    private void collect(List<Watcher> all) {
+    private void collect(List<WatchCursor> all) {
       all.addAll(watchers);
       below.values().forEach(lower -> lower.collect(all));
     }

@@ -23,8 +23,12 @@ import io.conclave.raft.core.ProposalTracker;
 import io.conclave.raft.core.ProposalTracker.Attached;
 import io.conclave.raft.core.RequestId;
 import io.conclave.raft.core.Stamp;
-import io.conclave.watch.WatchBacklog;
+import io.conclave.watch.EventLog;
+import io.conclave.watch.WatchCursor;
 import io.conclave.watch.WatchFeed;
+import io.conclave.watch.WatchQuery;
+import io.conclave.watch.WatchRequest;
+import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatcherHub;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,23 +37,36 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class KeySpaceActorTest {
   private final Published<KeySpace> published = new Published<>(KeySpace.initial(100));
   private final TestInbox<WatcherHub.Command> hub = TestInbox.create();
-  private final WatchBacklog backlog = new WatchBacklog(1000);
+  private final EventLog eventLog = new EventLog(1000, 40 << 20);
   private final TestInbox<KeySpaceActor.Applied> member = TestInbox.create();
   private final List<String> told = new ArrayList<>();
   private final BehaviorTestKit<KeySpaceActor.Command> keySpace =
       start(KeySpace.initial(100), LogPosition.ORIGIN);
+  private final WatchCursor watch =
+      new WatchCursor(new WatchQuery(KeyPath.ROOT, true, false, true, 0), 1000, () -> true);
+  private final BehaviorTestKit<WatcherHub.Command> hubWithOneWatch =
+      BehaviorTestKit.create(
+          WatcherHub.create(new WatchSettings(1, 1000), published::get, _ -> {}, eventLog));
   private long index;
+
+  /** Events are appended to the log only while a watch is open. */
+  @BeforeEach
+  void openWatch() {
+    TestInbox<WatchRequest.Reply> replies = TestInbox.create();
+    hubWithOneWatch.run(new WatchRequest.Subscribe(watch, replies.getRef()));
+  }
 
   @Test
   void aBatchIsPublishedOnceThenToldToTheHubThenAnswered() {
     apply(set("/a", "1"), set("/b", "2"), set("/a", "3"));
     assertEquals(3, published.get().index());
-    assertEquals(3, backlog.events());
+    assertEquals(3, eventLog.backlogEvents());
     assertEquals(1, hub.getAllReceived().size());
     assertEquals(List.of("1/1 index 1", "1/2 index 2", "1/3 index 3"), told);
     member.expectMessage(applied(new LogPosition(1, 3)));
@@ -60,11 +77,12 @@ final class KeySpaceActorTest {
   void whatManyEntriesDidIsNeverHeldAtOnce() {
     Payload[] sets = new Payload[50];
     Arrays.setAll(sets, i -> set("/a", "x".repeat(100_000)));
+    List<KeySpace> trees = new ArrayList<>();
+    published.onChange(() -> trees.add(published.get()));
     apply(sets);
     assertEquals(50, told.size());
-    assertEquals(50, backlog.events());
-    int messages = hub.getAllReceived().size();
-    assertTrue(messages >= 50 * 200_000 / (2 << 20), messages + " messages to the hub");
+    assertEquals(50, eventLog.backlogEvents());
+    assertTrue(trees.size() >= 50 * 200_000 / (2 << 20), trees.size() + " trees were published");
     member.expectMessage(applied(new LogPosition(1, 50)));
   }
 
@@ -74,7 +92,7 @@ final class KeySpaceActorTest {
         waiting(
             (_, _) -> {
               assertEquals(1, published.get().index());
-              assertEquals(1, backlog.events());
+              assertEquals(1, eventLog.backlogEvents());
               told.add("checked");
             });
     keySpace.run(
@@ -90,7 +108,7 @@ final class KeySpaceActorTest {
         new Payload.Command(
             CommandCodec.encode(new Command.Delete(KeyPath.of("/none"), false, false))));
     assertEquals(List.of("1/1 refused 100"), told);
-    assertEquals(0, backlog.events());
+    assertEquals(0, eventLog.backlogEvents());
     assertTrue(!hub.hasMessages());
   }
 
@@ -124,7 +142,7 @@ final class KeySpaceActorTest {
     }
     install(further, 20);
     assertSame(further, published.get());
-    assertEquals(9, backlog.events(), "the first and the eight missed");
+    assertEquals(9, eventLog.backlogEvents(), "the first and the eight missed");
     assertEquals(applied(new LogPosition(1, 20)), member.getAllReceived().getLast());
     index = 20;
     apply(set("/a", "10"));
@@ -134,14 +152,14 @@ final class KeySpaceActorTest {
   @Test
   void watchesEndIfAnInstalledTreeHasForgottenWhatTheyMissed() {
     apply(set("/a", "1"));
-    hub.getAllReceived();
     KeySpace further = published.get().withHistory(HistoryLimits.ofEvents(3));
     for (int i = 2; i <= 9; i++) {
       further = further.apply(command("/a", "" + i), Stamp.ZERO).after();
     }
     install(further, 20);
-    assertEquals(1, hub.getAllReceived().size());
-    assertEquals(1, backlog.events(), "nothing was sent but that all is over");
+    assertEquals(1, eventLog.backlogEvents(), "only the event from before the snapshot");
+    hubWithOneWatch.run(hub.receiveMessage());
+    assertTrue(watch.hasEnded());
   }
 
   @Test
@@ -184,7 +202,7 @@ final class KeySpaceActorTest {
     apply(set("/a", "1"));
     KeySpace further = published.get().apply(command("/a", "2"), Stamp.ZERO).after();
     start(further, new LogPosition(1, 20));
-    assertEquals(2, backlog.events());
+    assertEquals(2, eventLog.backlogEvents());
     assertSame(further, published.get());
   }
 
@@ -204,7 +222,7 @@ final class KeySpaceActorTest {
 
   private BehaviorTestKit<KeySpaceActor.Command> start(KeySpace tree, LogPosition applied) {
     return BehaviorTestKit.create(
-        KeySpaceActor.create(tree, applied, published, new WatchFeed(hub.getRef(), backlog)));
+        KeySpaceActor.create(tree, applied, published, new WatchFeed(hub.getRef(), eventLog)));
   }
 
   private void apply(Payload... payloads) {

@@ -19,7 +19,7 @@ import io.conclave.member.peer.PinStore;
 import io.conclave.member.peer.Pins;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
-import io.conclave.watch.WatchBacklog;
+import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatcherHub;
@@ -130,17 +130,17 @@ final class LoopbackMember implements AutoCloseable {
         ActorSystem.create(
             Behaviors.setup(
                 context -> {
-                  WatchBacklog backlog = new WatchBacklog(100_000);
+                  EventLog eventLog = new EventLog(100_000, 40 << 20);
                   ActorRef<WatcherHub.Command> hub =
                       context.spawn(
                           WatcherHub.create(
-                              WatchSettings.from(config), published.tree()::get, _ -> {}, backlog),
+                              WatchSettings.from(config), published.tree()::get, _ -> {}, eventLog),
                           "watch");
                   ActorRef<RaftSupervisor.Command> raftTree =
                       context.spawn(
                           RaftSupervisor.create(
                               setup,
-                              new WatchFeed(hub, backlog),
+                              new WatchFeed(hub, eventLog),
                               disk.factory(),
                               (code, _) -> exits.add(code)),
                           "raft");

@@ -19,7 +19,7 @@ import io.conclave.member.peer.Pins;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
-import io.conclave.watch.WatchBacklog;
+import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatcherHub;
 import java.io.IOException;
@@ -75,7 +75,7 @@ final class SingleMember {
             clock.clocks(),
             new SplittableRandom(42));
     this.hub = kit.createTestProbe();
-    this.feed = new WatchFeed(hub.getRef(), new WatchBacklog(1000));
+    this.feed = new WatchFeed(hub.getRef(), new EventLog(1000, 40 << 20));
   }
 
   private Boot nextBoot() throws IOException {

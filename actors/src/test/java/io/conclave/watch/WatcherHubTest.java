@@ -16,6 +16,8 @@ import io.conclave.raft.core.Stamp;
 import io.conclave.watch.WatchRequest.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.PostStop;
@@ -25,25 +27,32 @@ final class WatcherHubTest {
   private static final int HISTORY_MAX = 10;
   private static final int WATCHERS_MAX = 3;
   private static final int BACKLOG_MAX = 4;
+  private static final int PENDING_MAX = 5;
+  private static final int LOG_BYTES_MAX = 10_000;
+
+  /** More small events than fit into the log. */
+  private static final int MANY = 100;
 
   private final Published<KeySpace> tree = new Published<>(KeySpace.initial(HISTORY_MAX));
   private final Published<WatchStats> stats = new Published<>(WatchStats.NONE);
-  private final WatchBacklog backlog = new WatchBacklog(BACKLOG_MAX);
+  private final EventLog log = new EventLog(BACKLOG_MAX, LOG_BYTES_MAX);
   private final BehaviorTestKit<WatcherHub.Command> hub =
       BehaviorTestKit.create(
           WatcherHub.create(
-              new WatchSettings(WATCHERS_MAX, BACKLOG_MAX), tree::get, stats::set, backlog));
-  private final WatchFeed feed = new WatchFeed(hub.getRef(), backlog);
+              new WatchSettings(WATCHERS_MAX, BACKLOG_MAX), tree::get, stats::set, log));
+  private final WatchFeed feed = new WatchFeed(hub.getRef(), log);
+  private boolean allowed = true;
 
   @Test
   void aLongPollEndsWithItsFirstEvent() {
-    RecordingSink sink = new RecordingSink(10);
-    assertEquals(new Reply.Watching(0), subscribe(sink, "/a", false, false, 0));
+
+    WatchReader reader = subscribe("/a", false, false, 0);
+    assertEquals(new Reply.Watching(0), reader.reply);
     set("/b");
     set("/a");
     set("/a");
-    assertEquals(List.of("set /a"), sink.heard());
-    assertTrue(sink.completed());
+    assertEquals(List.of("set /a"), reader.received());
+    assertTrue(reader.cursor.isFinished());
     assertEquals(0, stats.get().watchers());
   }
 
@@ -51,63 +60,58 @@ final class WatcherHubTest {
   void withoutWatchesTheHubHasNothingToDo() {
     applyBehindTheHub(command("/a"));
     assertFalse(hub.selfInbox().hasMessages());
-    subscribe(new RecordingSink(10), "/a", false, false, 0);
+    subscribe("/a", false, false, 0);
     applyBehindTheHub(command("/a"));
     assertTrue(hub.selfInbox().hasMessages());
   }
 
   @Test
   void aStreamGoesOn() {
-    RecordingSink sink = new RecordingSink(10);
-    subscribe(sink, "/", true, true, 0);
+    WatchReader reader = subscribe("/", true, true, 0);
     set("/a");
     set("/_hidden/b");
     set("/b/c");
-    assertEquals(List.of("set /a", "set /b/c"), sink.heard());
-    assertFalse(sink.completed());
+    assertEquals(List.of("set /a", "set /b/c"), reader.received());
+    assertFalse(reader.cursor.isFinished());
     assertEquals(1, stats.get().watchers());
   }
 
   @Test
-  void aStreamFromThePastHearsAllOfItHoweverSmallItsQueue() {
-    set("/a");
-    set("/b");
-    set("/c");
-    RecordingSink sink = new RecordingSink(1);
-    subscribe(sink, "/", true, true, 1);
-    assertEquals(List.of("set /a", "set /b", "set /c"), sink.heard());
-    assertFalse(sink.completed());
+  void replayedEventsDoNotCountAsPending() {
+    set("/a", HISTORY_MAX);
+    WatchReader reader = subscribe("/", true, true, 1);
+    set("/a", PENDING_MAX);
+    assertEquals(range(1, HISTORY_MAX + PENDING_MAX), reader.indexes());
+    assertFalse(reader.cursor.isFinished());
   }
 
   @Test
   void aStreamOnTheRemovedNodeItselfHearsOfItOnce() {
-    RecordingSink sink = new RecordingSink(10);
-    subscribe(sink, "/a", true, true, 0);
+    WatchReader reader = subscribe("/a", true, true, 0);
     set("/a/b");
     apply(new Command.Delete(KeyPath.of("/a"), true, true));
-    assertEquals(List.of("set /a/b", "delete /a"), sink.heard());
+    assertEquals(List.of("set /a/b", "delete /a"), reader.received());
   }
 
   @Test
   void theRemovalOfADirectoryConcernsOnlyWhatExistedBelowIt() {
     set("/a/b");
-    RecordingSink present = new RecordingSink(10);
-    RecordingSink absent = new RecordingSink(10);
-    subscribe(present, "/a/b", false, false, 0);
-    subscribe(absent, "/a/c", false, false, 0);
+    WatchReader present = subscribe("/a/b", false, false, 0);
+    WatchReader absent = subscribe("/a/c", false, false, 0);
     apply(new Command.Delete(KeyPath.of("/a"), true, true));
-    assertEquals(List.of("delete /a"), present.heard());
-    assertEquals(List.of(), absent.heard());
+    assertEquals(List.of("delete /a"), present.received());
+    assertEquals(List.of(), absent.received());
   }
 
   @Test
   void aPastIndexIsServedFromTheHistoryAndNeverCounted() {
     set("/a");
     set("/b");
-    RecordingSink sink = new RecordingSink(10);
-    assertEquals(new Reply.Watching(2), subscribe(sink, "/", true, false, 1));
-    assertEquals(List.of(1L), sink.indexes());
-    assertTrue(sink.completed());
+
+    WatchReader reader = subscribe("/", true, false, 1);
+    assertEquals(new Reply.Watching(2), reader.reply);
+    assertEquals(List.of(1L), reader.indexes());
+    assertTrue(reader.cursor.isFinished());
     assertEquals(WatchStats.NONE, stats.get());
   }
 
@@ -116,29 +120,28 @@ final class WatcherHubTest {
     set("/a");
     set("/x");
     set("/a");
-    RecordingSink sink = new RecordingSink(10);
-    subscribe(sink, "/a", false, true, 1);
+    WatchReader reader = subscribe("/a", false, true, 1);
     set("/a");
-    assertEquals(List.of(1L, 3L, 4L), sink.indexes());
+    assertEquals(List.of(1L, 3L, 4L), reader.indexes());
   }
 
   @Test
   void aFutureIndexLetsEarlierEventsPass() {
-    RecordingSink sink = new RecordingSink(10);
-    subscribe(sink, "/a", false, true, 3);
+    WatchReader reader = subscribe("/a", false, true, 3);
     set("/a");
     set("/a");
     set("/a");
-    assertEquals(List.of(3L), sink.indexes());
+    assertEquals(List.of(3L), reader.indexes());
   }
 
   @Test
   void anIndexBeyondTheSignedRangeIsTheFuture() {
     set("/a");
-    RecordingSink sink = new RecordingSink(10);
-    assertEquals(new Reply.Watching(1), subscribe(sink, "/a", false, false, -1));
+
+    WatchReader reader = subscribe("/a", false, false, -1);
+    assertEquals(new Reply.Watching(1), reader.reply);
     set("/a");
-    assertEquals(List.of(), sink.heard());
+    assertEquals(List.of(), reader.received());
     assertEquals(1, stats.get().watchers());
   }
 
@@ -147,68 +150,175 @@ final class WatcherHubTest {
     for (int i = 0; i < HISTORY_MAX + 5; i++) {
       set("/a");
     }
-    RecordingSink sink = new RecordingSink(10);
     V2Error error =
         V2Error.of(
             V2Error.Code.EVENT_INDEX_CLEARED, "the requested history has been cleared [6/5]", 15);
-    assertEquals(new Reply.Refused(error), subscribe(sink, "/a", false, false, 5));
-    assertFalse(sink.completed());
+    WatchReader reader = subscribe("/a", false, false, 5);
+    assertEquals(new Reply.Refused(error), reader.reply);
+    assertFalse(log.hasCursors());
     assertEquals(0, stats.get().watchers());
   }
 
   @Test
-  void aSlowReaderGetsWhatWasBufferedAndAProperEnd() {
-    RecordingSink slow = new RecordingSink(2);
-    RecordingSink quick = new RecordingSink(10);
-    subscribe(slow, "/", true, true, 0);
-    subscribe(quick, "/", true, true, 0);
+  void aSlowReaderGetsItsPendingEventsAndAProperEnd() {
+    WatchReader slow = subscribe("/", true, true, 0);
+    WatchReader quick = subscribe("/", true, true, 0);
+    for (int i = 1; i <= PENDING_MAX + 2; i++) {
+      set("/a");
+      assertEquals(range(1, i), quick.indexes());
+    }
+    hub.run(WatcherHub.LogTask.TRIM);
+    assertFalse(slow.cursor.isFinished());
+    assertEquals(range(1, PENDING_MAX), slow.indexes());
+    assertTrue(slow.cursor.isFinished());
+    hub.run(WatcherHub.LogTask.TRIM);
+    assertEquals(new WatchStats(1, 1, 0, 0, 0), stats.get());
+  }
+
+  @Test
+  void anIdleWatchOutlivesAnyNumberOfOtherEventsAndRetainsNone() {
+    WatchReader idle = subscribe("/a", false, true, 0);
     set("/a");
+    assertEquals(List.of(1L), idle.indexes());
+    set("/other", MANY);
+    hub.run(WatcherHub.LogTask.TRIM);
+    assertEquals(new WatchStats(1, 0, 0, 0, 0), stats.get());
+    set("/a");
+    assertEquals(List.of(1L, MANY + 2L), idle.indexes());
+  }
+
+  @Test
+  void aReaderSkipsTheEventsOfOtherKeys() {
+    WatchReader reader = subscribe("/a", false, true, 0);
+    for (int i = 0; i < 4; i++) {
+      set("/other", 2);
+      set("/a");
+    }
+    set("/other");
+    assertEquals(List.of(3L, 6L, 9L, 12L), reader.indexes());
+  }
+
+  @Test
+  void stalledReadersAreEvictedWhenTheLogPassesThem() {
+    set("/a");
+    List<WatchReader> stalled =
+        List.of(
+            subscribe("/a", false, true, 1),
+            subscribe("/b", false, true, 0),
+            subscribe("/b", false, false, 0));
     set("/b");
-    set("/c");
-    set("/d");
-    assertEquals(List.of("set /a", "set /b"), slow.heard());
-    assertTrue(slow.completed());
-    assertEquals(4, quick.heard().size());
-    assertEquals(new WatchStats(1, 1, 0), stats.get());
+    for (int i = 0; i < MANY; i++) {
+      set("/other");
+      assertTrue(log.retainedBytes() < 2 * LOG_BYTES_MAX);
+    }
+    for (WatchReader reader : stalled) {
+      assertTrue(reader.cursor.isFinished());
+      assertEquals(List.of(), reader.indexes());
+    }
+    assertEquals(new WatchStats(0, 2, 0, 3, 0), stats.get());
+    assertFalse(log.hasCursors());
+  }
+
+  @Test
+  void anEventThatIsLargerThanTheLogIsDelivered() {
+    WatchReader reader = subscribe("/a", false, true, 0);
+    Bytes value = Bytes.adopt(new byte[2 * LOG_BYTES_MAX]);
+    apply(new Command.Set(KeyPath.of("/a"), value, false, Ttl.PERMANENT, false));
+    set("/other");
+    hub.run(WatcherHub.LogTask.TRIM);
+    assertEquals(List.of(1L), reader.indexes());
+  }
+
+  @Test
+  void theReaderIsWokenOnceAfterItFoundNothingAndAtTheEnd() {
+    WatchReader reader = subscribe("/a", false, true, 0);
+    AtomicInteger woken = new AtomicInteger();
+    reader.cursor.attach(woken::incrementAndGet);
+    assertEquals(List.of(), reader.indexes());
+    set("/other");
+    assertEquals(0, woken.get());
+    set("/a", 2);
+    assertEquals(1, woken.get());
+    assertEquals(List.of(2L, 3L), reader.indexes());
+    set("/a");
+    assertEquals(2, woken.get());
+    reader.cursor.end();
+    assertEquals(3, woken.get());
+  }
+
+  @Test
+  void aReaderGetsNoEventFromAfterItLostItsPermission() {
+    WatchReader reader = subscribe("/a", false, true, 0);
+    set("/a");
+    allowed = false;
+    set("/a");
+    assertEquals(List.of(1L), reader.indexes());
+    assertTrue(reader.cursor.isFinished());
+    assertEquals(0, stats.get().watchers());
+  }
+
+  @Test
+  void aGapEndsAllWatchesAndDiscardsUnfinishedReplays() {
+    set("/a");
+    WatchReader replaying = subscribe("/a", false, true, 1);
+    WatchReader live = subscribe("/a", false, true, 0);
+    set("/a");
+    feed.breakOff();
+    set("/a");
+    assertEquals(List.of(), replaying.indexes());
+    assertEquals(List.of(2L), live.indexes());
+    assertTrue(replaying.cursor.isFinished() && live.cursor.isFinished());
+  }
+
+  @Test
+  void aBatchAboveTheBacklogLimitPassesIfTheHubIsIdle() {
+    WatchReader reader = subscribe("/a", false, true, 0);
+    List<LiveEvent> batch = new ArrayList<>();
+    for (int i = 0; i < 3000; i++) {
+      KeySpace.Result result = tree.get().apply(command(i % 1000 == 0 ? "/a" : "/b"), Stamp.ZERO);
+      tree.set(result.after());
+      batch.addAll(result.events());
+    }
+    feed.publish(batch);
+    runHub();
+    assertEquals(List.of(1L, 1001L, 2001L), reader.indexes());
+    assertFalse(reader.cursor.isFinished());
   }
 
   @Test
   void oneWatcherTooManyIsRefusedAndCounted() {
     for (int i = 0; i < WATCHERS_MAX; i++) {
-      subscribe(new RecordingSink(1), "/a", false, true, 0);
+      subscribe("/a", false, true, 0);
     }
-    assertEquals(
-        new Reply.TooMany(WATCHERS_MAX), subscribe(new RecordingSink(1), "/a", false, true, 0));
-    assertEquals(new WatchStats(WATCHERS_MAX, 0, 1), stats.get());
+    assertEquals(new Reply.TooMany(WATCHERS_MAX), subscribe("/a", false, true, 0).reply);
+    assertEquals(new WatchStats(WATCHERS_MAX, 0, 1, 0, 0), stats.get());
   }
 
   @Test
   void aReaderWhoHasGoneIsForgotten() {
-    RecordingSink sink = new RecordingSink(10);
-    subscribe(sink, "/a", false, true, 0);
-    hub.run(new WatchRequest.Cancel(sink));
-    hub.run(new WatchRequest.Cancel(new RecordingSink(1)));
+    WatchReader reader = subscribe("/a", false, true, 0);
+    hub.run(new WatchRequest.Cancel(reader.cursor));
+    hub.run(new WatchRequest.Cancel(reader.cursor));
     set("/a");
-    assertEquals(List.of(), sink.heard());
+    assertEquals(List.of(), reader.received());
     assertEquals(0, stats.get().watchers());
   }
 
   @Test
   void aBacklogAboveItsLimitEndsAllWatchesAndNewOnesGoOn() {
-    RecordingSink before = new RecordingSink(100);
-    subscribe(before, "/a", false, true, 0);
+    WatchReader before = subscribe("/a", false, true, 0);
     for (int i = 0; i < 2 * BACKLOG_MAX; i++) {
       applyBehindTheHub(command("/a"));
     }
-    assertEquals(BACKLOG_MAX, backlog.events());
+    assertEquals(BACKLOG_MAX, log.backlogEvents());
     runHub();
     assertEquals(List.of(1L, 2L, 3L, 4L), before.indexes());
-    assertTrue(before.completed());
-    assertEquals(new WatchStats(0, 0, 0), stats.get());
-    assertEquals(0, backlog.events());
+    assertTrue(before.cursor.isFinished());
+    assertEquals(WatchStats.NONE, stats.get());
+    assertEquals(0, log.backlogEvents());
 
-    RecordingSink after = new RecordingSink(100);
-    assertEquals(new Reply.Watching(8), subscribe(after, "/a", false, true, 5));
+    WatchReader after = subscribe("/a", false, true, 5);
+    assertEquals(new Reply.Watching(8), after.reply);
     set("/a");
     assertEquals(List.of(5L, 6L, 7L, 8L, 9L), after.indexes());
   }
@@ -220,68 +330,77 @@ final class WatcherHubTest {
     for (int i = 0; i < 5; i++) {
       apply(new Command.Set(KeyPath.of("/a/" + i), value, false, Ttl.PERMANENT, false));
     }
-    RecordingSink sink = new RecordingSink(10);
-    subscribe(sink, "/", true, true, 0);
+    WatchReader reader = subscribe("/", true, true, 0);
     applyBehindTheHub(command("/b"));
     applyBehindTheHub(new Command.Delete(KeyPath.of("/a"), true, true));
     applyBehindTheHub(command("/b"));
     runHub();
-    assertEquals(List.of("set /b", "delete /a", "set /b"), sink.heard());
-    assertFalse(sink.completed());
+    assertEquals(List.of("set /b", "delete /a", "set /b"), reader.received());
+    assertFalse(reader.cursor.isFinished());
   }
 
   @Test
   void aWatchThatBeginsWhileEventsAreUnderWayHearsNoneOfThem() {
     applyBehindTheHub(command("/a"));
-    RecordingSink sink = new RecordingSink(10);
-    assertEquals(new Reply.Watching(1), subscribe(sink, "/a", false, true, 0));
+
+    WatchReader reader = subscribe("/a", false, true, 0);
+    assertEquals(new Reply.Watching(1), reader.reply);
     runHub();
     set("/a");
-    assertEquals(List.of(2L), sink.indexes());
+    assertEquals(List.of(2L), reader.indexes());
   }
 
   @Test
   void eventsThatAreAppliedOnceMoreAreNotToldTwice() {
-    RecordingSink sink = new RecordingSink(10);
-    subscribe(sink, "/a", false, true, 0);
+    WatchReader reader = subscribe("/a", false, true, 0);
     KeySpace beforeRestart = tree.get();
     set("/a");
     List<LiveEvent> again = beforeRestart.apply(command("/a"), Stamp.ZERO).events();
     feed.publish(again);
     runHub();
-    assertEquals(List.of(1L), sink.indexes());
+    assertEquals(List.of(1L), reader.indexes());
   }
 
   @Test
   void aHubThatFailsEndsItsWatchesAndServesTheNext() {
-    RecordingSink cut = new RecordingSink(10);
-    subscribe(cut, "/a", false, true, 0);
-    hub.run(new WatcherHub.Publish(null, 0));
-    assertTrue(cut.completed());
-    RecordingSink next = new RecordingSink(10);
-    subscribe(next, "/a", false, true, 0);
+    WatchReader cut = subscribe("/a", false, true, 0);
     set("/a");
-    assertEquals(List.of("set /a"), next.heard());
+    applyBehindTheHub(command("/a"));
+    hub.selfInbox().getAllReceived(); // the failure loses the feed's notification
+    hub.run(new WatchRequest.Cancel(null));
+    hub.run(WatcherHub.LogTask.TRIM);
+    assertEquals(List.of(1L), cut.indexes());
+    assertTrue(cut.cursor.isFinished());
+    WatchReader next = subscribe("/a", false, true, 0);
+    set("/a");
+    assertEquals(List.of("set /a"), next.received());
   }
 
   @Test
   void allWatchesEndProperlyWhenTheHubStops() {
-    List<RecordingSink> sinks = new ArrayList<>();
-    for (int i = 0; i < WATCHERS_MAX; i++) {
-      sinks.add(new RecordingSink(10));
-      subscribe(sinks.getLast(), "/a", false, i % 2 == 0, 0);
-    }
+    List<WatchReader> readers =
+        List.of(subscribe("/a", false, true, 0), subscribe("/a", false, false, 0));
     hub.signal(PostStop.instance());
-    assertTrue(sinks.stream().allMatch(RecordingSink::completed));
+    assertTrue(readers.stream().allMatch(reader -> reader.cursor.isFinished()));
     assertEquals(0, stats.get().watchers());
   }
 
-  private Reply subscribe(
-      WatchSink sink, String key, boolean recursive, boolean stream, long waitIndex) {
+  private WatchReader subscribe(String key, boolean recursive, boolean stream, long waitIndex) {
     TestInbox<Reply> inbox = TestInbox.create();
     WatchQuery query = new WatchQuery(KeyPath.of(key), recursive, false, stream, waitIndex);
-    hub.run(new WatchRequest.Subscribe(query, sink, inbox.getRef()));
-    return inbox.receiveMessage();
+    WatchCursor cursor = new WatchCursor(query, PENDING_MAX, () -> allowed);
+    hub.run(new WatchRequest.Subscribe(cursor, inbox.getRef()));
+    return new WatchReader(cursor, inbox.receiveMessage());
+  }
+
+  private static List<Long> range(long first, long last) {
+    return LongStream.rangeClosed(first, last).boxed().toList();
+  }
+
+  private void set(String key, int times) {
+    for (int i = 0; i < times; i++) {
+      set(key);
+    }
   }
 
   private void set(String key) {

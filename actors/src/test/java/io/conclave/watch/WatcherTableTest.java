@@ -11,6 +11,7 @@ import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,11 +28,11 @@ final class WatcherTableTest {
     for (long seed = 1; seed <= 20; seed++) {
       RandomGenerator random = new SplittableRandom(seed);
       WatcherTable table = new WatcherTable();
-      List<Watcher> all = new ArrayList<>();
+      List<WatchCursor> all = new ArrayList<>();
       KeySpace tree = KeySpace.initial(100);
       for (int step = 0; step < 400; step++) {
         if (random.nextInt(3) == 0) {
-          Watcher watcher = watcher(path(random), random.nextBoolean(), random.nextLong(400));
+          WatchCursor watcher = watcher(path(random), random.nextBoolean(), random.nextLong(400));
           table.add(watcher);
           all.add(watcher);
         }
@@ -41,7 +42,7 @@ final class WatcherTableTest {
         KeySpace.Result result = tree.apply(command(random), new Stamp(step, 0));
         tree = result.after();
         for (LiveEvent live : result.events()) {
-          List<Watcher> found = table.matching(live);
+          List<WatchCursor> found = table.matching(live);
           assertEquals(expected(all, live), new HashSet<>(found), "seed " + seed);
           assertEquals(new HashSet<>(found).size(), found.size(), "twice, seed " + seed);
           concerned += found.size();
@@ -55,8 +56,8 @@ final class WatcherTableTest {
   @Test
   void handsOutEveryWatcherAtTheEnd() {
     WatcherTable table = new WatcherTable();
-    Watcher first = watcher(KeyPath.of("/a/b"), false, 1);
-    Watcher second = watcher(KeyPath.ROOT, true, 1);
+    WatchCursor first = watcher(KeyPath.of("/a/b"), false, 1);
+    WatchCursor second = watcher(KeyPath.ROOT, true, 1);
     table.add(first);
     table.add(second);
     assertEquals(Set.of(first, second), Set.copyOf(table.clear()));
@@ -67,16 +68,16 @@ final class WatcherTableTest {
   @Test
   void forgetsAWatcherOnlyOnce() {
     WatcherTable table = new WatcherTable();
-    Watcher watcher = watcher(KeyPath.of("/a"), false, 1);
+    WatchCursor watcher = watcher(KeyPath.of("/a"), false, 1);
     table.add(watcher);
     table.remove(watcher);
     table.remove(watcher);
     assertEquals(0, table.size());
   }
 
-  private static Set<Watcher> expected(List<Watcher> all, LiveEvent live) {
-    Set<Watcher> expected = new HashSet<>();
-    for (Watcher watcher : all) {
+  private static Set<WatchCursor> expected(List<WatchCursor> all, LiveEvent live) {
+    Set<WatchCursor> expected = new HashSet<>();
+    for (WatchCursor watcher : all) {
       if (watcher.isConcernedBy(live)) {
         expected.add(watcher);
       }
@@ -84,12 +85,11 @@ final class WatcherTableTest {
     return expected;
   }
 
-  private static Watcher watcher(KeyPath key, boolean recursive, long first) {
+  private static WatchCursor watcher(KeyPath key, boolean recursive, long first) {
     boolean hidden = first % 2 == 0;
-    return new Watcher(
-        new WatchQuery(key, recursive, hidden, true, 0),
-        new RecordingSink(Integer.MAX_VALUE),
-        first);
+    var cursor = new WatchCursor(new WatchQuery(key, recursive, hidden, true, 0), 1, () -> true);
+    cursor.start(Collections.emptyIterator(), first);
+    return cursor;
   }
 
   private static KeyPath path(RandomGenerator random) {

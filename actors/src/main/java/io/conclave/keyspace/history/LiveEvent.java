@@ -8,8 +8,8 @@ import io.conclave.keyspace.tree.Node;
 
 /**
  * A v2 event together with the subtree that it removed, if any. With the subtree, a watcher below a
- * removed directory is notified only if its key existed. Instances should be short-lived, because
- * they retain that subtree.
+ * removed directory is notified only if its key existed. Instances retain that subtree, so it
+ * counts in {@link #bytes}.
  */
 public final class LiveEvent {
   private final KeyEvent event;

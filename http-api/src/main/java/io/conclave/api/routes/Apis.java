@@ -195,7 +195,11 @@ public final class Apis implements RequestHandler {
   private static OpenWatches watches(
       ActorSystem<?> system, HttpSettings settings, MemberGateways gateways) {
     var watches =
-        new OpenWatches(gateways.watchers(), settings.watchQueueEvents(), settings.watchBytesMax());
+        new OpenWatches(
+            gateways.watchers(),
+            gateways.watchStats()::get,
+            settings.watchQueueEvents(),
+            settings.watchBytesMax());
     watches.showIn(Metrics.of(system));
     return watches;
   }

@@ -14,10 +14,10 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.keys.KeyRequest;
 import io.conclave.api.keys.KeyRequest.Method;
+import io.conclave.api.keys.OpenWatch;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.keys.OpenWatches.Opened;
 import io.conclave.api.keys.Parameters;
-import io.conclave.api.keys.WatchQueue;
 import io.conclave.api.v1.V1Responses.Code;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
@@ -333,8 +333,8 @@ public final class V1Route implements RequestHandler {
         .thenCompose(
             opened ->
                 switch (opened) {
-                  case Opened.Watching(long index, WatchQueue queue) ->
-                      new LongPoll(queue, stillAllowed).response(request);
+                  case Opened.Watching(long index, OpenWatch watch) ->
+                      new LongPoll(watch, stillAllowed).response(request);
                   case Opened.Refused(V2Error error)
                       when error.code() == V2Error.Code.EVENT_INDEX_CLEARED ->
                       watch(new WatchQuery(query.key(), true, true, false, 0), allowed, request);
@@ -344,18 +344,18 @@ public final class V1Route implements RequestHandler {
 
   /** A long poll: nothing is sent, not even headers, until the watch's first event arrives. */
   private final class LongPoll {
-    private final WatchQueue queue;
+    private final OpenWatch watch;
     private final BooleanSupplier stillAllowed;
     private final CompletableFuture<HttpResponse> response = new CompletableFuture<>();
 
-    LongPoll(WatchQueue queue, BooleanSupplier stillAllowed) {
-      this.queue = queue;
+    LongPoll(OpenWatch watch, BooleanSupplier stillAllowed) {
+      this.watch = watch;
       this.stillAllowed = stillAllowed;
     }
 
     CompletionStage<HttpResponse> response(HttpRequest request) {
-      // The waking thread holds the queue's lock, so it must not serialize the event.
-      queue.attach(() -> executor.execute(this::poll));
+      // The hub wakes all watches, so its thread must not encode the event.
+      watch.attach(() -> executor.execute(this::poll));
       request.getAttribute(ClientGone.KEY).ifPresent(client -> client.onDisconnect(this::end));
       executor.execute(this::poll);
       return response;
@@ -365,20 +365,20 @@ public final class V1Route implements RequestHandler {
       if (response.isDone()) {
         return;
       }
-      Optional<HttpResponse> event = queue.poll().map(responses::watched);
+      Optional<HttpResponse> event = watch.poll().map(responses::watched);
       if (event.isPresent()) {
-        watches.remove(queue);
+        watch.close();
         if (!response.complete(event.get())) {
           ResponseBudget.drop(
               event.get()); // the client disconnected while the event was serialized
         }
-      } else if (queue.isFinished() || queue.isEvicted()) {
+      } else if (watch.isFinished()) {
         end();
       }
     }
 
     private void end() {
-      watches.remove(queue);
+      watch.close();
       response.complete(
           stillAllowed.getAsBoolean()
               ? responses.error(Code.WATCH_ENDED, Bytes.EMPTY)

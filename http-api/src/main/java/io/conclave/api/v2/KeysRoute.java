@@ -10,9 +10,9 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.keys.KeyRequest;
 import io.conclave.api.keys.KeyRequest.Method;
+import io.conclave.api.keys.OpenWatch;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.keys.OpenWatches.Opened;
-import io.conclave.api.keys.WatchQueue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent;
@@ -179,8 +179,8 @@ public final class KeysRoute implements RequestHandler {
 
   private HttpResponse opened(Opened watch) {
     return switch (watch) {
-      case Opened.Watching(long index, WatchQueue queue) ->
-          responses.watching(index, new WatchBody(queue, watches));
+      case Opened.Watching(long index, OpenWatch open) ->
+          responses.watching(index, new WatchBody(open));
       case Opened.Refused(V2Error error) -> responses.error(error);
     };
   }

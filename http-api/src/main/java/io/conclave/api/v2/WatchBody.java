@@ -1,24 +1,21 @@
 package io.conclave.api.v2;
 
-import io.conclave.api.keys.OpenWatches;
-import io.conclave.api.keys.WatchQueue;
+import io.conclave.api.keys.OpenWatch;
 import io.conclave.net.wire.StreamedBody;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.pekko.util.ByteString;
 
-/** The streamed response body of a v2 watch, with one line of JSON per event. */
+/**
+ * The streamed response body of a v2 watch, with one line of JSON per event. It does not depend on
+ * an event loop: any thread may drive it.
+ */
 final class WatchBody implements StreamedBody {
-  private final WatchQueue queue;
-  private final OpenWatches watches;
-  private boolean hasSentEvent;
+  private final OpenWatch watch;
+  private volatile boolean hasSentEvent;
 
-  /**
-   * @param watches the registry in which {@code queue} is open
-   */
-  WatchBody(WatchQueue queue, OpenWatches watches) {
-    this.queue = queue;
-    this.watches = watches;
+  WatchBody(OpenWatch watch) {
+    this.watch = watch;
   }
 
   @Override
@@ -28,13 +25,15 @@ final class WatchBody implements StreamedBody {
 
   @Override
   public void begin(Runnable wakeUp) {
-    queue.attach(wakeUp);
+    watch.attach(wakeUp);
   }
 
   @Override
   public Optional<ByteBuffer> next() {
-    Optional<ByteString> line = queue.poll();
-    hasSentEvent |= line.isPresent();
+    Optional<ByteString> line = watch.poll();
+    if (!hasSentEvent && line.isPresent()) {
+      hasSentEvent = true;
+    }
     return line.map(ByteString::asByteBuffer);
   }
 
@@ -44,10 +43,10 @@ final class WatchBody implements StreamedBody {
    */
   @Override
   public State state() {
-    if (queue.isEvicted()) {
+    if (watch.isEvicted()) {
       return State.BROKEN;
     }
-    if (!queue.isFinished()) {
+    if (!watch.isFinished()) {
       return State.GOING_ON;
     }
     return hasSentEvent ? State.WHOLE : State.BROKEN;
@@ -55,11 +54,11 @@ final class WatchBody implements StreamedBody {
 
   @Override
   public void readerGone() {
-    watches.readerGone(queue);
+    watch.cancel();
   }
 
   @Override
   public void close() {
-    watches.remove(queue);
+    watch.close();
   }
 }

@@ -23,8 +23,8 @@ import java.util.List;
  * @param keyDepthMax maximum number of components in a key
  * @param valueBytesMax maximum size of a value
  * @param responsesBytesMax budget for all large responses that are being built or sent
- * @param watchQueueEvents maximum number of events queued for one slow reader
- * @param watchBytesMax budget for all events queued for slow readers
+ * @param watchQueueEvents maximum number of events that may wait for one slow watch
+ * @param watchBytesMax budget for the event log of watches, and for the texts being sent
  * @param corsOrigins the allowed origins, from {@code --cors}
  * @param auth false to permit every request, regardless of the cluster's users
  * @param rightsValid how long users' permissions stay valid on a member that knows no leader

@@ -19,7 +19,7 @@ import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Role;
-import io.conclave.watch.WatchBacklog;
+import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchRequest;
 import io.conclave.watch.WatchSettings;
@@ -67,11 +67,11 @@ public final class TestServer implements AutoCloseable {
             ApplyingMember.CLUSTER,
             KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT));
     var stats = new Published<>(WatchStats.NONE);
-    var backlog = new WatchBacklog(100_000);
+    var eventLog = new EventLog(100_000, config.getBytes("conclave.http.watch-bytes-max"));
     var hub =
         kit.spawn(
             WatcherHub.create(
-                WatchSettings.from(config), published.tree()::get, stats::set, backlog));
+                WatchSettings.from(config), published.tree()::get, stats::set, eventLog));
     gateways =
         new MemberGateways(
             published,
@@ -105,7 +105,7 @@ public final class TestServer implements AutoCloseable {
         ApplyingMember.create(
             access,
             published,
-            new WatchFeed(hub, backlog),
+            new WatchFeed(hub, eventLog),
             "golden",
             List.of("http://127.0.0.1:" + peer.addresses().getFirst().getPort()),
             List.of(url())));

@@ -1,0 +1,124 @@
+package io.conclave.api.keys;
+
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.watch.WatchCursor;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.util.ByteString;
+
+/**
+ * The connection's side of a v1 or v2 watch: it reads events from a {@link WatchCursor} and encodes
+ * them one at a time. Any thread may call its methods, but calls of {@link #poll} must not overlap.
+ */
+public final class OpenWatch {
+  private final WatchCursor cursor;
+  private final OpenWatches.Writer writer;
+  private final EventTexts texts;
+  private final OpenWatches registry;
+  private final long createdNanos = System.nanoTime();
+
+  /** The long text that {@link #poll} returned last and that is still being sent, or null. */
+  private final AtomicReference<EventTexts.Text> sending = new AtomicReference<>();
+
+  private final AtomicBoolean evicted = new AtomicBoolean();
+  private volatile boolean attached;
+  private volatile boolean closed;
+
+  OpenWatch(WatchCursor cursor, OpenWatches.Writer writer, EventTexts texts, OpenWatches registry) {
+    this.cursor = cursor;
+    this.writer = writer;
+    this.texts = texts;
+    this.registry = registry;
+  }
+
+  WatchCursor cursor() {
+    return cursor;
+  }
+
+  /**
+   * Attaches the connection as the reader.
+   *
+   * @param wakeUp runs, on any thread, when an event arrives after a {@link #poll} that found
+   *     nothing, and when the watch ends
+   */
+  public void attach(Runnable wakeUp) {
+    attached = true;
+    cursor.attach(wakeUp);
+  }
+
+  /**
+   * Releases the previous text, which has been sent, and returns the text of the next event.
+   * Returns empty if there is no event now, or if the watch was evicted.
+   */
+  public Optional<ByteString> poll() {
+    releaseText();
+    Optional<KeyEvent> event = cursor.next();
+    if (event.isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<EventTexts.Text> text = texts.acquire(event.get(), writer, this);
+    if (text.isEmpty()) {
+      evict();
+    } else if (text.get().isLong()) {
+      sending.set(text.get());
+    }
+    if (closed) {
+      releaseText(); // another thread may have closed the watch before the text was stored
+      return Optional.empty();
+    }
+    return Optional.of(text.orElseThrow().encode(event.get()));
+  }
+
+  private void releaseText() {
+    EventTexts.Text sent = sending.getAndSet(null);
+    if (sent != null) {
+      texts.release(sent, this);
+    }
+  }
+
+  /**
+   * Ends the watch and discards its unread events. The client may still receive the text that is
+   * being sent, so that text stays counted until {@link #close}.
+   */
+  public void cancel() {
+    registry.unsubscribe(cursor);
+    cursor.close();
+  }
+
+  /** Ends the watch and releases all its memory. Idempotent. */
+  public void close() {
+    closed = true;
+    cursor.attach(() -> {});
+    release();
+  }
+
+  /** Closes the watch to free the text that it is sending, and wakes the connection to be reset. */
+  void evict() {
+    if (!evicted.getAndSet(true)) {
+      registry.countEviction();
+    }
+    closed = true;
+    release();
+  }
+
+  private void release() {
+    registry.remove(this);
+    cancel();
+    releaseText();
+  }
+
+  public boolean isEvicted() {
+    return evicted.get();
+  }
+
+  /** Returns whether the watch has ended and has no unread events. */
+  public boolean isFinished() {
+    return cursor.isFinished();
+  }
+
+  /** Returns whether the watch was created before {@code nanoTime} and still has no connection. */
+  boolean isOrphanedSince(long nanoTime) {
+    return !attached && createdNanos - nanoTime < 0;
+  }
+}
