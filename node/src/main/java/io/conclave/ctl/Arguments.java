@@ -102,7 +102,7 @@ record Arguments(
 
     private Arguments read() throws Failure {
       if (words.stream().anyMatch(word -> word.indexOf(REPLACEMENT_CHARACTER) >= 0)) {
-        throw Failure.usage("an argument is not UTF-8: give such a value on the standard input");
+        throw Failure.usage("an argument is not UTF-8: pass such a value on standard input");
       }
       while (next < words.size()) {
         String word = words.get(next++);

@@ -150,7 +150,7 @@ final class Backups {
     Duration every = arguments.duration(Option.EVERY, Duration.ZERO);
     long keep = arguments.text(Option.KEEP).isEmpty() ? 0 : arguments.number(Option.KEEP);
     if (!every.isPositive() || keep < 0) {
-      throw Failure.usage("--every takes a time above zero, and --keep a number");
+      throw Failure.usage("--every must be a positive duration, and --keep must not be negative");
     }
     while (!Thread.currentThread().isInterrupted()) {
       Path file = directory.resolve(PREFIX + TIME.format(Instant.now()) + SUFFIX);
@@ -189,7 +189,8 @@ final class Backups {
       boolean replaces = Files.exists(file);
       if (replaces && !isBackup(file)) {
         throw new Failure(
-            Failure.REFUSED, "no backup: " + file + " exists and is none, so it is not replaced");
+            Failure.REFUSED,
+            "no backup: " + file + " exists and is not a backup: choose another file name");
       }
       String summary = summary(part);
       DurableFiles.replace(part, file);

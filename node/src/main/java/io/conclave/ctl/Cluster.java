@@ -42,7 +42,7 @@ final class Cluster {
 
   private static final Pattern WITHOUT_CLUSTER_ID = Pattern.compile("/version|/v3/.*");
 
-  private static final String NO_MEMBER = " is no member of a cluster";
+  private static final String NO_MEMBER = " is not a member of a cluster";
   private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(5);
@@ -396,7 +396,7 @@ final class Cluster {
   private void refuseV3SecretsWithoutTls(Endpoint endpoint, Request request) throws NoResponse {
     if (request.target().startsWith("/v3/")
         && !credentialsFor(List.of(endpoint.url())).equals(credentials)) {
-      throw NoResponse.unusable(endpoint + " gets no credentials, because it has no TLS");
+      throw NoResponse.unusable(endpoint + " is not sent credentials, because it does not use TLS");
     }
   }
 
@@ -487,7 +487,7 @@ final class Cluster {
           Response response = client(endpoint, READINESS_TIMEOUT).send(ready, READINESS_TIMEOUT);
           if (response.status() == UNREADY) {
             String says = response.body().utf8().strip();
-            return says + " ('conclavectl doctor' tells what to do)";
+            return says + " ('conclavectl doctor' suggests a remedy)";
           }
         } catch (IOException silent) {
           // Try the next endpoint.

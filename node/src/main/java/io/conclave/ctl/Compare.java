@@ -78,9 +78,9 @@ final class Compare {
       int order =
           first.isEmpty() ? 1 : second.isEmpty() ? -1 : first.get().compareOrder(second.get());
       if (order < 0) {
-        differ(first.get().modified(), first.get().key() + ": only at the first");
+        differ(first.get().modified(), first.get().key() + ": only in the first cluster");
       } else if (order > 0) {
-        differ(0, second.get().key() + ": only at the second");
+        differ(0, second.get().key() + ": only in the second cluster");
       } else {
         compare(first.get(), second.get());
       }
@@ -104,7 +104,8 @@ final class Compare {
     } else if (first.modified() != second.modified()) {
       problem = "modifiedIndex " + first.modified() + " and " + second.modified();
     } else if ((first.ttl() == 0) != (second.ttl() == 0)) {
-      problem = first.ttl() == 0 ? "a TTL only at the second" : "a TTL only at the first";
+      problem =
+          first.ttl() == 0 ? "a TTL only in the second cluster" : "a TTL only in the first cluster";
     } else {
       long apart = Math.abs(first.ttl() - second.ttl());
       ttlDifferenceMax = Math.max(ttlDifferenceMax, apart);
@@ -139,10 +140,10 @@ final class Compare {
     ofFirst.forEach(
         (key, value) -> {
           if (!value.equals(ofSecond.remove(key))) {
-            differ(0, name + " " + key + ": not the same at the second");
+            differ(0, name + " " + key + ": differs in the second cluster");
           }
         });
-    ofSecond.keySet().forEach(key -> differ(0, name + " " + key + ": only at the second"));
+    ofSecond.keySet().forEach(key -> differ(0, name + " " + key + ": only in the second cluster"));
   }
 
   private Map<String, String> users(Cluster cluster, String what, String name) throws Failure {
@@ -176,7 +177,7 @@ final class Compare {
     if (all > SHOWN_MAX) {
       console.out().println("… and " + (all - SHOWN_MAX) + " more");
     }
-    String changed = since == 0 ? "" : "; " + since + " changed at the first since";
+    String changed = since == 0 ? "" : "; " + since + " changed later in the first cluster";
     String ttls = ttlDifferenceMax <= 1 ? "" : "; TTLs are up to " + ttlDifferenceMax + " s apart";
     console
         .out()

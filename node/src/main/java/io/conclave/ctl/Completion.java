@@ -126,7 +126,7 @@ final class Completion {
       }
       for (String first : Command.firstWords()) {
         if (Command.named(first).isEmpty()) {
-          line(script, program, "__fish_use_subcommand", "-a " + first, "commands about it");
+          line(script, program, "__fish_use_subcommand", "-a " + first, "command group");
         }
       }
     }

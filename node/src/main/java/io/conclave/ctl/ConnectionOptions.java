@@ -57,7 +57,7 @@ final class ConnectionOptions {
       throw new Failure(Failure.REFUSED, unknown.getMessage());
     }
     if (endpoints.isEmpty()) {
-      String text = "DNS names no endpoint for " + domain + " (SRV of _etcd-client._tcp)";
+      String text = "DNS has no endpoint for " + domain + " (SRV of _etcd-client._tcp)";
       throw new Failure(Failure.REFUSED, text);
     }
     return endpoints;

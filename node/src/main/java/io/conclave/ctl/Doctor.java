@@ -55,7 +55,7 @@ final class Doctor {
         Response version = cluster.sendTo(url, Request.get("/version"));
         responded.add(host);
         if (!version.body().utf8().contains("\"etcdserver\"")) {
-          findings.add(url + " is no member of a cluster: leave it out of --endpoints.");
+          findings.add(url + " is not a member of a cluster: leave it out of --endpoints.");
         }
       } catch (IOException silent) {
         String why = silent.getMessage().replace(url + ": ", "");

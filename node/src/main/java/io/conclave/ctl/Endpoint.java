@@ -51,7 +51,7 @@ record Endpoint(MemberUrl url, String path) {
       path = path.substring(0, path.length() - 1);
     }
     if (!path.chars().allMatch(c -> c > ' ' && c <= '~')) {
-      throw refused(true, text, "its path is not in the form of HTTP");
+      throw refused(true, text, "its path has spaces or characters that are not printable ASCII");
     }
     if (host.lastIndexOf(':') <= host.lastIndexOf(']')) {
       host += scheme.equalsIgnoreCase("https") ? ":443" : ":80";
@@ -72,7 +72,7 @@ record Endpoint(MemberUrl url, String path) {
    */
   private static Failure refused(boolean isUrl, String text, String why) {
     return Failure.error(
-        isUrl ? Failure.SERVER : Failure.REFUSED, "cannot ask the endpoint '" + text + "': " + why);
+        isUrl ? Failure.SERVER : Failure.REFUSED, "cannot use the endpoint '" + text + "': " + why);
   }
 
   @Override

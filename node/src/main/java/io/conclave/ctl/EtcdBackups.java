@@ -49,7 +49,7 @@ final class EtcdBackups {
     }
     String follows =
         EtcdShutdownCheck.isRecent(backup)
-            ? "Its cluster has stopped: a new one goes on from here"
+            ? "Its cluster has stopped: a new cluster continues from this index"
             : (ended ? "It stopped more than an hour ago" : survivor.orElse("etcd") + " still runs")
                 + ": this is a copy, and indexes will jump";
     console
@@ -100,7 +100,7 @@ final class EtcdBackups {
     ClusterMember self =
         EtcdWriter.write(
             ended ? tree : tree.restoredFor(tree.membership()), backup.position(), version, target);
-    String note = ended ? "" : ". The cluster still runs: what it writes from now on is not in it";
+    String note = ended ? "" : ". The cluster still runs: its later writes are not included";
     console
         .out()
         .println(

@@ -82,7 +82,7 @@ final class Help {
           row(text, one.words() + " " + one.arguments(), one.help());
         }
       }
-      row(text, "help, h [COMMAND]", "show this, or what a command is for, with examples");
+      row(text, "help, h [COMMAND]", "show this help, or the help of a command with examples");
       text.append('\n');
     }
     if (topic.isEmpty()) {
@@ -108,9 +108,9 @@ final class Help {
     return PROGRAM
         + " "
         + BuildVersion.conclave()
-        + " asks a cluster that speaks the v2 API of etcd. It prints what etcdctl "
+        + " is a client for the v2 API of etcd. Its output matches that of etcdctl "
         + BuildVersion.ETCD
-        + " prints.\n\n";
+        + ".\n\n";
   }
 
   private static void options(StringBuilder text, String title, List<Option> options) {

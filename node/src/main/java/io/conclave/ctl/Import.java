@@ -91,7 +91,7 @@ final class Import {
     } catch (IOException | IllegalArgumentException none) {
       // Reported below.
     }
-    throw refused(file + " is no snapshot of etcd 0.4");
+    throw refused(file + " is not a snapshot of etcd 0.4");
   }
 
   /** Queues this key, or all keys below this directory that are not hidden. */

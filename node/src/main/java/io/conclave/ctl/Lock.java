@@ -191,7 +191,8 @@ final class Lock {
         if (leftNanos(TERM_AT) <= 0) {
           console
               .err()
-              .println("the lock could not be renewed: ending the command before it is lost");
+              .println(
+                  "the lock could not be renewed: stopping the command before the lock expires");
           List<ProcessHandle> all = Signals.withDescendants(started);
           Signals.send("TERM", all);
           ChildProcesses.awaitEnd(all, leftNanos(KILL_AT));
@@ -266,7 +267,8 @@ final class Lock {
 
   private Failure lost() {
     String name = arguments.positional().getFirst();
-    return new Failure(Failure.SERVER, "the place in the queue for " + name + " is lost");
+    return new Failure(
+        Failure.SERVER, "the entry in the queue of lock " + name + " has expired or was deleted");
   }
 
   /**
@@ -279,7 +281,10 @@ final class Lock {
         entry.delete(from);
       }
     } catch (Failure unreachable) {
-      console.err().println("the lock stays until its TTL of " + ttlSeconds + " s is over");
+      console
+          .err()
+          .println(
+              "the lock could not be released: it expires after its TTL of " + ttlSeconds + " s");
     }
   }
 }

@@ -7,11 +7,11 @@ import io.conclave.go.GoText;
  * and position.
  */
 enum Option {
-  DEBUG("debug", Kind.SWITCH, "", "show on stderr what is asked, as curl commands"),
+  DEBUG("debug", Kind.SWITCH, "", "print each request to stderr as a curl command"),
   NO_SYNC(
-      "no-sync", Kind.SWITCH, "", "ask the given endpoints only, not those that members publish"),
+      "no-sync", Kind.SWITCH, "", "use only the given endpoints, not those that members publish"),
   OUTPUT("output", "o", Kind.TEXT, "FORMAT", "simple, extended or json"),
-  ENDPOINTS("endpoints", Kind.TEXT, "URL,...", "where members serve clients [$ETCDCTL_ENDPOINTS]"),
+  ENDPOINTS("endpoints", Kind.TEXT, "URL,...", "client URLs of the members [$ETCDCTL_ENDPOINTS]"),
   ENDPOINT("endpoint", Kind.TEXT, "URL,...", "older name of --endpoints [$ETCDCTL_ENDPOINT]"),
   PEERS("peers", "C", Kind.TEXT, "URL,...", "oldest name of --endpoints [$ETCDCTL_PEERS]"),
   DISCOVERY_SRV(
@@ -19,49 +19,65 @@ enum Option {
       "D",
       Kind.TEXT,
       "DOMAIN",
-      "ask the endpoints that DNS names for the domain [$ETCDCTL_DISCOVERY_SRV]"),
-  CERT_FILE("cert-file", Kind.TEXT, "FILE", "certificate to show to members [$ETCDCTL_CERT_FILE]"),
-  KEY_FILE("key-file", Kind.TEXT, "FILE", "its key [$ETCDCTL_KEY_FILE]"),
-  CA_FILE("ca-file", Kind.TEXT, "FILE", "who signs those of members [$ETCDCTL_CA_FILE]"),
+      "find the endpoints in the domain's SRV records [$ETCDCTL_DISCOVERY_SRV]"),
+  CERT_FILE("cert-file", Kind.TEXT, "FILE", "client certificate for TLS [$ETCDCTL_CERT_FILE]"),
+  KEY_FILE(
+      "key-file", Kind.TEXT, "FILE", "private key of the client certificate [$ETCDCTL_KEY_FILE]"),
+  CA_FILE(
+      "ca-file", Kind.TEXT, "FILE", "CA that signs the members' certificates [$ETCDCTL_CA_FILE]"),
   USERNAME(
-      "username", "u", Kind.TEXT, "NAME[:PASSWORD]", "who asks; a missing password is asked for"),
-  TIMEOUT("timeout", Kind.DURATION, "TIME", "longest wait for one endpoint (1s)"),
+      "username",
+      "u",
+      Kind.TEXT,
+      "NAME[:PASSWORD]",
+      "user to authenticate as; prompts for a missing password"),
+  TIMEOUT("timeout", Kind.DURATION, "TIME", "timeout for one endpoint (1s)"),
   TOTAL_TIMEOUT(
-      "total-timeout", Kind.DURATION, "TIME", "longest wait for all of them, not for watches (5s)"),
+      "total-timeout",
+      Kind.DURATION,
+      "TIME",
+      "timeout for all endpoints together, except for watches (5s)"),
 
-  SORT("sort", Kind.SWITCH, "", "in the order of the keys"),
-  QUORUM("quorum", Kind.SWITCH, "", "what a majority agrees on, not what the asked member knows"),
-  RECURSIVE("recursive", Kind.SWITCH, "", "with all that is below the key"),
+  SORT("sort", Kind.SWITCH, "", "sort by key"),
+  QUORUM("quorum", Kind.SWITCH, "", "read through a quorum, not from one member's local state"),
+  RECURSIVE("recursive", Kind.SWITCH, "", "include all keys below KEY"),
   SLASHES("p", Kind.SWITCH, "", "add a slash to directories"),
   TTL(
       "ttl",
       Kind.NUMBER,
       "SECONDS",
-      "the key expires after this time; a lock, if its holder is killed"),
+      "time until the key expires, or until the lock of a killed holder expires"),
   IN_ORDER(
       "in-order", Kind.SWITCH, "", "KEY is a directory; the new key in it is named by its index"),
   SWAP_WITH_VALUE("swap-with-value", Kind.TEXT, "VALUE", "only if the key has this value"),
   SWAP_WITH_INDEX(
       "swap-with-index", Kind.NUMBER, "INDEX", "only if the key was last modified at INDEX"),
-  DIR("dir", Kind.SWITCH, "", "also an empty directory"),
+  DIR("dir", Kind.SWITCH, "", "also remove an empty directory"),
   WITH_VALUE("with-value", Kind.TEXT, "VALUE", "only if the key has this value"),
   WITH_INDEX("with-index", Kind.NUMBER, "INDEX", "only if the key was last modified at INDEX"),
-  FOREVER("forever", Kind.SWITCH, "", "go on until Ctrl-C"),
-  AFTER_INDEX("after-index", Kind.NUMBER, "INDEX", "begin with what happened after INDEX"),
+  FOREVER("forever", Kind.SWITCH, "", "keep running until Ctrl-C"),
+  AFTER_INDEX("after-index", Kind.NUMBER, "INDEX", "start with the first change after INDEX"),
 
-  ROLES("roles", Kind.TEXT, "ROLE", "the role; again for each more"),
-  PATH("path", Kind.TEXT, "KEY", "the key; with a * at its end all that begin like it"),
-  READ("read", Kind.SWITCH, "", "reading only"),
-  WRITE("write", Kind.SWITCH, "", "writing only"),
-  READWRITE("readwrite", Kind.SWITCH, "", "reading and writing"),
+  ROLES("roles", Kind.TEXT, "ROLE", "the role; repeat the option for several roles"),
+  PATH("path", Kind.TEXT, "KEY", "the key, or a key prefix followed by *"),
+  READ("read", Kind.SWITCH, "", "read permission"),
+  WRITE("write", Kind.SWITCH, "", "write permission"),
+  READWRITE("readwrite", Kind.SWITCH, "", "read and write permission"),
 
   SNAP("snap", Kind.TEXT, "FILE", "the snapshot, as etcd 0.4 wrote it"),
   HIDDEN("hidden", Kind.TEXT, "KEY,...", "hidden keys to import, too"),
   CLIENTS("c", Kind.NUMBER, "COUNT", "how many keys to set at a time (10)"),
 
-  DATA_DIR("data-dir", Kind.TEXT, "DIRECTORY", "of a member or an etcd, which may be running"),
+  DATA_DIR(
+      "data-dir",
+      Kind.TEXT,
+      "DIRECTORY",
+      "data directory of a member or an etcd, which may be running"),
   BACKUP_DIR(
-      "backup-dir", Kind.TEXT, "DIRECTORY", "the copy; conclave --restore-from begins with it"),
+      "backup-dir",
+      Kind.TEXT,
+      "DIRECTORY",
+      "where to write the backup, for conclave --restore-from"),
   WAL_DIR("wal-dir", Kind.TEXT, "DIRECTORY", "the member's own --wal-dir"),
   BACKUP_WAL_DIR("backup-wal-dir", Kind.TEXT, "DIRECTORY", "no effect: a backup has no journal"),
   DROP_V3_DATA(
@@ -71,15 +87,24 @@ enum Option {
       Kind.TEXT,
       "VERSION",
       "2.3 or 3: --backup-dir becomes a data directory on which that etcd starts"),
-  EVERY("every", Kind.DURATION, "TIME", "again and again; FILE is a directory for the backups"),
-  KEEP("keep", Kind.NUMBER, "COUNT", "with --every: delete the oldest if there are more"),
+  EVERY(
+      "every",
+      Kind.DURATION,
+      "TIME",
+      "repeat at this interval; FILE is a directory for the backups"),
+  KEEP(
+      "keep",
+      Kind.NUMBER,
+      "COUNT",
+      "with --every: number of backups to keep; older ones are deleted"),
 
   SIZE("size", Kind.NUMBER, "MEMBERS", "how many members the new cluster begins with (3)"),
 
-  COUNT("count", Kind.NUMBER, "LOOKS", "end after so many"),
+  COUNT("count", Kind.NUMBER, "COUNT", "exit after this many updates"),
 
-  HELP("help", "h", Kind.SWITCH, "", "show this"),
-  VERSION("version", "v", Kind.SWITCH, "", "show the version of etcdctl whose output this is");
+  HELP("help", "h", Kind.SWITCH, "", "show this help"),
+  VERSION(
+      "version", "v", Kind.SWITCH, "", "show the version of etcdctl whose output is reproduced");
 
   /** The type of an option's value. */
   enum Kind {

@@ -92,7 +92,7 @@ public final class Signals {
           .getMethod("handle", signal, handler)
           .invoke(null, signal.getConstructor(String.class).newInstance(name), handling);
     } catch (ReflectiveOperationException none) {
-      throw new IllegalStateException("this JVM has no signals", none);
+      throw new IllegalStateException("this JVM does not support signal handlers", none);
     }
   }
 }

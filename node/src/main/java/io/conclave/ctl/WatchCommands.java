@@ -97,7 +97,10 @@ final class WatchCommands {
       variables.put("ETCD_WATCH_VALUE", value);
       children.start(builder);
     } catch (IllegalArgumentException zeroByteOrTooLong) {
-      console.err().println("Ignored " + event.key() + ": no variable can hold its value");
+      console
+          .err()
+          .println(
+              "Ignored " + event.key() + ": its value can't be passed in an environment variable");
     } catch (IOException unable) {
       console.err().print(unable.getMessage());
       throw new Failure(Failure.REFUSED, "");

@@ -125,7 +125,8 @@ final class Etcd04Data {
       long index = entry.number(1);
       if (index > position.index()) {
         if (index != position.index() + 1) {
-          throw new IOException("entries are missing in " + log + " behind " + position.index());
+          throw new IOException(
+              "entries are missing in " + log + " after index " + position.index());
         }
         position = new LogPosition(entry.number(2), index);
         Bytes command = entry.bytes(4);

@@ -159,8 +159,8 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     if (!isWhole) {
       throw new IOException(
           root
-              + " is a backup by etcdctl 3, which leaves entries out, so that values may be wrong:"
-              + " take the data directory itself");
+              + " is a backup by etcdctl 3, which omits log entries, so values may be wrong: use"
+              + " etcd's data directory instead");
     }
   }
 

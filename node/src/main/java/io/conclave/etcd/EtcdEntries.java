@@ -197,7 +197,7 @@ final class EtcdEntries {
           store.update(attributes, Bytes.utf8(raft.toString()), EtcdStore.NEVER, false);
         }
       }
-      default -> throw new IOException("the log holds an unknown change of members");
+      default -> throw new IOException("the log holds an unknown type of membership change");
     }
   }
 
@@ -226,7 +226,7 @@ final class EtcdEntries {
     try {
       return JSON.readTree(value.unsafeArray());
     } catch (JsonProcessingException strange) {
-      throw new IOException("what the log tells of a member can't be read");
+      throw new IOException("a member's attributes in the log can't be parsed");
     }
   }
 }

@@ -93,7 +93,7 @@ final class EtcdLog implements Closeable {
         log.read(part.path, part == parts.getLast());
       }
       if (!log.hasSnapshotRecord) {
-        throw new IOException("the log in " + directory + " does not know the snapshot");
+        throw new IOException("the log in " + directory + " has no record of the snapshot");
       }
       return log;
     } catch (IOException | RuntimeException failed) {
@@ -233,7 +233,7 @@ final class EtcdLog implements Closeable {
   private void add(long index, Entry entry) throws IOException {
     long at = index - snapshot.index() - 1;
     if (at > entries.size()) {
-      throw new IOException("entries are missing in the log behind " + end().index());
+      throw new IOException("entries are missing in the log after index " + end().index());
     }
     entries.subList((int) Math.max(0, at), entries.size()).clear();
     if (at >= 0) {

@@ -164,7 +164,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
 
   private static void expect(boolean holds) {
     if (!holds) {
-      throw new IllegalArgumentException("it is no store of etcd");
+      throw new IllegalArgumentException("it does not contain an etcd store");
     }
   }
 

@@ -82,9 +82,9 @@ public final class Main {
         };
     if (isProxy != wantsProxy && !values.startsAnew() && !values.isGiven(Flag.DISCOVERY)) {
       log.warn(
-          "%s holds the data of a %s, which this stays whatever --proxy says: choose another"
+          "%s holds the data of a %s, so --proxy is ignored: choose another"
                   .formatted(settings.dataDirectory(), isProxy ? "proxy" : "member")
-              + " --data-dir to change that");
+              + " --data-dir to change the role");
     }
     stop = isProxy ? proxy(values, settings, log) : member(values, settings, log, arguments);
   }
@@ -122,7 +122,7 @@ public final class Main {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {
         throw StartRefused.because("%s", full.getMessage());
       }
-      log.info(full.getMessage() + ", this becomes a proxy");
+      log.info(full.getMessage() + ", falling back to proxy mode");
       return proxy(values, settings, log);
     }
   }
@@ -132,7 +132,7 @@ public final class Main {
     if (!settings.listenMetricsUrls().isEmpty()) {
       log.warn("--listen-metrics-urls has no effect: a proxy does not listen there");
     }
-    V3Flags.warnOfNoEffect(values, "a proxy leaves that to the members", log);
+    V3Flags.warnOfNoEffect(values, "a proxy stores no keys and only forwards requests", log);
     settings.clientTls().check(settings.listenClientUrls(), log);
     DescriptorBudget.check();
     ListenCheck.check(settings.listenClientUrls());

@@ -65,7 +65,7 @@ final class NettyLibraries {
       Throwable cause = epoll ? OpenSsl.unavailabilityCause() : Epoll.unavailabilityCause();
       LOG.atWarn()
           .addKeyValue("cause", deepest(cause).getMessage())
-          .log("Netty's native code can't be loaded: this will be slower");
+          .log("Netty's native code can't be loaded: using the slower Java implementation");
     }
   }
 

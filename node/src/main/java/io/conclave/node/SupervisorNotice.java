@@ -45,7 +45,9 @@ final class SupervisorNotice {
    */
   static void ready(Optional<String> socket) {
     if (socket.isPresent() && !send(socket.get())) {
-      LOG.atWarn().addKeyValue(SOCKET, socket.get()).log("systemd can't be told of the start");
+      LOG.atWarn()
+          .addKeyValue(SOCKET, socket.get())
+          .log("can't send the readiness notification to systemd");
     }
   }
 

@@ -87,7 +87,7 @@ final class Endpoints implements AutoCloseable {
       Optional<String> problem = MemberUrl.problemOf(urls);
       if (problem.isPresent()) {
         throw StartRefused.because(
-            "%s: %s; without the file --initial-cluster counts", file, problem.get());
+            "%s: %s; delete the file to use --initial-cluster instead", file, problem.get());
       }
       return Optional.of(MemberUrl.parse(urls));
     } catch (NoSuchFileException first) {
@@ -202,7 +202,7 @@ final class Endpoints implements AutoCloseable {
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("problem", StartRefused.problemOf(e))
-          .log("can't keep the members' peer URLs for the next start");
+          .log("can't save the members' peer URLs for the next start");
     }
   }
 
@@ -222,7 +222,9 @@ final class Endpoints implements AutoCloseable {
       }
       return all;
     } catch (UnknownHostException unknown) {
-      LOG.atWarn().addKeyValue("url", url).log("a member's client URL names no known host");
+      LOG.atWarn()
+          .addKeyValue("url", url)
+          .log("a member's client URL has a host that can't be resolved");
       return List.of();
     }
   }

@@ -35,7 +35,7 @@ final class EndpointTest {
     for (String typed : new String[] {"ftp://infra1", "http://[::1", "infra1:port"}) {
       Failure refused =
           assertThrows(Failure.class, () -> Endpoint.parseLenient(typed, "http"), typed);
-      assertEquals(true, refused.getMessage().contains("cannot ask the endpoint"), typed);
+      assertEquals(true, refused.getMessage().contains("cannot use the endpoint"), typed);
     }
   }
 }

@@ -54,7 +54,9 @@ final class SupervisorNoticeTest {
   @ValueSource(strings = {"/nosuch/socket", "relative"})
   void aSocketThatIsNotThereIsAWarning(String socket) {
     assertEquals(
-        List.of("systemd can't be told of the start"), warnings(Optional.of(socket)), socket);
+        List.of("can't send the readiness notification to systemd"),
+        warnings(Optional.of(socket)),
+        socket);
     assertEquals(1, warnings(Optional.of("/" + "x".repeat(200))).size());
   }
 

@@ -107,7 +107,7 @@ final class Admission {
   private void remove(RemoteCluster running, RemoteCluster.Member old) throws StartRefused {
     if (peerClient.members(settings.advertisePeerUrls()).isPresent()) {
       throw StartRefused.because(
-          "member %s runs at %s: -i begins anew only in place of one that is gone",
+          "member %s runs at %s: stop it first, because -i replaces only a member that is down",
           old.id(), MemberUrl.join(settings.advertisePeerUrls()));
     }
     String path = "/v2/members/" + old.id();
@@ -123,9 +123,10 @@ final class Admission {
       RemoteCluster.Member first = running.members().getFirst();
       MemberUrl known = peerUrls.getFirst();
       throw StartRefused.because(
-          "the members at %s say that they are reached at %s, which holds on their own machine"
-              + " only: start this one there anew after: curl -X PUT %s/v2/members/%s -H"
-              + " 'Content-Type: application/json' -d '{\"peerURLs\":[\"%s\"]}'",
+          "the members at %s advertise the loopback address %s, which other machines can't reach:"
+              + " restart them with a reachable peer URL after running: curl -X PUT"
+              + " %s/v2/members/%s -H 'Content-Type: application/json' -d"
+              + " '{\"peerURLs\":[\"%s\"]}'",
           MemberUrl.join(seedUrls),
           MemberUrl.join(peerUrls),
           first.clientUrls().stream().findFirst().orElse(""),
@@ -150,7 +151,7 @@ final class Admission {
       Response response =
           new ClusterClient(clientUrls, apiClient.settings(clientUrls)).send(request);
       if (!DONE.contains(response.status())) {
-        String problem = response.endpoint() + " says: " + response.body().utf8().strip();
+        String problem = response.endpoint() + " responded: " + response.body().utf8().strip();
         problems.add(problem);
         if (response.status() < SERVER_ERROR) {
           throw StartRefused.because("the cluster does not admit this member: %s", problem);

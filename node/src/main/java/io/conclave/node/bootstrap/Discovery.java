@@ -333,8 +333,8 @@ public final class Discovery {
         "member \"%s\" has previously registered with discovery service token (%s), as %s"
             .formatted(own.name(), url, known),
         List.of(
-            "if it has served since, start it on the data directory that it had then",
-            "if it has not, delete that first: curl -X DELETE "
+            "if that member has already served, start it on its original data directory",
+            "otherwise delete its registration first: curl -X DELETE "
                 + url.replaceFirst("/+$", "")
                 + "/"
                 + own.id()));
@@ -397,7 +397,8 @@ public final class Discovery {
     for (int hops = 0; response.status() / 100 == 3 && hops < HOPS_MAX; hops++) {
       String location = response.headers().getOrDefault("location", "").replaceFirst("\\?.*", "");
       if (!location.endsWith(below)) {
-        throw new Refusal(0, "discovery: the service points to \"" + location + "\"");
+        throw new Refusal(
+            0, "discovery: the service redirects to the unexpected location \"" + location + "\"");
       }
       useUrl(location.substring(0, location.length() - below.length()));
       response = get(below + "?" + PLAIN);
@@ -442,7 +443,7 @@ public final class Discovery {
                   json.path("message").asText(),
                   json.path("cause").asText(),
                   json.path("index").asText());
-      String hint = code == KEY_NOT_FOUND ? ": the token is not there, or has expired" : "";
+      String hint = code == KEY_NOT_FOUND ? ": the token does not exist or has expired" : "";
       throw new Refusal(code, text + hint);
     }
     if (!json.path("node").isObject()) {

@@ -38,7 +38,7 @@ final class EtcdTakeover {
     if (probe.isUsed()) {
       // Refuse unusable data now, rather than after etcd has stopped.
       directory.read(settings.dropV3Data());
-      log.info("etcd still runs on " + directory.root() + ": this start goes on when it stops");
+      log.info("etcd still runs on " + directory.root() + ": waiting for it to stop");
       while (probe.isUsed()) {
         pause();
       }
@@ -59,9 +59,9 @@ final class EtcdTakeover {
     }
     log.info(
         EtcdShutdownCheck.isRecent(backup)
-            ? "clients go on where they were; the etcd of %s must not be started again"
+            ? "clients can continue from their last index; the etcd of %s must not be started again"
                 .formatted(directory.root())
-            : "etcd stopped more than an hour ago, so this counts as a copy: indexes jump");
+            : "etcd stopped more than an hour ago, so its data is treated as a copy: indexes jump");
     if (settings.initialCluster().members().size() > 1 && !settings.forceNewCluster()) {
       log.info("the other initial members must start with a copy of " + directory.root());
     }

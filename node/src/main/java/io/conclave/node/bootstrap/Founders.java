@@ -123,7 +123,7 @@ public final class Founders {
     }
     if (members.isEmpty()) {
       throw StartRefused.because(
-          "--discovery-srv: DNS names no member for %s (SRV of _etcd-server._tcp)", domain);
+          "--discovery-srv: DNS has no member for %s (SRV of _etcd-server._tcp)", domain);
     }
     return members;
   }

@@ -74,10 +74,10 @@ final class Joining {
             || running.get().member(own.self()).isEmpty())) {
       throw new StartRefused(
           StartRefused.REFUSED,
-          "another cluster runs already where --initial-cluster has founders: " + running.get(),
+          "another cluster already runs at the peer URLs in --initial-cluster: " + running.get(),
           List.of(
-              "to join it, have this member added there and use --initial-cluster-state existing",
-              "to found a new one in its place, stop all of its members first"));
+              "to join it, add this member to it and use --initial-cluster-state existing",
+              "to replace it with a new cluster, stop all of its members first"));
     }
     refuseStarted(running.flatMap(cluster -> cluster.member(own.self())));
   }
@@ -180,8 +180,8 @@ final class Joining {
     if (self.filter(RemoteCluster.Member::hasRun).isPresent()) {
       throw StartRefused.identity(
           "member " + self.get().id() + " has already been bootstrapped",
-          "this data directory is not the one that it ran on: start it on that one, or remove the"
-              + " member from the cluster and add it again");
+          "the member ran on another data directory: start it on that one, or remove the member"
+              + " from the cluster and add it again");
     }
   }
 

@@ -82,7 +82,9 @@ public final class Relocation {
       LOG.atWarn()
           .addKeyValue("known", MemberUrl.join(urls(this::isSelf)))
           .addKeyValue("listening", MemberUrl.join(settings.listenPeerUrls()))
-          .log("other members look for this one where it can't be reached: restart it there");
+          .log(
+              "this member does not listen at the peer URLs that the cluster knows: restart it with"
+                  + " those URLs");
     }
     return Optional.empty();
   }

@@ -69,7 +69,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
      * Returns whether a process responds at one of {@code peerUrls}, even if it is still starting.
      */
     boolean anyResponds(List<MemberUrl> peerUrls) {
-      return first(peerUrls, Probes.LIVE, "an answer of ", Response::status).isPresent();
+      return first(peerUrls, Probes.LIVE, "a response from ", Response::status).isPresent();
     }
 
     private <T> Optional<T> first(
@@ -176,7 +176,8 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     } catch (JsonProcessingException text) {
       String body = response.body().utf8().strip();
       throw new IOException(
-          "it says: " + body.substring(0, Math.min(body.length(), QUOTED_CHARS_MAX)));
+          "the response is not JSON: "
+              + body.substring(0, Math.min(body.length(), QUOTED_CHARS_MAX)));
     }
   }
 

@@ -90,14 +90,14 @@ public final class RestartChecks {
     int founders = settings.initialCluster().members().size();
     if (known.byMember().size() == 1 && founders > 1) {
       log.warn(
-          ("--initial-cluster names %d members and is ignored: %s belongs to a cluster of this one"
-                  + " alone; only an empty directory begins with others")
+          ("--initial-cluster names %d members and is ignored: %s belongs to a single-member"
+               + " cluster, and the flag applies only to an empty data directory")
               .formatted(founders, settings.dataDirectory()));
     }
     if (settings.advertisePeerUrlsGiven() && !Bootstrap.sameUrls(own, advertised)) {
       log.warn(
           ("--initial-advertise-peer-urls=%s is ignored: the cluster knows member %s at %s"
-                  + " until it is told otherwise by PUT /v2/members/%s")
+                  + " until that is changed with PUT /v2/members/%s")
               .formatted(
                   MemberUrl.join(advertised),
                   identity.member(),
@@ -107,7 +107,7 @@ public final class RestartChecks {
       boolean first = !identity.formed() && !identity.joined();
       log.warn(
           (first
-                  ? "member %s will be known to others at %s for good, where it does not listen:"
+                  ? "member %s will be registered permanently at %s, where it does not listen:"
                       + " add --initial-advertise-peer-urls to its first start, as %s"
                   : "the cluster knows member %s at %s, and no --listen-peer-urls has such a port:"
                       + " %s")
@@ -122,7 +122,7 @@ public final class RestartChecks {
   private void refuseOther(Optional<MemberId> owner) throws StartRefused {
     if (owner.isPresent()) {
       throw StartRefused.identity(
-          "%s is the data directory of member %s, but %s belongs to member %s: use the right one"
+          "%s is the data directory of member %s, but %s belongs to member %s: use that member's data directory"
               .formatted(
                   settings.dataDirectory(),
                   identity.member(),
@@ -138,8 +138,8 @@ public final class RestartChecks {
   private void refuseIfOthersRun(PeerUrls known) throws StartRefused {
     if (fetchFromOthers(known).isPresent()) {
       throw StartRefused.because(
-          "--force-new-cluster gives up all other members, and one of them still runs: start"
-              + " without the flag, or stop them first if the quorum is lost for good");
+          "--force-new-cluster removes all other members, but one of them still runs: start without"
+              + " the flag, or stop them first if the quorum is permanently lost");
     }
   }
 

@@ -69,7 +69,7 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
       throws StartRefused {
     if (settings.joinsCluster()) {
       throw StartRefused.because(
-          "a backup begins a new cluster: leave out --initial-cluster-state=existing");
+          "restoring a backup creates a new cluster: leave out --initial-cluster-state=existing");
     }
     SortedMap<String, List<MemberUrl>> founders = new TreeMap<>();
     if (settings.forceNewCluster()) { // as in etcd, --initial-cluster is then ignored

@@ -40,7 +40,7 @@ record ServiceUrl(MemberUrl endpoint, Optional<Credentials> credentials, String 
             parts.group(4).replaceFirst("/+$", ""));
       }
     }
-    throw StartRefused.because("%s: %s is no http or https URL", flag, text);
+    throw StartRefused.because("%s: %s is not an http or https URL", flag, text);
   }
 
   private static Credentials credentials(String userInfo) {

@@ -160,14 +160,14 @@ public final class DataDirectory implements AutoCloseable {
     boolean isEmpty = names(journal).stream().noneMatch(SEGMENT);
     if (isEmpty && known.formed() && known.boot() > 0) { // a restored member starts without one
       throw StartRefused.because(
-          "%s holds no journal, though this member has had one: is its disk there, and --wal-dir as"
-              + " before? If it is lost, restore the whole data directory, or remove this member"
-              + " from the cluster and add it again with an empty one",
+          "%s holds no journal, though this member has had one: check that its disk is mounted and"
+              + " --wal-dir is unchanged. If the journal is lost, restore the whole data directory,"
+              + " or remove this member from the cluster and add it again with an empty one",
           journal);
     }
     if (!isEmpty && !owner().map(known.incarnation()::equals).orElse(hasFormedOrJoined(identity))) {
       throw StartRefused.because(
-          "%s holds the journal of another member: is --wal-dir right?", journal);
+          "%s holds the journal of another member: check --wal-dir", journal);
     }
   }
 
@@ -274,13 +274,15 @@ public final class DataDirectory implements AutoCloseable {
   public void discardUnformed() throws IOException, StartRefused {
     if (hasFormedOrJoined(identity)) {
       throw StartRefused.because(
-          "%s: another start began a member here meanwhile, which goes on if you start again",
+          "%s: another process created a member here in the meantime: start again to run that"
+              + " member",
           member);
     }
     List<String> segments = names(journal).stream().filter(SEGMENT).toList();
     if (identity.isEmpty() && !segments.isEmpty()) {
       throw StartRefused.because(
-          "%s holds the journal of another member, and %s none of its other data: empty it first",
+          "%s holds the journal of another member, but %s has none of that member's other data:"
+              + " empty the journal directory first",
           journal, member);
     }
     for (String segment : segments) {

@@ -52,7 +52,7 @@ public record PinFile(DataDirectory directory) {
 
   private static Pins decode(ByteBuffer content) {
     if (content.remaining() < Integer.BYTES || content.getInt() != crc(content.duplicate())) {
-      throw new MalformedData("the CRC is another");
+      throw new MalformedData("the CRC does not match");
     }
     return Pins.decode(Bytes.copyOf(content));
   }

@@ -31,7 +31,7 @@ public final class FrameGuard {
   public record Limits(int frameBytesMax, int largeFrameBytesMax) {
     public Limits {
       if (frameBytesMax < 1 || largeFrameBytesMax < 1) {
-        throw new IllegalArgumentException("no frame would pass");
+        throw new IllegalArgumentException("frame size limits must be positive");
       }
     }
   }

@@ -166,8 +166,8 @@ final class PeerEngine extends SSLEngine {
           verdict == FrameGuard.Verdict.FRAME_LENGTH
               ? ResetReason.FRAME_LENGTH
               : ResetReason.UNKNOWN_STREAM;
-      connection.ifPresent(one -> one.failed(why, "it does not speak as a member does"));
-      throw closeAfter(new SSLException("no frames of a member"));
+      connection.ifPresent(one -> one.failed(why, "the peer does not use the members' protocol"));
+      throw closeAfter(new SSLException("the peer sent an invalid Artery frame"));
     }
     boolean hasMore = guard.wholeFrames() > whole;
     connection.ifPresent(one -> one.received(hasMore, guard.unfinishedBytes()));

@@ -154,7 +154,8 @@ public final class PeerTls implements AutoCloseable {
       certificate.checkValidity(); // a resumed session was verified only at its start
       List<String> uses = certificate.getExtendedKeyUsage();
       if (uses != null && !uses.contains(SERVER_AUTH) && !uses.contains(ANY_USE)) {
-        throw new SSLException("a client's certificate: its extendedKeyUsage lacks serverAuth");
+        throw new SSLException(
+            "the peer presented a client certificate: its extendedKeyUsage lacks serverAuth");
       }
     } catch (SSLPeerUnverifiedException noCertificate) {
       // No certificate is required, so anyone may connect as a member.

@@ -155,7 +155,7 @@ final class JoiningTest {
   @Test
   void nobodyFoundsWhereAnotherClusterRuns() {
     var refused = assertThrows(StartRefused.class, () -> begin(cluster(), "new"));
-    assertTrue(refused.getMessage().startsWith("another cluster runs already where"));
+    assertTrue(refused.getMessage().startsWith("another cluster already runs at"));
     assertTrue(refused.hints().getFirst().contains("--initial-cluster-state existing"));
   }
 
@@ -167,7 +167,7 @@ final class JoiningTest {
     String own = Long.toUnsignedString(first.self().value());
     peer.members(members("").replace("\"id\":5", "\"id\":" + own));
     var other = assertThrows(StartRefused.class, () -> begin(cluster(), "new"));
-    assertTrue(other.getMessage().startsWith("another cluster runs already"), other.getMessage());
+    assertTrue(other.getMessage().startsWith("another cluster already runs"), other.getMessage());
     peer.clusterId = Long.toHexString(first.clusterId());
     assertEquals(first, begin(cluster(), "new"));
     peer.members(

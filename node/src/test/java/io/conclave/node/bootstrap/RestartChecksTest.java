@@ -87,7 +87,7 @@ final class RestartChecksTest {
     assertEquals("[::1]:1", address("http://127.0.0.1:9"));
     assertEquals(
         "W | node: --initial-advertise-peer-urls=http://127.0.0.1:9 is ignored: the cluster knows"
-            + " member 5 at http://[::1]:1,http://a.invalid:2 until it is told otherwise by PUT"
+            + " member 5 at http://[::1]:1,http://a.invalid:2 until that is changed with PUT"
             + " /v2/members/5",
         log.lines().getLast());
   }

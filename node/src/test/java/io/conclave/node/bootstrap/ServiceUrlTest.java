@@ -31,7 +31,7 @@ final class ServiceUrlTest {
       strings = {"h:1/x", "ftp://h/x", "http:///x", "http://a:b%zz@h/x", "http://:80/x", ""})
   void whatIsNoneIsRefused(String text) {
     assertEquals(
-        "--flag: " + text + " is no http or https URL",
+        "--flag: " + text + " is not an http or https URL",
         assertThrows(StartRefused.class, () -> ServiceUrl.parse(text, "--flag")).getMessage());
   }
 

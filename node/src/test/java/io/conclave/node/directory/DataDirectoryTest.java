@@ -109,7 +109,8 @@ final class DataDirectoryTest {
       directory.write(identity().asFormed());
       Path segment = Files.createDirectory(directory.journal().resolve("0000000001"));
       var refused = assertThrows(StartRefused.class, directory::discardUnformed);
-      assertTrue(refused.getMessage().contains("another start"), refused.getMessage());
+      assertTrue(
+          refused.getMessage().contains("another process created a member"), refused.getMessage());
       assertTrue(Files.exists(segment));
     }
   }
@@ -164,7 +165,8 @@ final class DataDirectoryTest {
     String[] flags = {"--wal-dir", temporary.resolve("not-mounted").toString()};
     var missing = assertThrows(StartRefused.class, () -> DataDirectory.open(settings(flags)));
     assertEquals(StartRefused.REFUSED, missing.exitCode());
-    assertTrue(missing.getMessage().contains("is its disk there"), missing.getMessage());
+    assertTrue(
+        missing.getMessage().contains("check that its disk is mounted"), missing.getMessage());
   }
 
   @Test

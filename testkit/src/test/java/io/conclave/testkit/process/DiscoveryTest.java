@@ -166,7 +166,7 @@ final class DiscoveryTest {
     assertEquals("discovery: size key is bad", refused(missing + "-good", "m1"));
     assertEquals("discovery: bad discovery endpoint", refused(PORTS.clientUrl() + "/x", "m1"));
     assertEquals("--discovery: there is no token in http://h", refused("http://h", "m1"));
-    assertEquals("--discovery: h:1/x is no http or https URL", refused("h:1/x", "m1"));
+    assertEquals("--discovery: h:1/x is not an http or https URL", refused("h:1/x", "m1"));
   }
 
   @Test

@@ -130,8 +130,8 @@ class IdentityTest {
     swap(victim.dataDirectory(), other.dataDirectory());
     cluster.start(victim);
     cluster.start(other);
-    assertRefused(victim, "use the right one");
-    assertRefused(other, "use the right one");
+    assertRefused(victim, "use that member's data directory");
+    assertRefused(other, "use that member's data directory");
     swap(victim.dataDirectory(), other.dataDirectory());
     cluster.start(victim);
     cluster.start(other);
@@ -145,7 +145,7 @@ class IdentityTest {
     Files.move(victim.dataDirectory(), aside());
     cluster.start(victim, "--initial-cluster-token", "another");
     assertEquals(OptionalInt.of(1), victim.awaitExit(ProcessCluster.PATIENCE), victim::logTail);
-    assertTrue(victim.log().contains("another cluster runs already"), victim::logTail);
+    assertTrue(victim.log().contains("another cluster already runs"), victim::logTail);
 
     for (MemberProcess other : cluster.others(victim)) {
       other.kill();

@@ -51,7 +51,7 @@ final class SupervisionTest {
     try (var member = MemberProcess.prepare(LaunchCommand.member(), systemd, "m", home)) {
       String others = ",b=http://127.0.0.1:1,c=http://127.0.0.1:2";
       member.start(List.of("--initial-cluster", "m=" + member.peerUrl() + others));
-      while (!member.log().contains("systemd can't be told of the start")) {
+      while (!member.log().contains("can't send the readiness notification to systemd")) {
         member.requireAlive();
         Thread.sleep(100);
       }
