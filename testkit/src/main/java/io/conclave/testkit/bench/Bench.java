@@ -23,17 +23,17 @@ import picocli.CommandLine.Parameters;
       "",
       "Each connection has one request in flight. Every row is warmed up, then measured in rounds"
           + " that alternate between the targets; the table shows the medians of the rounds and"
-          + " their extremes. Every latency is kept, none is corrected. On kept connections the"
-          + " first answer (from the start of connecting) is reported apart. With new connections"
-          + " a request connects, asks with 'Connection: close', and reads to the end of the"
-          + " connection; its latency ends with the response.",
+          + " their extremes. Every latency is kept, none is corrected. On persistent connections"
+          + " the first response (timed from the start of connecting) is reported separately. With"
+          + " new connections a client connects, sends its request with 'Connection: close', and"
+          + " reads to the end of the connection; its latency ends with the response.",
       "",
-      "To see how long one large delete holds up others: --workloads put-beside-delete --keys"
-          + " 100000; the keys are made anew for each round.",
+      "To see how long one large delete delays other requests: --workloads put-beside-delete --keys"
+          + " 100000; the keys are recreated for each round.",
       "",
-      "Keys are made under /conclave-bench (/conclave-bench-v3 for v3) and removed at the end."
+      "Keys are created under /conclave-bench (/conclave-bench-v3 for v3) and removed at the end."
           + " Progress goes to stderr, the report to stdout. Client and server share this machine:"
-          + " read the ratios.",
+          + " compare ratios, not absolute figures.",
       ""
     },
     footer = {
@@ -61,8 +61,8 @@ public final class Bench implements Callable<Integer> {
       names = "--certificates",
       paramLabel = "DIR",
       description =
-          "for https URLs, made by 'make-certificates DIR --member member --client me': whom to"
-              + " trust and show")
+          "CA and client certificate for https URLs, from 'make-certificates DIR --member member"
+              + " --client me'")
   private Optional<Path> certificates;
 
   @Option(
@@ -84,7 +84,7 @@ public final class Bench implements Callable<Integer> {
       split = ",",
       paramLabel = "N",
       defaultValue = "1,16,64,256",
-      description = "kept connections, and watchers; 0 for none")
+      description = "numbers of persistent connections or watchers; 0 for none")
   private List<Integer> connections;
 
   @Option(
@@ -95,7 +95,11 @@ public final class Bench implements Callable<Integer> {
       description = "clients with a new connection for each request (get and put); 0 for none")
   private List<Integer> newConnections;
 
-  @Option(names = "--rounds", paramLabel = "N", defaultValue = "5", description = "1 to 100")
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      defaultValue = "5",
+      description = "measured rounds per row, 1 to 100")
   private int rounds;
 
   @Option(
@@ -116,14 +120,14 @@ public final class Bench implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "S",
       defaultValue = "10",
-      description = "after which a request has failed, 1 to 60")
+      description = "request timeout in seconds, 1 to 60")
   private int timeoutSeconds;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
       defaultValue = "10000",
-      description = "how many keys, a hundred to a directory")
+      description = "number of keys, 100 per directory")
   private int keys;
 
   @Option(names = "--value-bytes", paramLabel = "N", defaultValue = "64")

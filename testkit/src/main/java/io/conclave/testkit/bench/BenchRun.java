@@ -186,7 +186,7 @@ final class BenchRun {
           "%s: %,.0f wrong passwords a second from one address, a first login from another in %.1f ms"
               .formatted(target.label(), tried * 1e3 / length.toMillis(), loginMillis));
     } catch (ExecutionException e) {
-      throw new IOException("nobody could guess", e);
+      throw new IOException("the clients that send wrong passwords failed", e);
     }
     return new LoadResult(0, new LatencyRecorder(), new LatencyRecorder(), Map.of());
   }
@@ -213,7 +213,7 @@ final class BenchRun {
     LoadResult result = together(List.of(new LoadLoop(target, keys, shape)));
     if (!result.failures().isEmpty()) {
       throw new IOException(
-          "%s does not take the keys: %s"
+          "could not write the keys to %s: %s"
               .formatted(target.label(), Failure.describe(result.failures())));
     }
   }
@@ -240,7 +240,7 @@ final class BenchRun {
       if (e.getCause() instanceof IOException cause) {
         throw cause;
       }
-      throw new IllegalStateException("a client thread broke", e.getCause());
+      throw new IllegalStateException("a client thread failed", e.getCause());
     }
   }
 }

@@ -195,7 +195,7 @@ final class GrpcCalls implements Exchange {
       }
       case Http2FrameTypes.RST_STREAM -> {
         if (!ended && frame.getInt(5) == stream) {
-          throw new IOException("the server gave up the call");
+          throw new IOException("the server reset the stream");
         }
       }
       case Http2FrameTypes.GO_AWAY -> closes = true;

@@ -176,7 +176,7 @@ final class LoadLoop implements Callable<LoadResult> {
         onEnd();
       } else if (phase == Phase.WAITING && exchange.feed(scratch)) {
         if (scratch.hasRemaining()) {
-          throw new MalformedResponse("bytes behind the response");
+          throw new MalformedResponse("unexpected bytes after the response");
         }
         onResponse();
       }

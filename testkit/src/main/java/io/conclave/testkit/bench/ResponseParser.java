@@ -76,7 +76,8 @@ final class ResponseParser implements Exchange {
             lineLength = 0;
           }
         }
-        case DONE -> throw new IllegalStateException("fed after the end");
+        case DONE ->
+            throw new IllegalStateException("received bytes after the end of the response");
       }
     }
     return state == State.DONE;

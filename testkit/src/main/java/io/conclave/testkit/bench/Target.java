@@ -56,7 +56,7 @@ record Target(
     }
     if (!address.isLoopbackAddress() && !allowRemote) {
       throw new IllegalArgumentException(
-          url + " is not this machine; load on others only with --allow-remote");
+          url + " is not this machine; add --allow-remote to put load on another machine");
     }
     String authority = uri.getHost() + ":" + port;
     String credentials = uri.getUserInfo() == null ? "" : basic(uri.getUserInfo());

@@ -74,7 +74,7 @@ final class V2Requests {
           WATCH_POLL,
           WATCH_KEYS,
           WATCH_POLL_KEYS ->
-          throw new IllegalArgumentException("no closed loop of v2: " + workload);
+          throw new IllegalArgumentException("not a closed-loop v2 workload: " + workload);
     };
   }
 

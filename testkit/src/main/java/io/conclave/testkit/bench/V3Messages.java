@@ -59,7 +59,7 @@ final class V3Messages {
           case V3_PUT -> key -> put(key, random);
           case V3_TXN -> key -> putIfThere(key, random);
           case V3_KEEP_ALIVE -> key -> ofLease("LeaseKeepAliveRequest", key);
-          default -> throw new IllegalArgumentException("not of v3: " + workload);
+          default -> throw new IllegalArgumentException("not a v3 workload: " + workload);
         };
     return all(message);
   }

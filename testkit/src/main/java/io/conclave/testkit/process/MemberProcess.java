@@ -229,7 +229,7 @@ public final class MemberProcess implements AutoCloseable {
   public String logTail() {
     String log = log();
     String end = log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
-    return "\nLast words of " + name + ":\n" + end;
+    return "\nEnd of the log of " + name + ":\n" + end;
   }
 
   /** Kills the process if it runs, and keeps its files. */

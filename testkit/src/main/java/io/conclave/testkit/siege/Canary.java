@@ -58,7 +58,7 @@ final class Canary {
       trying
           .map(begun -> begun.until(FairTime.now(member.pid())))
           .filter(fair -> fair.compareTo(waitMax) > 0)
-          .ifPresent(fair -> findings.accept("a small PUT was not done in " + fair));
+          .ifPresent(fair -> findings.accept("a small PUT did not succeed in " + fair));
       Thread.currentThread().interrupt();
     } finally {
       disconnect();
@@ -71,7 +71,7 @@ final class Canary {
    */
   Optional<String> lost(MemberProcess member) throws IOException {
     if (acknowledged == 0) {
-      return Optional.of("no small PUT was ever done");
+      return Optional.of("no small PUT ever succeeded");
     }
     WireRequest get = WireRequest.get(KEY + "?quorum=true");
     String answer = WireConnection.exchange(member.clientUrl(), get, GIVE_UP).body().utf8();
@@ -85,8 +85,8 @@ final class Canary {
   String summary() {
     List<Long> sorted = waitMillis.stream().sorted().toList();
     return sorted.isEmpty()
-        ? "no small PUT was done"
-        : "%d small PUTs: median %d ms, longest %d ms (%d ms without what others had of the machine); tried again after %d refusals and %d broken connections"
+        ? "no small PUT succeeded"
+        : "%d small PUTs: median %d ms, longest %d ms (%d ms excluding other load on the machine); retried after %d refusals and %d broken connections"
             .formatted(
                 sorted.size(),
                 sorted.get(sorted.size() / 2),
@@ -120,11 +120,11 @@ final class Canary {
       longestFair = fair.compareTo(longestFair) > 0 ? fair : longestFair;
       if (fair.compareTo(waitMax) > 0) {
         findings.accept(
-            "a small PUT took %d ms, %d ms without what others had of the machine%s"
+            "a small PUT took %d ms, %d ms excluding other load on the machine%s"
                 .formatted(
                     waitMillis.getLast(),
                     fair.toMillis(),
-                    refusal.isEmpty() ? "" : ", refused at last by: " + refusal));
+                    refusal.isEmpty() ? "" : ", last refusal: " + refusal));
       }
     }
   }

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  */
 enum Mischief {
   DEEP_KEYS(
-      "keys as long and as deep as may be, and beyond, listed and deleted from above",
+      "keys at and beyond the limits of length and depth, listed and deleted recursively",
       visit -> {
         String top = "/siege/deep/" + visit.number(1, 9);
         String part = "d".repeat(visit.number(1, 200)) + "/";
@@ -31,7 +31,7 @@ enum Mischief {
       }),
 
   ESCAPED_VALUES(
-      "values that JSON makes six times as long, with watches that nobody reads",
+      "values that JSON escaping makes six times as long, with watches that are never read",
       visit -> {
         String key = "/siege/escaped/" + visit.number(1, 9);
         for (int i = visit.number(1, 30); i > 0; i--) {
@@ -46,7 +46,7 @@ enum Mischief {
       }),
 
   FAILED_COMPARISONS(
-      "comparisons with large values that fail, and nobody reads why",
+      "failing comparisons with large values, whose error responses are never read",
       visit -> {
         String key = "/siege/compared/" + visit.number(1, 9);
         String value = "v".repeat(visit.number(1, 1_000_000));
@@ -78,7 +78,7 @@ enum Mischief {
       }),
 
   UNREAD_ANSWERS(
-      "large values asked for again and again, and not taken",
+      "repeated requests for large values, whose responses are never read",
       visit -> {
         String key = "/siege/unread/" + visit.number(1, 9);
         visit.exchange(
@@ -91,7 +91,7 @@ enum Mischief {
       }),
 
   UNREAD_TRIFLES(
-      "thousands of small questions, some of them with work, and no answer taken",
+      "thousands of small requests, some of them expensive, whose responses are never read",
       visit -> {
         List<String> queries =
             List.of("/metrics", "/health", "/version", "/v2/stats/self", "/v2/stats/store").stream()
@@ -105,7 +105,7 @@ enum Mischief {
       }),
 
   QUORUM_READS(
-      "reads that need the leader, thousands at once, half of them given up",
+      "reads that need the leader, thousands at once, half of them abandoned",
       visit -> {
         String query = get("/siege?quorum=true").repeat(visit.number(1, 1000));
         for (int i = visit.number(1, 20); i > 0; i--) {
@@ -135,7 +135,7 @@ enum Mischief {
       }),
 
   ENDLESS_HEADS(
-      "headers without end, few large or many small ones",
+      "endless headers, few large or many small ones",
       visit -> {
         String header = "X-%d: " + "h".repeat(visit.number(1, 50_000)) + "\r\n";
         for (int i = visit.number(1, 20); i > 0; i--) {
@@ -161,7 +161,7 @@ enum Mischief {
       }),
 
   SLOW_BODIES(
-      "forms that are begun and not ended",
+      "form bodies that are never completed",
       visit -> {
         String length = "Content-Length: " + visit.number(1, 10_000_000) + "\r\n";
         String head = formHead("PUT", "/siege/slow", length);
@@ -175,7 +175,7 @@ enum Mischief {
       }),
 
   ODD_CHUNKS(
-      "bodies in chunks of one byte, with sizes that are no sizes or without end",
+      "bodies in chunks of one byte, with invalid or endless chunk sizes",
       visit -> {
         String head =
             formHead("PUT", "/siege/chunks", "Transfer-Encoding: chunked\r\n") + "6\r\nvalue=\r\n";
@@ -190,7 +190,7 @@ enum Mischief {
       }),
 
   UNWANTED_BODIES(
-      "bodies where none is expected, and promises of one that never comes",
+      "bodies where none is expected, and announced bodies that are never sent",
       visit -> {
         int length = visit.number(1, 20_000_000);
         String body = "b".repeat(Math.min(length, visit.number(1, 2_000_000)));
@@ -243,7 +243,7 @@ enum Mischief {
       }),
 
   OLD_WATCHES(
-      "watches of all that is still remembered, and of more",
+      "watches from the start of the event history, and from before it",
       visit -> {
         visit.flood(visit.connect(), visit.number(1, 1000), i -> set("/siege/old/" + i, "value=o"));
         String watch = "/?wait=true&recursive=true&waitIndex=" + visit.number(1, 100_000);
@@ -288,7 +288,7 @@ enum Mischief {
       }),
 
   IDLE_CONNECTIONS(
-      "thousands of connections that say nothing, next to nothing, or that they are done",
+      "thousands of connections that send nothing or a few bytes, or are half-closed",
       visit -> {
         String word = visit.any(List.of("", "G", "\r\n", "GET / HTTP/1.1\r\n"));
         for (int i = visit.number(10, 5000); i > 0; i--) {
@@ -304,7 +304,7 @@ enum Mischief {
       }),
 
   TORN_REQUESTS(
-      "connections reset in the middle of a request or an answer",
+      "connections reset in the middle of a request or a response",
       visit -> {
         String whole = set("/siege/torn", "value=" + "t".repeat(visit.number(1, 100_000)));
         for (int i = visit.number(10, 500); i > 0; i--) {
@@ -332,7 +332,7 @@ enum Mischief {
       }),
 
   CROOKED_MEMBERS(
-      "members API: JSON that is deep, long, cut off or about nobody",
+      "members API: JSON that is deep, long, truncated or about an unknown member",
       visit -> {
         String part = visit.any(List.of("[", "{\"a\":", "\"", "9", "\\u0000", "{\"peerURLs\":["));
         String json = part.repeat(visit.number(1, 200_000));
@@ -377,7 +377,7 @@ enum Mischief {
       }),
 
   V3_UNREAD_ANSWERS(
-      "v3: large values asked for by hundreds of calls that share a connection, and not taken",
+      "v3: hundreds of calls for large values on one connection, whose responses are never read",
       V3Mischief::unreadResponses),
 
   V3_STALLED_WATCHES(

@@ -22,11 +22,11 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = {
-      "Starts one member with a small heap and sends it hostile and clumsy clients. It must stay"
-          + " alive, answer everybody who waits for an answer, do a small PUT within a second all"
-          + " the time, and start again on what it has written.",
+      "Starts one member with a small heap and runs hostile and faulty clients against it. The"
+          + " member must stay alive, respond to every client that waits, always complete a small"
+          + " PUT within a second, and restart from its data.",
       "",
-      "Exit code 0 when it did; otherwise 1, and its data and log are kept.",
+      "The exit code is 0 if it does. Otherwise it is 1, and the member's data and log are kept.",
       ""
     },
     footer = {"", "Examples:", "  conclave-siege --seconds 60", "  conclave-siege --list"})
@@ -35,20 +35,20 @@ public final class Siege implements Callable<Integer> {
       names = "--seconds",
       paramLabel = "S",
       defaultValue = "60",
-      description = "how long; the member is killed and started again once a minute")
+      description = "duration of the run; the member is killed and restarted once a minute")
   private int seconds;
 
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "decides what is chosen; random if none")
+      description = "seed of all random choices; random by default")
   private Optional<Long> seed;
 
   @Option(
       names = "--only",
       split = ",",
       paramLabel = "KIND",
-      description = "these kinds of mischief instead of all; --list tells them")
+      description = "run only these kinds of mischief; --list shows all kinds")
   private List<String> only = List.of();
 
   @Option(names = "--heap", paramLabel = "SIZE", defaultValue = "192m", description = "its -Xmx")
@@ -61,7 +61,7 @@ public final class Siege implements Callable<Integer> {
       description = "how long a small PUT may take")
   private long waitMaxMillis;
 
-  @Option(names = "--list", description = "print the kinds of mischief and end")
+  @Option(names = "--list", description = "print the kinds of mischief and exit")
   private boolean list;
 
   @Option(

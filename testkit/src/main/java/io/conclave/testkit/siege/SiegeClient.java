@@ -150,7 +150,7 @@ final class SiegeClient implements AutoCloseable {
         if (left.length() > 0 && connection.hasResponse()) {
           return false;
         }
-        requireWithinLimit(begun, "a request is not taken");
+        requireWithinLimit(begun, "the member did not read the request");
       }
       return true;
     } catch (Misbehaved e) {
@@ -222,7 +222,7 @@ final class SiegeClient implements AutoCloseable {
       try {
         return connection.readSome();
       } catch (SocketTimeoutException notYet) {
-        requireWithinLimit(begun, "nothing more of an answer");
+        requireWithinLimit(begun, "the member sent no more of the response");
       }
     }
   }

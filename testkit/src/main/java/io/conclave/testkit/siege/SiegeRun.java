@@ -143,7 +143,7 @@ final class SiegeRun {
       } catch (IOException broken) {
         visit.responses().merge("broken off", 1, Integer::sum);
       } catch (InterruptedException e) {
-        throw new IllegalStateException("nobody interrupts besiegers", e);
+        throw new IllegalStateException("a siege client was interrupted unexpectedly", e);
       }
       synchronized (this) {
         atWork.remove(kind);

@@ -182,7 +182,9 @@ final class SimClient {
               return; // the process died right after responding
             }
             SafetyChecker.check(
-                !(failure instanceof Failure.NotYet), "members of one release say: %s", failure);
+                !(failure instanceof Failure.NotYet),
+                "members of the same release refuse a command as too new: %s",
+                failure);
             boolean unknown = stopped || failure instanceof Failure.Unknown;
             cluster.tally.count(
                 unknown ? CountedEvent.PROPOSAL_UNKNOWN : CountedEvent.PROPOSAL_REFUSED);

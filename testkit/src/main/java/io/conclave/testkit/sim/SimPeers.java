@@ -93,7 +93,7 @@ final class SimPeers implements PeerHandshakes.Effects {
     host.count(CountedEvent.MEETING);
     SafetyChecker.check(
         host.disk().pins().of(peer).filter(pin -> pin.boot().equals(boot)).isPresent(),
-        "%s believes a boot of %s that is not on its disk",
+        "%s accepts a boot of %s that it has not saved",
         host.id,
         peer);
     return (lane, envelope) -> {

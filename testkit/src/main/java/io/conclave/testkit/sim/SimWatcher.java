@@ -163,7 +163,11 @@ final class SimWatcher {
         receive(List.of(), revision);
       }
       case WatchResponse.Canceled(long id, long revision, long compacted, String reason) -> {
-        check(compacted > next, "a watch from %d is told that %d is known", next, compacted);
+        check(
+            compacted > next,
+            "a watch from revision %d is canceled, though the compact revision is only %d",
+            next,
+            compacted);
         checkMissedSomething(compacted);
         cluster.tally.count(CountedEvent.WATCH_COMPACTED);
         next = compacted;
@@ -196,15 +200,19 @@ final class SimWatcher {
   private void receive(List<KeyChange> changes, long revision) {
     check(
         changes.stream().allMatch(change -> change.revision() <= revision),
-        "a watch is told of %s, and to be at %d only",
+        "a watch receives %s in a response of the earlier revision %d",
         changes,
         revision);
-    check(revision >= next - 1, "a watch that is at %d is told to be at %d", next - 1, revision);
+    check(
+        revision >= next - 1,
+        "a watch at revision %d receives a response of the earlier revision %d",
+        next - 1,
+        revision);
     if (next > 0 && cluster.changes.reaches(next)) {
       List<KeyChange> wanted = cluster.changes.between(next, revision, keys);
       check(
           wanted.equals(changes),
-          "a watch is told from %d to %d:%n%s%nwhat has happened:%n%s",
+          "a watch receives for revisions %d to %d:%n%s%nactual changes:%n%s",
           next,
           revision,
           changes,
@@ -216,7 +224,7 @@ final class SimWatcher {
     if (copy.isPresent() && tree.isPresent()) {
       check(
           keys(tree.get()).equals(List.copyOf(copy.get().values())),
-          "who was told of all up to %d knows %s",
+          "a watcher that received all changes up to revision %d has the wrong keys %s",
           revision,
           copy.get().values());
     }

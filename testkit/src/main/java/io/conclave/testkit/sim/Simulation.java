@@ -147,7 +147,9 @@ public final class Simulation {
   private void expectProgress(long deadline) {
     runUntil(deadline, () -> cluster.unrefused().isEmpty());
     SafetyChecker.check(
-        cluster.unrefused().isEmpty(), "nobody refuses the data dirs at %s", cluster.unrefused());
+        cluster.unrefused().isEmpty(),
+        "no member refuses the falsified data directories at %s",
+        cluster.unrefused());
     every(REPAIR_MICROS, deadline, operator::repair);
     runUntil(deadline, () -> operator.lost().isEmpty());
     SafetyChecker.check(operator.lost().isEmpty(), "lost members stay in %s", cluster.applied());
@@ -209,7 +211,8 @@ public final class Simulation {
   private void expectWatchersUpToDate(long deadline) {
     BooleanSupplier allUpToDate = () -> watchers.stream().allMatch(SimWatcher::isUpToDate);
     runUntil(deadline, allUpToDate);
-    SafetyChecker.check(allUpToDate.getAsBoolean(), "watchers are not told how far they are");
+    SafetyChecker.check(
+        allUpToDate.getAsBoolean(), "watchers do not catch up with the current revision");
   }
 
   /**
@@ -343,7 +346,7 @@ public final class Simulation {
     cluster.checker.restored(host.id, keySpace.position(), keySpace.tree());
     SafetyChecker.check(
         host.member().core().membership().equals(keySpace.tree().membership()),
-        "%s goes by %s, applied is %s",
+        "%s uses the membership %s, but has applied %s",
         host.id,
         host.member().core().membership(),
         keySpace.tree().membership());

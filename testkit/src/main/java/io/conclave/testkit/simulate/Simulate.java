@@ -41,22 +41,25 @@ import picocli.CommandLine.Option;
 public final class Simulate implements Callable<Integer> {
   private static final int TRACE_LINES = 60;
 
-  @Option(names = "--seed", paramLabel = "N", description = "the first one; by default any")
+  @Option(names = "--seed", paramLabel = "N", description = "the first seed; random by default")
   private Long seed;
 
-  @Option(names = "--seeds", paramLabel = "N", description = "how many; by default without end")
+  @Option(
+      names = "--seeds",
+      paramLabel = "N",
+      description = "number of seeds; unlimited by default")
   private Long seeds;
 
-  @Option(
-      names = "--minutes",
-      paramLabel = "M",
-      description = "for how long; by default without end")
+  @Option(names = "--minutes", paramLabel = "M", description = "time limit; unlimited by default")
   private Long minutes;
 
-  @Option(names = "--threads", paramLabel = "N", description = "by default one for each processor")
+  @Option(
+      names = "--threads",
+      paramLabel = "N",
+      description = "number of threads; one per processor by default")
   private Integer threads;
 
-  @Option(names = "--trace", description = "print all that is known of what led to a failure")
+  @Option(names = "--trace", description = "print the full trace of the events before a failure")
   private boolean trace;
 
   @Option(
@@ -64,8 +67,8 @@ public final class Simulate implements Callable<Integer> {
       split = ",",
       paramLabel = "NAME",
       description =
-          "change the sources as the patches of these names do, one after the other, or as each of"
-              + " them for 'all', and look for a seed that finds it, at most a minute each")
+          "apply each of the named patches (or 'all') to the sources in turn, and search up to a"
+              + " minute for a seed that detects its bug")
   private List<String> bugs = List.of();
 
   @Option(

@@ -71,6 +71,6 @@ enum Fault {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "--fault knows all, " + words() + "; not '" + word + "'"));
+                    "--fault takes all, " + words() + "; not '" + word + "'"));
   }
 }

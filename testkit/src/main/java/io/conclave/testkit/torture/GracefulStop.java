@@ -103,7 +103,7 @@ final class GracefulStop {
       try {
         all.addAll(client.get());
       } catch (ExecutionException e) {
-        throw new IllegalStateException("a client broke", e.getCause());
+        throw new IllegalStateException("a client failed", e.getCause());
       }
     }
     long undisturbed = 0;

@@ -33,7 +33,7 @@ final class SetCheck {
         }
         checkOne(addition, entry.getKey(), !found.add(value), wrong);
         if (addition.outcome() == Outcome.DONE && addition.returned() < latestInvoked) {
-          wrong.add(addition + " stands behind " + latest + ", which was begun after its answer");
+          wrong.add(addition + " is ordered after " + latest + ", which began after its response");
         }
         if (addition.invoked() > latestInvoked) {
           latestInvoked = addition.invoked();

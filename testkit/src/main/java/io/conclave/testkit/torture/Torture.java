@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description = {
       "Starts members on this machine, runs v2 and v3 clients on all of them, and kills, pauses,"
-          + " cuts off and replaces members meanwhile. In the end every answer must be one that a"
+          + " cuts off and replaces members meanwhile. In the end every response must be one that a"
           + " single correct store could have given.",
       "",
       "Exit code 0 when everything held; 1 for a violation, a member that ended by itself or a"
@@ -46,7 +46,7 @@ public final class Torture implements Callable<Integer> {
       names = "--seconds",
       paramLabel = "S",
       defaultValue = "60",
-      description = "how long faults happen")
+      description = "duration of the fault injection")
   private int seconds;
 
   @Option(
@@ -70,21 +70,21 @@ public final class Torture implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "decides what is chosen; random if none")
+      description = "seed of all random choices; random by default")
   private Optional<Long> seed;
 
   @Option(
       names = "--faults-min",
       paramLabel = "N",
       defaultValue = "0",
-      description = "fewer are a failure")
+      description = "fail if fewer faults were injected")
   private int faultsMin;
 
   @Option(
       names = "--acknowledged-min",
       paramLabel = "N",
       defaultValue = "0",
-      description = "fewer acknowledged operations are a failure")
+      description = "fail if fewer operations were acknowledged")
   private long acknowledgedMin;
 
   @Option(
@@ -97,22 +97,23 @@ public final class Torture implements Callable<Integer> {
   @Option(
       names = "--jvm-flag",
       paramLabel = "FLAG",
-      description = "for each member, such as -Dconclave.raft.snapshot.count=500; may be repeated")
+      description =
+          "JVM option for each member, such as -Dconclave.raft.snapshot.count=500; may be repeated")
   private List<String> jvmFlags = List.of();
 
   @Option(
       names = "--data-dir",
       paramLabel = "DIR",
-      description = "an empty directory for all files; they stay. Without it a temporary one")
+      description = "an empty directory in which all files are kept; a temporary one by default")
   private Optional<Path> dataDirectory;
 
   @Option(
       names = "--measure",
       paramLabel = "WHAT",
       description =
-          "no torture, but failover: the time from the leader's kill until a write succeeds; or"
-              + " stop: the longest wait of a write through another member when the leader is asked"
-              + " to stop")
+          "measure instead of injecting faults. failover: the time from killing the leader until a"
+              + " write succeeds; stop: the longest wait of a write through another member when the"
+              + " leader is asked to stop")
   private Optional<Measure> measure;
 
   @Option(
@@ -126,10 +127,10 @@ public final class Torture implements Callable<Integer> {
       names = "--server",
       paramLabel = "SERVER",
       defaultValue = "CONCLAVE",
-      description = "of --measure: ${COMPLETION-CANDIDATES}")
+      description = "the server that --measure runs: ${COMPLETION-CANDIDATES}")
   private Server server;
 
-  @Option(names = "--tls", description = "between members and towards clients")
+  @Option(names = "--tls", description = "use TLS between members and for clients")
   private boolean tls;
 
   @Option(

@@ -91,7 +91,7 @@ final class TortureRun {
       begunNanos = System.nanoTime();
       return torture(cluster);
     } catch (TimeoutException e) {
-      return new Outcome(0, 0, List.of("no cluster came about: " + e.getMessage()), List.of());
+      return new Outcome(0, 0, List.of("the cluster did not form: " + e.getMessage()), List.of());
     }
   }
 
@@ -188,7 +188,7 @@ final class TortureRun {
       try {
         client.get();
       } catch (ExecutionException e) {
-        violations.add("a client broke: " + e.getCause());
+        violations.add("a client failed: " + e.getCause());
       }
     }
   }

@@ -51,7 +51,7 @@ final class TreeAgreement {
           String name = "tree-" + TortureCluster.name(member) + ".json";
           Files.writeString(home.resolve(name), listings.get(member));
         }
-        return Optional.of("members hold different keys, as the files tree-* tell");
+        return Optional.of("members hold different keys: see the files tree-*");
       }
       Thread.sleep(POLL_MILLIS);
     }

@@ -48,7 +48,7 @@ class SetCheckTest {
   void anOrderAgainstTimeIsFound() {
     Addition late = new Addition("/s", "b", 3, 4, Outcome.DONE, "/s/00");
     var found = check(List.of(FIRST, late), Map.of("/s/00", "b", "/s/01", "a"));
-    assertProblem("stands behind", found);
+    assertProblem("is ordered after", found);
   }
 
   private static List<String> check(List<Addition> additions, Map<String, String> stored) {
