@@ -84,7 +84,7 @@ build() {
   fi
   exec 9<&-
   if ! is_built; then
-    echo "The build failed; mvn -DskipTests package shows all of it." >&2
+    echo "The build failed; run mvn -DskipTests package to see the full output." >&2
     exit 1
   fi
 }

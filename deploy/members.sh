@@ -1,5 +1,5 @@
 # Members of a local cluster, as processes. Sourced by deploy/bin/conclave-cluster and the demos; POSIX
-# sh. Whoever sources it sets CONCLAVE_DEPLOY to this directory, CLUSTER_HOME to where data and logs lie, and
+# sh. The sourcing script sets CONCLAVE_DEPLOY to this directory, CLUSTER_HOME to where data and logs lie, and
 # CLUSTER_PORT to the client port of infra1; infraN uses CLUSTER_PORT + 100 (N - 1), and the next
 # port for its peers. SCHEME is https if they have certificates.
 

@@ -9,7 +9,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} knows no leader: no write succeeds there"
+          summary: "{{ $labels.instance }} has no leader: writes to it fail"
       - alert: ConclaveLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total[15m]) > 3
         labels:
@@ -43,7 +43,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has not heard of member {{ $labels.peer }} for five minutes"
+          summary: "{{ $labels.instance }} has had no contact with member {{ $labels.peer }} for five minutes"
       - alert: ConclaveAtRisk
         expr: sum by (instance) (etcd_peer_active) < 1 + floor((1 + count by (instance) (etcd_peer_active)) / 2) and count by (instance) (etcd_peer_active) >= 2
         for: 5m
@@ -64,7 +64,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "the keys take more than 80 % of the memory that they may take on {{ $labels.instance }}"
+          summary: "the keys take more than 80 % of their memory limit on {{ $labels.instance }}"
       - alert: ConclaveSlowWatchers
         expr: increase(etcd_watch_slow_consumers_total[15m]) > 0
         labels:
@@ -78,17 +78,17 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} soon refuses connections: it has {{ $value }} files and connections open"
+          summary: "{{ $labels.instance }} will soon refuse connections: it has {{ $value }} files and connections open"
       - alert: ConclaveCertificateEnds
         expr: etcd_tls_certificate_expiry_seconds < 14 * 86400
         labels:
           severity: warning
         annotations:
-          summary: "a certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "a certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: ConclaveGone
         expr: absent(etcd_server_has_leader)
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: "no member answers"
+          summary: "no member responds"
