@@ -30,10 +30,13 @@ final class AccessRuleTest {
           role("guest", List.of("/foo", "/open/*"), List.of("/drop")),
           new AuthChange.Switch(true));
 
-  /** Who: {@code -} is a guest, {@code !} brought wrong credentials, others are users. */
+  /**
+   * The first column is the caller: {@code -} is a guest, {@code !} has wrong credentials, and
+   * other values are user names.
+   */
   @ParameterizedTest
   @CsvSource({
-    // reading: exact patterns, prefixes, and what a slash at the end makes of them
+    // reading: exact patterns, prefixes, and the effect of a trailing slash
     "alice, GET, /v2/keys/foo, false, true",
     "alice, HEAD, /v2/keys/foo, false, true",
     "alice, GET, /v2/keys/foo/, false, false",
@@ -91,7 +94,7 @@ final class AccessRuleTest {
     "alice, POST, /v1/watch/dir/a, false, true",
     "-, POST, /v1/watch/foo, false, true",
     "-, POST, /v1/watch/drop, false, false",
-    // members, users, roles and the switch
+    // members, users, roles, and enabling authentication
     "-, GET, /v2/members, false, true",
     "-, GET, /v2/members/leader, false, true",
     "any, POST, /v2/members, false, false",
@@ -105,7 +108,7 @@ final class AccessRuleTest {
     "any, PUT, /v2/auth/users/any, false, false",
     "-, GET, /v2/auth/roles/guest, false, false",
     "admin, GET, /v2/auth/users, false, true",
-    // what anybody may ask
+    // endpoints that need no permission
     "-, GET, /v2/machines, false, true",
     "-, GET, /v2/stats/self, false, true",
     "!, GET, /version, false, true",
@@ -113,7 +116,7 @@ final class AccessRuleTest {
     "-, GET, /metrics, false, true",
     "-, GET, /debug/vars, false, true",
     "-, PUT, /config/local/log, false, true",
-    // what nobody has thought of
+    // unknown paths
     "-, GET, /v2/keysx, false, false",
     "any, GET, /v2/membersx, false, false",
     "any, GET, /something/new, false, false",

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What v3 does to users and roles; recordings of etcd show what v2 does. */
+/** Tests v3 changes of users and roles. The recordings of etcd cover the v2 changes. */
 final class AuthStateTest {
   private static final Bytes ANN = Bytes.utf8("ann");
   private static final Bytes APP = Bytes.utf8("app");
@@ -49,7 +49,7 @@ final class AuthStateTest {
     return new Role.Permissions(true, Names.of(List.of()), Names.of(List.of()));
   }
 
-  /** The last word counts, whatever was allowed before. */
+  /** A new permission replaces the previous one for the same keys. */
   @Test
   void aPermissionReplacesTheOneBefore() {
     assertEquals(404, refusal(new AuthChange.Permit(APP, KEYS, true, true)));
@@ -63,7 +63,7 @@ final class AuthStateTest {
     assertEquals(0, auth.role(APP).orElseThrow().patterns());
   }
 
-  /** Else whoever had it would have the next one of that name. */
+  /** Otherwise its users would get the next role that is created with that name. */
   @Test
   void aRoleThatIsDeletedIsTakenFromAllUsers() {
     addRole();

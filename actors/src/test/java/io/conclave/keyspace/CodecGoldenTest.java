@@ -32,14 +32,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Holds the formats of commands and of the tree fast: what is on disk must stay readable. */
+/** Pins the formats of commands and of the tree, because data on disk must stay readable. */
 final class CodecGoldenTest {
   private static final MemberId ONE = MemberId.parse("ce2a822cea30bfca");
   private static final KeyPath KEY = KeyPath.of("/foo/bär");
   private static final Bytes VALUE = Bytes.copyOf(new byte[] {'v', 0, -1});
   private static final Ttl MINUTE = new Ttl.Seconds(60);
 
-  /** What the golden file holds, by name. Never change a value: add others. */
+  /** Returns the commands in the golden file, by name. Never change a value: add new ones. */
   private static Map<String, Command> commands() {
     Map<String, Command> commands = new LinkedHashMap<>();
     commands.put("set", new Command.Set(KEY, VALUE, false, Ttl.PERMANENT, false));
@@ -95,7 +95,7 @@ final class CodecGoldenTest {
     return commands;
   }
 
-  /** With whom they are from, which came with the third version. */
+  /** Commands that carry their caller, added in the third version. */
   private static Map<String, Command> askedCommands() {
     Bytes name = Bytes.utf8("jürgen");
     Command delete = new Command.Delete(KEY, true, true);
@@ -115,7 +115,7 @@ final class CodecGoldenTest {
     requireGolden("asked-codec-v1.txt", askedCommands());
   }
 
-  /** What v3 does to users and roles, which came with the fifth version. */
+  /** The v3 changes of users and roles, added in the fifth version. */
   private static Map<String, Command> authCommandsOfV3() {
     Bytes name = Bytes.utf8("jürgen");
     Map<String, AuthChange> changes = new LinkedHashMap<>();
@@ -134,7 +134,7 @@ final class CodecGoldenTest {
     requireGolden("auth-v3-codec-v1.txt", authCommandsOfV3());
   }
 
-  /** What v3 asks for, which came with the fourth version. */
+  /** The v3 key operations, added in the fourth version. */
   private static Map<String, Command> operations() {
     Bytes key = KEY.bytes();
     KeyRange one = KeyRange.of(key);
@@ -171,7 +171,7 @@ final class CodecGoldenTest {
     return commands;
   }
 
-  /** With everything that only v3 leaves in it. */
+  /** Returns a tree with all the state that only v3 operations create. */
   private static KeySpace treeWithOperations() {
     KeySpaceBatch batch = KeySpace.initial(20).batch();
     Member member = new Member(ONE, "one", List.of("http://a:2380"), false);
@@ -193,7 +193,7 @@ final class CodecGoldenTest {
     requireGolden("operation-codec-v1.txt", operations(), treeWithOperations());
   }
 
-  /** What came with leases, in the fifth version. */
+  /** The lease commands, added in the fifth version. */
   private static Map<String, Command> leaseCommands() {
     Bytes bare = Bytes.utf8("bare");
     Command grant = new Command.Grant(-1, 60);
@@ -227,7 +227,7 @@ final class CodecGoldenTest {
     requireGolden("lease-codec-v1.txt", leaseCommands(), treeWithLeases());
   }
 
-  /** With what v3 is told of it. */
+  /** Returns a tree with a v3 change history. */
   private static KeySpace treeWithChanges() {
     KeySpaceBatch batch = treeWithOperations().batch();
     int version = KeySpaceBatch.LEASE_VERSION;
@@ -266,7 +266,7 @@ final class CodecGoldenTest {
     return batch.seal();
   }
 
-  /** One of everything that the tree's format can say. Never change it: add another. */
+  /** Returns a tree that uses every feature of the format. Never change it: add another. */
   private static KeySpace tree() {
     return tree(commands());
   }
@@ -309,7 +309,7 @@ final class CodecGoldenTest {
     requireGolden("auth-codec-v1.txt", authCommands(), treeWithUsers());
   }
 
-  /** Its members told no version of commands. */
+  /** Members of the first release published no command version. */
   @Test
   void whatTheFirstReleaseWroteIsRead() {
     List<String> urls = List.of("http://a:2379", "http://a:4001");
@@ -324,7 +324,9 @@ final class CodecGoldenTest {
     assertEquals(tree(commands), reader.finish());
   }
 
-  /** These commands, and a tree if given, are written as in the file, and read back from it. */
+  /**
+   * Asserts that these commands, and a tree if given, encode to the golden file and decode from it.
+   */
   private static void requireGolden(String file, Map<String, Command> commands, KeySpace... trees) {
     Map<String, Bytes> golden = GoldenValues.read(file);
     Map<String, Bytes> now = new LinkedHashMap<>();

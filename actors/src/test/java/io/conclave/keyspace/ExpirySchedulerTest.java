@@ -47,7 +47,7 @@ final class ExpirySchedulerTest {
     awaitStarted();
   }
 
-  /** Time that passes before it has set its timer is lost. */
+  /** Waits for the scheduler, which misses time that passes before it has set its timer. */
   private void awaitStarted() {
     CompletableFuture<Void> started = new CompletableFuture<>();
     scheduler.tell(() -> started.complete(null));

@@ -72,7 +72,7 @@ final class KeySpaceActorTest {
     member.expectMessage(applied(new LogPosition(1, 3)));
   }
 
-  /** What is told of a few entries may be much: here each set tells a value of 100 kB twice. */
+  /** A few entries can produce large events: here each set reports a value of 100 kB twice. */
   @Test
   void whatManyEntriesDidIsNeverHeldAtOnce() {
     Payload[] sets = new Payload[50];
@@ -196,7 +196,7 @@ final class KeySpaceActorTest {
     assertEquals(3, published.get().index());
   }
 
-  /** It was saved, and the actors ended before it was shown. */
+  /** The snapshot was saved, but the actors stopped before its tree was published. */
   @Test
   void aRestartFromAnInstalledSnapshotTellsWhatItBrought() {
     apply(set("/a", "1"));

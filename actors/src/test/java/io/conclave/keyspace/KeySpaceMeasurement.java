@@ -35,7 +35,7 @@ final class KeySpaceMeasurement {
     this.ttlPercent = ttlPercent;
   }
 
-  /** Three numbers, as told above. */
+  /** Takes the three numbers that the class comment describes. */
   public static void main(String[] arguments) {
     new KeySpaceMeasurement(
             Integer.parseInt(arguments[0]),
@@ -179,7 +179,7 @@ final class KeySpaceMeasurement {
     out.printf(Locale.ROOT, "%-42s %,12.1f%n", what, figure);
   }
 
-  /** Of this thread, so that what else runs on the machine disturbs less. */
+  /** Returns this thread's CPU time, which other load on the machine disturbs less. */
   private static long cpuNanos() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }

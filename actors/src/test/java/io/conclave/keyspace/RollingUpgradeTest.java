@@ -52,7 +52,7 @@ final class RollingUpgradeTest {
     int applied();
   }
 
-  /** What runs today. */
+  /** The current release. */
   private record Present(AppliedTree state) implements Program {
     @Override
     public void apply(List<LogEntry> log) {
@@ -72,7 +72,7 @@ final class RollingUpgradeTest {
     }
   }
 
-  /** What will run tomorrow. */
+  /** A simulated next release. */
   private static final class Next implements Program {
     private KeySpace tree;
     private int applied;
@@ -159,7 +159,7 @@ final class RollingUpgradeTest {
     return possible;
   }
 
-  /** Else a command with a name on it would end every member that does not know it. */
+  /** Otherwise a command wrapped with its caller would stop every member that does not know it. */
   @Test
   void whoAsksDoesNotHideWhatIsAskedFor() {
     Command compact = new Command.Compact(1);
@@ -264,7 +264,7 @@ final class RollingUpgradeTest {
     assertEquals(version - 1, treeAfterAll().commandVersion());
   }
 
-  /** Whoever runs the present program meets nothing that it does not know, and never ends. */
+  /** A member that runs the current release never receives an unknown command, and never exits. */
   @Test
   void noMemberMeetsACommandBeforeAllKnowIt() {
     for (int seed = 0; seed < 200; seed++) {

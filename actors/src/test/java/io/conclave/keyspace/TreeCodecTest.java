@@ -44,7 +44,7 @@ final class TreeCodecTest {
     assertEquals(large, read(chunks));
   }
 
-  /** A snapshot is written beside all that the member does, also where the heap is small. */
+  /** A snapshot is written while the member works, and its heap may be small. */
   @Test
   void longValuesAreWrittenWithoutACopy() {
     Bytes value = Bytes.adopt(new byte[1 << 20]);
@@ -110,7 +110,7 @@ final class TreeCodecTest {
     assertEquals(on.seal(), onRestored.seal());
   }
 
-  /** Else a member could not start again on what it has applied. */
+  /** Otherwise a member could not restart from the state that it has applied. */
   @Tag("slow")
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})

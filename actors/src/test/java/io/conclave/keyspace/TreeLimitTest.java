@@ -41,7 +41,7 @@ final class TreeLimitTest {
         cause.endsWith("delete keys, or raise -Xmx in deploy/jvm.options or JAVA_OPTS"), cause);
   }
 
-  /** An array from half a region on takes whole ones. */
+  /** An array of half a heap region or more occupies whole regions. */
   @Test
   void largeValuesCountAsTheyAreKept() {
     KeySpace one = KeySpace.initial(1).apply(set("/a", 530_000), Stamp.ZERO).after();
@@ -67,7 +67,10 @@ final class TreeLimitTest {
     assertTrue(LIMIT.refusal(overfull, set("/large", 10 << 20), 0).isPresent());
   }
 
-  /** Else registrations and locks would expire, whoever filled the tree. */
+  /**
+   * Otherwise a client that fills the tree would make other clients' registrations and locks
+   * expire.
+   */
   @Test
   void aTtlCanAlwaysBeRenewed() {
     Command renewal =
@@ -77,7 +80,7 @@ final class TreeLimitTest {
     assertEquals(Optional.empty(), LIMIT.refusal(overfull, renewal, 0));
   }
 
-  /** When it is applied the condition may hold. */
+  /** The condition may hold by the time the command is applied. */
   @Test
   void aConditionThatFailsNowMakesNoRoom() {
     Bytes value = Bytes.adopt(new byte[8 << 20]);

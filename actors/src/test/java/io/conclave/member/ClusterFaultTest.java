@@ -34,7 +34,10 @@ final class ClusterFaultTest {
   /** Short in the build; {@code -Dconclave.dead-peer-seconds=60} tries it for a minute. */
   private static final int DEAD_SECONDS = Integer.getInteger("conclave.dead-peer-seconds", 10);
 
-  /** However long it is dead: three members and their disks are in the memory of one JVM. */
+  /**
+   * Limits the writes regardless of the duration: three members and their disks share one JVM's
+   * heap.
+   */
   private static final int ROUNDS_WHILE_DEAD = 60;
 
   @Test
@@ -185,7 +188,10 @@ final class ClusterFaultTest {
     }
   }
 
-  /** The third member may not hear of the commit: whoever could tell it has ended. */
+  /**
+   * The third member may not learn of the commit, because the members that could send it have
+   * exited.
+   */
   @Test
   void aCommandThatNobodyCanReadEndsAMajorityAndIsServedByNobody() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK).start()) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Members come, go, and come back as somebody else. */
+/** Tests members that are added, are removed, and return with another identity. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 final class ClusterMembershipTest {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Three members over Artery: the wiring of what is tested part by part elsewhere. */
+/** Tests three members over Artery: the wiring of the parts that other tests cover separately. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 @Order(1)
@@ -97,7 +97,7 @@ final class ClusterTest {
       LoopbackMember.get(first.propose(SingleMember.setFor("/short", 3)));
       first.kill();
       LoopbackMember second = cluster.leader();
-      second.read("/short"); // from now on it knows all that the first one had answered
+      second.read("/short"); // it has now applied all that the first leader acknowledged
       await("its end", () -> second.value("/short").isEmpty());
       assertTrue(System.nanoTime() - set >= Duration.ofSeconds(3).toNanos(), "not early");
       cluster.awaitEverywhere("/short", "");

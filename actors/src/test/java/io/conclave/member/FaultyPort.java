@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A port in front of a member's own, which can fall silent: connections stay open and nothing comes
- * through any more. Nobody is told, as when a cable is pulled.
+ * A TCP forwarder in front of a member's port that can stop forwarding. Connections stay open and
+ * neither side is notified, as when a cable is pulled.
  */
 final class FaultyPort implements AutoCloseable {
   private final ServerSocket listener;
@@ -19,7 +19,7 @@ final class FaultyPort implements AutoCloseable {
   private boolean silent;
 
   /**
-   * @param target the port behind
+   * @param target the port to forward to
    */
   FaultyPort(int target) {
     this.target = target;

@@ -15,8 +15,8 @@ import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A disk in memory, and journal actors that keep the protocol on it: what was confirmed is there
- * after a restart, and means what {@link JournalFold} says. Faults are set by the test.
+ * An in-memory disk, and journal actors that implement the journal protocol on it. Acknowledged
+ * events survive a restart and are interpreted by {@link JournalFold}. Tests can inject faults.
  */
 final class JournalDisk {
   private final MemorySnapshots files = new MemorySnapshots();
@@ -28,10 +28,10 @@ final class JournalDisk {
   private int recoveries;
   private Fault fault = Fault.NONE;
 
-  /** The newest one. */
+  /** The newest snapshot. */
   record Snapshot(SnapshotMeta meta, KeySpace tree) {}
 
-  /** What goes wrong with the next command, or at the next start. */
+  /** The fault to inject at the next command, or at the next start. */
   enum Fault {
     NONE,
     /** The journal actor ends by a bug; nothing is written. */

@@ -53,7 +53,9 @@ class LentThreadsTest {
     assertEquals(List.of("turn 1 on journal", "turn 2 on member", "turn 3 on member"), done(3));
   }
 
-  /** As an event loop does: until somebody else needs it. */
+  /**
+   * Like an event loop, the calling thread runs blocking work until other work needs the thread.
+   */
   @Test
   void whoAsksRunsWhatBlocksIfNobodyElseNeedsHim() throws Exception {
     ExecutorService loop =

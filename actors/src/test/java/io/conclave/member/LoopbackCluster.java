@@ -14,7 +14,8 @@ import java.util.function.BooleanSupplier;
 /** Members that talk through Artery over the loopback interface, each in its own actor system. */
 final class LoopbackCluster implements AutoCloseable {
   /**
-   * For those who tell that nobody else was elected: not even when the machine stalls for a while.
+   * Configuration for tests that assert that the leader stays, even if the machine stalls for a
+   * while.
    */
   static final String CALM = "conclave.raft.election-timeout = 4 s\n";
 
@@ -55,7 +56,7 @@ final class LoopbackCluster implements AutoCloseable {
     up().forEach(member -> await(member.id + " is ready", () -> member.view().ready()));
   }
 
-  /** A member that will be added; not started. */
+  /** Creates a member that will be added, without starting it. */
   LoopbackMember newcomer(long id) {
     int port = FreePort.take();
     var added =
@@ -73,7 +74,7 @@ final class LoopbackCluster implements AutoCloseable {
     return members.stream().filter(LoopbackMember::isUp).toList();
   }
 
-  /** The one that leads, once there is one that all who are up agree on. */
+  /** Returns the leader, once all running members agree on one. */
   LoopbackMember leader() {
     await("a leader", () -> agreed().isPresent());
     return agreed().orElseGet(this::leader); // it may have stepped down since
@@ -93,7 +94,7 @@ final class LoopbackCluster implements AutoCloseable {
     return up().stream().filter(m -> !m.id.equals(leader)).findFirst().orElseThrow();
   }
 
-  /** Every member that is up has the same tree, with this in it. */
+  /** Waits until every running member has this key and value. */
   void awaitEverywhere(String key, String value) {
     up().forEach(
             member ->

@@ -48,7 +48,7 @@ final class LoopbackMember implements AutoCloseable {
 
   final MemberId id;
 
-  /** What others connect to; this member itself listens behind it. */
+  /** The port that peers connect to. It forwards to the port on which this member listens. */
   final FaultyPort port;
 
   final JournalDisk disk = new JournalDisk();
@@ -83,7 +83,7 @@ final class LoopbackMember implements AutoCloseable {
     return new PinStore(Pins.NONE, _ -> {});
   }
 
-  /** As the member that the log begins with, or that is added to it. */
+  /** Returns the membership entry of an initial or an added member. */
   static Membership.Member describe(MemberId id, FaultyPort port, boolean learner) {
     return new Membership.Member(id, "", List.of("http://127.0.0.1:" + port.port()), learner);
   }
@@ -92,7 +92,7 @@ final class LoopbackMember implements AutoCloseable {
     return describe(id, port, true);
   }
 
-  /** What it had on disk is gone; the next start draws a new name for the empty data dir. */
+  /** Erases the disk. The next start has a new incarnation, as with an empty data directory. */
   void wipe() {
     disk.wipe();
     incarnation = new Incarnation(incarnation.high(), incarnation.low() + 1);
@@ -158,7 +158,7 @@ final class LoopbackMember implements AutoCloseable {
     return new Boot(++boots, random.nextLong());
   }
 
-  /** All is gone at once, but for what the disk has confirmed. */
+  /** Stops the member abruptly. Only the data that the disk has acknowledged survives. */
   void kill() {
     if (system != null) {
       system.terminate();
@@ -167,7 +167,7 @@ final class LoopbackMember implements AutoCloseable {
     }
   }
 
-  /** Hands over, then stops in order. */
+  /** Transfers leadership, then stops gracefully. */
   void stop() {
     get(access.handOver(MemberId.NONE, System.nanoTime() + PATIENCE.toNanos()));
     get(

@@ -129,7 +129,10 @@ final class MemberAccessTest {
     assertEquals(new MemberReply.Failed<>(new Failure.Stopped()), poison.join());
   }
 
-  /** Each request is answered once, by the member or by its end, whichever thread comes first. */
+  /**
+   * Each request gets one response, from the member or from its shutdown, whichever thread is
+   * first.
+   */
   @Test
   void nobodyIsForgottenWhenTheMemberEndsWhileItTakes() throws InterruptedException {
     for (int round = 0; round < 300; round++) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of a proposal while the journal takes its time, refuses or is full. */
+/** Tests proposals while the journal is slow, refuses writes or is full. */
 final class MemberProposalTest {
   private static final Duration QUIET = Duration.ofMillis(200);
   private static ActorTestKit kit;

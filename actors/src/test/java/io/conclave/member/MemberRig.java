@@ -27,8 +27,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A member that is alone, and whose journal is the test: what it wants on disk comes to a probe and
- * is durable when the test says so.
+ * A single member whose journal is played by the test. Its writes arrive at a probe, and become
+ * durable when the test confirms them.
  */
 final class MemberRig {
   final AtomicBoolean diskHasSpace = new AtomicBoolean(true);
@@ -92,7 +92,7 @@ final class MemberRig {
     return new MemberRig(kit, overrides);
   }
 
-  /** Confirms what comes until it serves. */
+  /** Confirms all appends until the member is ready. */
   void confirmUntilReady() {
     while (!single.published.view().get().ready()) {
       List<Journal.Append> appends = appendsWithin(Duration.ofMillis(20));
@@ -100,7 +100,7 @@ final class MemberRig {
     }
   }
 
-  /** Reads the journal's mailbox until it stays empty for so long. */
+  /** Reads the journal's mailbox until it stays empty for {@code quiet}. */
   List<Journal.Append> appendsWithin(Duration quiet) {
     List<Journal.Append> appends = new ArrayList<>();
     long end = System.nanoTime() + quiet.toNanos();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** When a member saves its tree, and what the journal is asked to keep. */
+/** Tests when a member saves a snapshot, and which entries the journal is asked to keep. */
 final class MemberSnapshotTest {
   private static ActorTestKit kit;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Cluster time, and the keys that go when theirs has come. */
+/** Tests cluster time and the expiry of keys. */
 final class MemberTimeTest {
   private static final Duration QUIET = Duration.ofMillis(200);
   private static ActorTestKit kit;

@@ -38,7 +38,7 @@ final class MemorySnapshots implements SnapshotFiles {
     saved.put(meta.position(), new File(meta, Bytes.adopt(out.toByteArray())));
   }
 
-  /** After so many more chunks, one write fails. */
+  /** Makes one write fail after {@code chunks} more chunks. */
   synchronized void failAfter(int chunks) {
     chunksLeft = chunks;
   }
@@ -47,12 +47,12 @@ final class MemorySnapshots implements SnapshotFiles {
     return failures;
   }
 
-  /** Where in its file the last transfer began. */
+  /** Returns the file offset at which the last transfer began. */
   synchronized long continuedAt() {
     return continuedAt;
   }
 
-  /** How often a transfer was begun or gone on with. */
+  /** Returns how often a transfer was started or resumed. */
   synchronized int opened() {
     return opened;
   }

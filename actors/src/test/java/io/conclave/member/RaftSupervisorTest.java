@@ -194,7 +194,9 @@ final class RaftSupervisorTest {
     stop();
   }
 
-  /** Whoever ends the process asks for it at once, while the member is just being stopped. */
+  /**
+   * The exit handler requests a leadership transfer at once, while the member is still stopping.
+   */
   @Test
   void aMemberThatFailedHandsNothingOver() {
     start(QUICK);
@@ -325,7 +327,9 @@ final class RaftSupervisorTest {
                 }));
   }
 
-  /** A timer ends after those of the same system that were to end sooner. */
+  /**
+   * Waits for shorter timers: a timer fires after those of the same system that were due earlier.
+   */
   private static void awaitTimersBefore(Duration delay) throws Exception {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     kit.scheduler()

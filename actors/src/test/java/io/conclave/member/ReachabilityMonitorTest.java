@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What the log of one of three members tells of the others, second by second. */
+/** Tests what one of three members logs about the other two, second by second. */
 final class ReachabilityMonitorTest {
   private static final MemberId ONE = new MemberId(1);
   private static final MemberId TWO = new MemberId(2);
@@ -126,7 +126,7 @@ final class ReachabilityMonitorTest {
     assertEquals(List.of(), told());
   }
 
-  /** Looks twice a second while {@code heard} send something. */
+  /** Runs the monitor twice a second, while the members in {@code heard} send messages. */
   private NavigableSet<MemberId> pass(int seconds, MemberId leader, MemberId... heard) {
     NavigableSet<MemberId> reachable = new TreeSet<>();
     for (int i = 0; i < 2 * seconds; i++) {
@@ -143,7 +143,7 @@ final class ReachabilityMonitorTest {
     return reachable;
   }
 
-  /** Without ids and URLs. */
+  /** Returns the logged lines without IDs and URLs. */
   private List<String> told() {
     return lines.list.stream()
         .map(

@@ -85,7 +85,7 @@ final class SingleMember {
     return new Boot(boots.incrementAndGet(), 42);
   }
 
-  /** Sends a proposal; the answer goes to the probe. */
+  /** Sends a proposal; the reply goes to the returned probe. */
   TestProbe<MemberReply<Outcome>> propose(Command command) {
     return propose(CommandCodec.encode(command));
   }
@@ -104,7 +104,7 @@ final class SingleMember {
     return probe;
   }
 
-  /** Remembers in memory what a data directory would. */
+  /** Keeps in memory the founding state that a data directory would store. */
   static final class NotedFounding implements Founding {
     static final Membership INITIAL =
         Membership.of(List.of(new Membership.Member(SELF, "one", List.of("http://a:2380"), false)));

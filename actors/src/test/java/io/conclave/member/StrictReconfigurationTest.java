@@ -39,7 +39,7 @@ final class StrictReconfigurationTest {
 
   @ParameterizedTest
   @CsvSource({
-    "1, 1, 1, false", // nobody would be left
+    "1, 1, 1, false", // no member would be left
     "2, 1, 1, false", // the only one that started
     "2, 1, 2, true",
     "2, 2, 1, true",
@@ -48,7 +48,7 @@ final class StrictReconfigurationTest {
     "4, 3, 1, true",
     "5, 3, 1, false",
     "5, 3, 5, true",
-    "3, 3, 9, true", // an unknown one takes nobody away
+    "3, 3, 9, true", // removing an unknown ID removes no member
     "3, 1, 9, false"
   })
   void whoIsLeftNeedsAQuorumOfStartedOnes(int members, int started, long removed, boolean allowed) {

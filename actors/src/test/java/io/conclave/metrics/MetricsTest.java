@@ -68,7 +68,7 @@ final class MetricsTest {
     }
   }
 
-  /** Of all samples that can ever be there, without labels. */
+  /** Returns the names of all possible samples, without labels. */
   private Set<String> names() {
     Set<String> names = new TreeSet<>();
     for (MetricSnapshot metric : metrics.registry.scrape()) {

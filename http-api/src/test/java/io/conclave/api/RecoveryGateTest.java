@@ -44,7 +44,7 @@ final class RecoveryGateTest {
     assertEquals(503, ask().get(10, TimeUnit.SECONDS).status().intValue());
   }
 
-  /** What they asked for may have been done elsewhere, and undone. */
+  /** Their requests may meanwhile have been executed by another member, and then undone. */
   @Test
   void whoHasWaitedTooLongOrGoneIsNotServed() throws Exception {
     handler = waitingAtMost(Duration.ofMillis(1));

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Against servers that say word for word what a test wants. */
+/** Tests the client against servers that send scripted responses. */
 final class ClusterClientTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Settings SETTINGS = Settings.plain(PATIENCE, 100);
@@ -189,7 +189,7 @@ final class ClusterClientTest {
     assertTrue(refused.getMessage().endsWith(": the request timed out"), refused.getMessage());
   }
 
-  /** Each byte comes in time, but there is no end: of an answer, or of a record of TLS. */
+  /** Each byte arrives in time, but the response or the TLS record never ends. */
   @ParameterizedTest
   @CsvSource({
     "http,  'HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n'",
@@ -232,7 +232,7 @@ final class ClusterClientTest {
                 watch.getOutputStream().write("3\r\ntwo\r\n".getBytes(ISO_8859_1));
                 watch.getInputStream().read();
               } catch (IOException | InterruptedException gone) {
-                // The test says why.
+                // The test's assertions report the failure.
               }
             });
     var client = new ClusterClient(List.of(url("http", server)), SETTINGS);
@@ -310,7 +310,9 @@ final class ClusterClientTest {
     return url("http", server);
   }
 
-  /** Where nobody listens, nor will: the port of a closed socket may be the next one's. */
+  /**
+   * Returns a URL that refuses connections. A closed socket's port would not do: it may be reused.
+   */
   private static MemberUrl nobody() {
     return new MemberUrl("http", "127.0.0.1", Integer.toString(FreePort.take()));
   }
@@ -325,7 +327,7 @@ final class ClusterClientTest {
     return new MemberUrl(scheme, "127.0.0.1", Integer.toString(server.getLocalPort()));
   }
 
-  /** Says the same to everybody, until the server is closed. */
+  /** Sends the same response on every connection, until the server is closed. */
   private void answer(ServerSocket server, String text) {
     Thread.ofVirtual()
         .start(

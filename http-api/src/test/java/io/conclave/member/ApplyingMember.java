@@ -25,8 +25,8 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * A member without a log: it applies each proposal to a real key space at once. For tests of what
- * stands in front of a member.
+ * A member without a log: it applies each proposal to a real key space at once. It is for tests of
+ * the layers in front of a member.
  */
 public final class ApplyingMember {
   public static final MemberId SELF = new MemberId(0x8e9e05c52164694dL);

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What stands in people's scripts, units and programs keeps working: the file holds all names that
- * a released version had, and may only grow.
+ * Checks that the names in users' scripts, units and programs keep working. The file lists all
+ * names that a released version had, and may only grow.
  */
 @Tag("slow")
 final class ReleasedNamesTest {

@@ -26,9 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Each sample holds data directories of real servers, and what these answered before they ended.
- */
+/** Each sample holds data directories of real servers, and their responses before they stopped. */
 class EtcdDirectoryTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -99,7 +97,10 @@ class EtcdDirectoryTest {
     }
   }
 
-  /** Without what depends on the time of the question; expirations in the next millisecond. */
+  /**
+   * Removes fields that depend on the time of the request, and rounds expirations up to a
+   * millisecond.
+   */
   private static JsonNode plain(JsonNode node) {
     if (node instanceof ArrayNode list) {
       ArrayNode all = JSON.createArrayNode();
@@ -146,7 +147,7 @@ class EtcdDirectoryTest {
     return events;
   }
 
-  /** Without what etcd itself gets wrong there. */
+  /** Removes the fields that etcd itself gets wrong in this sample. */
   private static JsonNode trusted(JsonNode expected, JsonNode event) {
     for (JsonNode field : expected.path("not-to-be-trusted-in-events")) {
       for (String part : List.of("node", "prevNode")) {

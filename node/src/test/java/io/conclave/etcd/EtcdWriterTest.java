@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is written is read back by the reader of real directories. */
+/** Checks the written directories by reading them with the reader for real etcd directories. */
 class EtcdWriterTest {
   private static final Membership.Member SELF =
       new Membership.Member(new MemberId(7), "m1", List.of("http://127.0.0.1:2380"), false);
@@ -53,7 +53,7 @@ class EtcdWriterTest {
     }
   }
 
-  /** Its store of v2 has no place for them. */
+  /** etcd's v2 store can't represent these keys. */
   @Test
   void leavesOutWhatOnlyV3CanName() throws Exception {
     Samples.unpack("v2.3-snapshots", scratch);

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** Data directories of real servers, each with what the server answered. */
+/** Data directories of real servers, each with the server's recorded responses. */
 final class Samples {
   static final Path DIRECTORY = Path.of("src/test/resources/etcd");
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** Against a real socket, as systemd opens one. */
+/** Tests the notification against a real socket of the kind that systemd opens. */
 final class SupervisorNoticeTest {
   private static final int NO_WAIT = 0x40;
 
@@ -77,7 +77,9 @@ final class SupervisorNoticeTest {
     return lines.list.stream().map(ILoggingEvent::getMessage).toList();
   }
 
-  /** What arrives at a socket that is bound to {@code bytes} when {@code name} is told. */
+  /**
+   * Notifies the socket {@code name}, and returns what a socket bound to {@code bytes} receives.
+   */
   private static String received(String name, String bytes) throws Throwable {
     int socket =
         (int) function("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT).invokeExact(1, 2, 0);

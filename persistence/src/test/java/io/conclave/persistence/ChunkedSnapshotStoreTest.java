@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which file is kept, which one is loaded, and what a failure leaves. */
+/** Tests which snapshot file is kept, which is loaded, and what a failure leaves behind. */
 final class ChunkedSnapshotStoreTest {
   private static final long RESERVE = 64 << 20;
 
@@ -84,7 +84,7 @@ final class ChunkedSnapshotStoreTest {
     Files.write(file(index), bytes);
   }
 
-  /** Who has only lost the right to read it must not be told to throw it away. */
+  /** An operator must not be advised to delete a file that only lacks read permission. */
   @Test
   void whatCannotBeReadIsNotCalledDamaged() throws IOException {
     snapshots.save(handle(9, 4, true));
@@ -306,7 +306,7 @@ final class ChunkedSnapshotStoreTest {
     }
   }
 
-  /** Saves what it is sent and tells what happens. */
+  /** Saves each message as a snapshot, and reports the results to an observer. */
   private static final class Snapshotting extends AbstractPersistentActor {
     private final ActorRef observer;
 

@@ -105,7 +105,7 @@ final class DiskReserveTest {
     assertEquals(2, JournalFixture.read(none));
   }
 
-  /** Nobody looks for room on a disk for that. */
+  /** Reporting a full disk would send the operator looking for the wrong cause. */
   @Test
   void aDirectoryThatWasDeletedIsNoFullDisk() throws IOException {
     Path data = Files.createDirectory(directory.resolve("data"));

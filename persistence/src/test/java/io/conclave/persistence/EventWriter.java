@@ -10,7 +10,7 @@ import org.apache.pekko.persistence.DeleteMessagesSuccess;
 import org.apache.pekko.persistence.RecoveryCompleted;
 import scala.Option;
 
-/** A persistent actor that writes events of a given length and tells what happens. */
+/** A persistent actor that writes events of a given length and reports the results. */
 final class EventWriter extends AbstractPersistentActor {
   record Persist(int length) {}
 

@@ -4,7 +4,7 @@ import java.nio.file.FileStore;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileStoreAttributeView;
 
-/** A disk that has as much room as the test says. */
+/** A file store whose free space the test sets. */
 final class FreeSpace extends FileStore {
   volatile long usable;
 

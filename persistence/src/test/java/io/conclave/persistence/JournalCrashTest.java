@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a start makes of the files that a crash can leave. */
+/** Tests recovery from the files that a crash can leave. */
 @Tag("slow")
 final class JournalCrashTest {
   private static final int PAGE_BYTES = 4096;

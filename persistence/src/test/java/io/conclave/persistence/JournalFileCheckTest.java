@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What a start makes of damaged files. The image is that of a killed process: three closed
- * segments, an open one that is sealed, and one made ahead.
+ * Tests how a start handles damaged files. The image is that of a killed process: three closed
+ * segments, an open one that is sealed, and a preallocated one.
  */
 final class JournalFileCheckTest {
   private static JournalImage original;

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The bytes on disk, held fast: what an earlier version wrote is read, and what is written is still
- * the same. A golden file is never changed; a new format gets new ones.
+ * Pins the bytes on disk: files of earlier versions can be read, and new files are identical to
+ * them. A golden file is never changed; a new format gets new ones.
  */
 final class JournalGoldenTest {
   private static final Mark.Header HEADER = new Mark.Header(0x0123456789abcdefL, 1, 0);

@@ -40,7 +40,7 @@ final class JournalImage {
     return image;
   }
 
-  /** The same files again, for one test to damage. */
+  /** Copies the files, for one test to damage. */
   JournalImage copyTo(Path directory) throws IOException {
     var copy = new JournalImage(temporary, directory);
     JournalFixture.copy(settings.directory(), directory);
@@ -114,7 +114,7 @@ final class JournalImage {
     }
   }
 
-  /** Where the zeros begin that end {@code log}. */
+  /** Returns the offset of the trailing zeros of {@code log}. */
   static long end(Path log) throws IOException {
     byte[] bytes = Files.readAllBytes(log);
     int end = bytes.length;

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What this module relies on in LevelDB, or works around; an upgrade checks it again. */
+/**
+ * Checks the behaviour of LevelDB that this module relies on or works around, so that an upgrade of
+ * LevelDB can't change it unnoticed.
+ */
 @Tag("slow")
 final class LeveldbFactsTest {
   private static final Mark.Header HEADER = new Mark.Header(42, 1, 0);

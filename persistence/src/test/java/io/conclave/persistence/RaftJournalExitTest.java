@@ -22,7 +22,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** When the journal actor gives up, and with which exit code. */
+/** Tests when the journal actor ends the process, and with which exit code. */
 @Tag("slow")
 final class RaftJournalExitTest extends JournalRig {
   @Test

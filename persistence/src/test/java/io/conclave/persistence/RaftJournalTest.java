@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The journal actor on real files: what it says when it starts again is what it was told. */
+/** Tests the journal actor on real files: after a restart it recovers what it was sent. */
 final class RaftJournalTest extends JournalRig {
   @Test
   void freshJournalHoldsNothing() {
@@ -119,7 +119,7 @@ final class RaftJournalTest extends JournalRig {
     appendOneByOne(4, 5, 50);
   }
 
-  /** The first answer; one of the two snapshots is saved in any case. */
+  /** Requests two snapshots and returns the first reply. One of the two is saved in any case. */
   private Journal.Reply saveTwice() {
     save(new LogPosition(1, 3), 4);
     save(new LogPosition(1, 3), 4);

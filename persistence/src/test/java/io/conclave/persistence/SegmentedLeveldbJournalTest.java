@@ -110,7 +110,7 @@ final class SegmentedLeveldbJournalTest {
     assertEquals(100, JournalFixture.check(settings));
   }
 
-  /** Else the journal would have a gap, and the member would be told that its data is damaged. */
+  /** Otherwise the journal would have a gap, which recovery would report as damage. */
   @Test
   void aSegmentThatCanNotBeDroppedHoldsUpLaterOnes() throws IOException {
     start();

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What one compiled class mentions.
+ * The references in one compiled class.
  *
  * @param name of the class, with dots
  * @param classes that its constant pool or a descriptor names, without itself

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The rules of docs/architecture.md about who may know whom, checked on the compiled classes. */
+/** Checks the dependency rules of docs/architecture.md on the compiled classes. */
 final class ModuleRulesTest {
   private static final String ROOT = "io.conclave.";
   private static final Set<String> JAVA_BASE =
@@ -134,8 +134,8 @@ final class ModuleRulesTest {
   }
 
   /**
-   * The simulator runs it. Envelopes name the actors that accept them as the types of their
-   * messages; those are nobody's business here.
+   * The simulator runs the member loop. Envelopes name actors as the types of their messages; those
+   * references are ignored here.
    */
   @Test
   void theMemberLoopAndAllThatItNeedsIsWithoutActorsClocksAndFiles() {
@@ -200,7 +200,7 @@ final class ModuleRulesTest {
     assertEquals(List.of(), wrong);
   }
 
-  /** Pekko HTTP gives the routes their requests and answers, and nothing of how it serves them. */
+  /** The routes use Pekko HTTP's requests and responses, but not its server. */
   @Test
   void connectionsAreServedWithoutPekko() {
     List<String> wrong = new ArrayList<>();
@@ -228,7 +228,7 @@ final class ModuleRulesTest {
     assertEquals(List.of(), wrong);
   }
 
-  /** So that a command that asks one question is done before an actor system would have begun. */
+  /** A command that sends one request then finishes before an actor system would have started. */
   @Test
   void theClientAndTheCommandLineAndAllThatTheyNeedAreWithoutPekko() {
     Map<String, ClassReferences> ours = new TreeMap<>();

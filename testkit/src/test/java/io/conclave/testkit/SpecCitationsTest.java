@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Whatever sources and pages cite can be looked up. */
+/** Checks that every citation and link in the sources and the manual can be resolved. */
 final class SpecCitationsTest {
   private static final Path ROOT = Path.of("..");
 

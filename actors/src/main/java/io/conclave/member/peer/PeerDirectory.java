@@ -73,7 +73,7 @@ public final class PeerDirectory {
     return accepted;
   }
 
-  /** What is known of all members. */
+  /** Returns the known state of all members. */
   public List<KnownPeer> knownPeers() {
     return knownPeers;
   }

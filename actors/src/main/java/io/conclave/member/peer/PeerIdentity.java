@@ -22,7 +22,7 @@ public final class PeerIdentity {
   private long bootstrapHash;
   private Pins pins;
 
-  /** What to do about a greeting. */
+  /** The decision about a peer's greeting. */
   public sealed interface Verdict {
     /**
      * @param pinsChanged whether the pins have changed and must be saved

@@ -27,7 +27,7 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
   private static final int VERSION = 1;
   private static final int PIN_BYTES_MIN = 37;
 
-  /** What a member is known to have on disk. Both numbers only grow. */
+  /** The progress that a member is known to have on disk. Both numbers only grow. */
   public record Known(long durableSeq, long index) {
     public static final Known NOTHING = new Known(0, 0);
 

@@ -21,7 +21,7 @@ public record LogEntry(
     long wallOffset,
     Payload payload) {
 
-  /** What an entry does when it is applied. */
+  /** The content of an entry, which determines its effect when it is applied. */
   public sealed interface Payload {
     /** A no-op. A new leader commits one first (§5.4.2, §8). */
     record Empty() implements Payload {}

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 
-/** What a majority of voters agrees on. No voters never agree on anything. */
+/**
+ * Computes what a majority of voters agrees on. An empty set of voters never agrees on anything.
+ */
 final class Quorum {
   private Quorum() {}
 
@@ -29,7 +31,7 @@ final class Quorum {
     return sorted[(sorted.length - 1) / 2];
   }
 
-  /** Answers of an election; only those of voters count, and only the first of each. */
+  /** Counts the responses in an election: only those of voters, and only the first of each. */
   static final class Tally {
     private final Map<MemberId, Boolean> answers = new HashMap<>();
 

@@ -36,7 +36,7 @@ final class Suspicion {
     }
   }
 
-  /** The leader was given time to answer; another that asks for a vote may have it. */
+  /** Whether the leader has had time to respond, so that this member may vote for another. */
   boolean isFounded() {
     return ticks >= interval();
   }

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** How far back it reaches; {@link FlatKeyProperties} shows that it tells the truth. */
+/** Tests how far back the history reaches. {@link FlatKeyProperties} checks its contents. */
 final class ChangeHistoryTest {
   private static final int BYTES_MAX = 10_000;
 
@@ -41,7 +41,7 @@ final class ChangeHistoryTest {
     return new Put(Bytes.utf8(key), Bytes.utf8(value), false, false, false);
   }
 
-  /** The revision of it. */
+  /** Puts a key and returns the revision of the write. */
   private long puts(String key, String value) {
     return ((Outcome.Operated) apply(new Command.Operate(put(key, value)))).revision();
   }

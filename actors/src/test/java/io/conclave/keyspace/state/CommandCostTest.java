@@ -22,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What a command takes to be applied, counted in allocated bytes: never much more than what came in
- * with it and what it removes. A command that is in the log is applied by every member, and at each
- * start again, whatever their heaps.
+ * Tests the cost of applying a command, in allocated bytes: it is never much more than the size of
+ * the command and of the data that it removes. Every member applies a logged command, and again at
+ * each start, regardless of its heap size.
  */
 final class CommandCostTest {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -32,13 +32,15 @@ final class CommandCostTest {
   private static final int DEPTH = HostileCommands.DEPTH;
   private static final String DEEP = ("/" + "d".repeat(99)).repeat(DEPTH);
 
-  /** For each component of a key: the directory and the arrays that lead to it, a few times. */
+  /**
+   * Allowance per key component: a few copies of the directory and of the arrays that lead to it.
+   */
   private static final long COMPONENT_BYTES = 2_000;
 
-  /** For each byte of a key: copies one after the other. */
+  /** Allowance per key byte, for successive copies. */
   private static final long KEY_COPIES = 20;
 
-  /** For each node that is removed: what the index of deadlines copies to forget it. */
+  /** Allowance per removed node, for the copies that the expiry index makes to remove it. */
   private static final long REMOVED_BYTES = 3_000;
 
   private static final long COMMAND_BYTES = 20_000;
@@ -46,7 +48,7 @@ final class CommandCostTest {
   private KeySpace tree = KeySpace.initial(new HistoryLimits(1_000, 1 << 20));
   private Stamp now = new Stamp(1_000, V2Store.WALL_OFFSET);
 
-  /** The first of each kind loads classes. */
+  /** Warms up, because the first command of each kind loads classes. */
   @BeforeAll
   static void allKindsOnce() {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(0);
@@ -56,7 +58,7 @@ final class CommandCostTest {
     }
   }
 
-  /** Of this thread, while {@code work} runs. */
+  /** Returns the bytes that this thread allocates while {@code work} runs. */
   private static long allocated(Runnable work) {
     long before = THREADS.getCurrentThreadAllocatedBytes();
     work.run();

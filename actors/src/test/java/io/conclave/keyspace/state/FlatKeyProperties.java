@@ -41,8 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The keys of v3 against a sorted map, while v2 writes the same ones. Any key may be there, above,
- * below and beside others.
+ * Compares the v3 keys with a sorted map, while v2 writes the same keys. Any key may exist, as a
+ * parent, child or sibling of others.
  */
 final class FlatKeyProperties {
   private static final String ALPHABET = "//!-ab0._\u0001\u00ff";
@@ -57,7 +57,7 @@ final class FlatKeyProperties {
   /** All keys as they were after each index. */
   private final NavigableMap<Long, List<KeyValue>> past = new TreeMap<>();
 
-  /** All keys as somebody knows them who is told of each change. */
+  /** All keys, as reconstructed by a watcher that receives every change. */
   private final NavigableMap<Bytes, KeyValue> watched = new TreeMap<>();
 
   private long heardOf;
@@ -238,7 +238,7 @@ final class FlatKeyProperties {
     return nodes;
   }
 
-  /** Who is told of all changes knows all keys, and older revisions show what there was. */
+  /** Checks that the changes reproduce all keys, and that reads at older revisions are correct. */
   private void checkHistory(RandomGenerator random, String context) {
     past.put(tree.revision(), List.copyOf(model.values()));
     for (var next = tree.changes().from(heardOf + 1);
@@ -267,7 +267,7 @@ final class FlatKeyProperties {
     change.now().ifPresent(now -> assertEquals(heardOf, now.revisions().modified()));
   }
 
-  /** A set or a recursive delete, of what v2 can name. */
+  /** Applies a v2 set or recursive delete, if the random key is a valid v2 path. */
   private void writeByV2(RandomGenerator random, Bytes value, long revision) {
     KeyPath path = FlatKey.pathOrNull(Bytes.utf8("/").concat(key(random, 4)));
     if (path == null) {

@@ -7,9 +7,9 @@ import io.conclave.keyspace.key.Ttl;
 import java.util.random.RandomGenerator;
 
 /**
- * What clumsy and hostile clients send within the limits of requests: deep and long keys with any
- * byte in them, large values, TTLs at the edges, whole directories removed. Once such a command is
- * in the log, it has to be applied.
+ * Generates extreme commands within the request limits: deep and long keys with arbitrary bytes,
+ * large values, boundary TTLs, and removals of whole directories. Once such a command is in the
+ * log, it has to be applied.
  */
 public final class HostileCommands {
   /** Components of the deepest key. */

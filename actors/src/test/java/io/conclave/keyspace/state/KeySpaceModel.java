@@ -17,7 +17,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The v2 store told as plainly as possible: a mutable map from written paths to nodes. Keys must
+ * The simplest possible model of the v2 store: a mutable map from written paths to nodes. Keys must
  * sort after a slash, so that a subtree is a range of the map.
  */
 final class KeySpaceModel {

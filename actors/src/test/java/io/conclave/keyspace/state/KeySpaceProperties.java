@@ -58,7 +58,7 @@ final class KeySpaceProperties {
     kept.forEach(version -> assertEquals(version.told, told(version.tree), "old version"));
   }
 
-  /** Whatever it took to get there, a tree is estimated as if it were made at once. */
+  /** A tree's size estimate does not depend on the commands that built it. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
   void bytesAreThoseOfATreeMadeAtOnceAndNoCommandAddsMoreThanItsGrowth(long seed) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the key space keeps beside the keys: the index, the cluster, the statistics. */
+/** Tests the key space's state other than keys: the index, the membership and the statistics. */
 final class KeySpaceTest {
   private static final MemberId ONE = new MemberId(1);
   private static final MemberId TWO = new MemberId(-2);
@@ -54,7 +54,10 @@ final class KeySpaceTest {
     assertEquals("", begun.clusterVersion());
   }
 
-  /** A member that hears of a change last may still propose what was allowed before. */
+  /**
+   * A member that applies a change of permissions late may still propose a write that was allowed
+   * before.
+   */
   @Test
   void aWriteIsJudgedByTheRightsOfItsMoment() {
     KeySpaceBatch batch = fresh().batch();
@@ -83,8 +86,8 @@ final class KeySpaceTest {
   }
 
   /**
-   * Since commands of version 3, and in each later one: a new kind of command must not change who
-   * may write, or members of two releases would apply one entry differently.
+   * The rule applies from command version 3 on. A new kind of command must not change who may
+   * write, or members of two releases would apply one entry differently.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4, 5})

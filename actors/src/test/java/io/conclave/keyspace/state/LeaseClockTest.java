@@ -23,7 +23,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When a lease of 10 s that was granted at 100 s expires, after pauses and elections. */
+/** Tests when a lease of 10 s that was granted at 100 s expires, after pauses and elections. */
 final class LeaseClockTest {
   private static final long LEASE = 7;
   private static final long ELECTION = 1_000;

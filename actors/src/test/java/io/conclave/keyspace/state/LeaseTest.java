@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of keys with a lease, whichever API writes them. */
+/** Tests keys with a lease, written through either API. */
 final class LeaseTest {
   private static final long LEASE = 0x694d_7b3f_4c1a_8b05L;
   private static final long OTHER = -1;
@@ -189,7 +189,7 @@ final class LeaseTest {
     assertEquals(FlatKeyProperties.withRevisions().treeBytes(), tree.treeBytes());
   }
 
-  /** A thousand keys at a time: every member has to do that before it can do anything else. */
+  /** Leases expire a thousand keys at a time, because a member can do nothing else meanwhile. */
   @Test
   void manyEndOneAfterTheOther() {
     IntStream.range(1, 3_000)

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What users may do with keys of v3: patterns as ranges, and all parts of a request. */
+/** Tests permissions on v3 keys: patterns as ranges, and every part of a request. */
 final class RightsTest {
   private static final Bytes HASH = Bytes.utf8("hash");
   private static final Caller ANN = new Caller.Known(Bytes.utf8("ann"), HASH);

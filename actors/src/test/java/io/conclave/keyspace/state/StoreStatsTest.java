@@ -17,7 +17,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import org.junit.jupiter.api.Test;
 
-/** What counts as what, oddities included, as recording c06 and spec v2-cluster §8 tell. */
+/**
+ * Tests which operation increments which counter, oddities included, as in recording c06 and spec
+ * v2-cluster §8.
+ */
 final class StoreStatsTest {
   private final V2Store store = new V2Store();
 

@@ -32,9 +32,9 @@ import io.conclave.raft.core.Stamp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What v2 and v3 see of each other's writes, and what a transaction promises. */
+/** Tests how v2 and v3 see each other's writes, and the guarantees of a transaction. */
 final class TransactionTest {
-  private static final long BEGIN = 2; // a founder, and what it told
+  private static final long BEGIN = 2; // the initial member and its publish command
 
   private KeySpace tree = FlatKeyProperties.withRevisions();
   private List<LiveEvent> told = List.of();
@@ -68,7 +68,7 @@ final class TransactionTest {
     return new Compare(one, Target.VERSION, Relation.GREATER, 0, Bytes.EMPTY);
   }
 
-  /** As {@code value created modified version}, or "" if there is none. */
+  /** Returns the key as {@code value created modified version}, or "" if it does not exist. */
   private String shown(String key) {
     var read = (Outcome.Operated) tree.read(get(key));
     List<KeyValue> found = ((KeyResult.Found) read.result()).keys();
@@ -133,7 +133,7 @@ final class TransactionTest {
     assertEquals("dir []", ofV2("/d"));
   }
 
-  /** The TTL is that of the key alone, whatever v3 has put below it since. */
+  /** The TTL applies only to the key itself, not to keys that v3 has put below it since. */
   @Test
   void aKeyOfV2ExpiresInFrontOfWhatIsBelowIt() {
     apply(V2Store.set("/lock", "me", 5));
@@ -208,7 +208,7 @@ final class TransactionTest {
     assertEquals("1 3 3 1", shown("/c"));
   }
 
-  /** Rights may have been lost since it was proposed. */
+  /** Permissions may have been revoked since the command was proposed. */
   @Test
   void rightsAreLookedAtWhereItIsApplied() {
     var root = new AuthChange.PutUser(User.ROOT, Bytes.utf8("x"), Names.NULL, List.of(), List.of());
@@ -225,7 +225,7 @@ final class TransactionTest {
     assertEquals("3", shown("/a").split(" ")[0]);
   }
 
-  /** Else members that got here by an old snapshot would know less than others. */
+  /** Otherwise members that were restored from an old snapshot would have different versions. */
   @Test
   void versionsAreCountedFromWhereAllMembersCanKeepThem() {
     tree = KeySpace.initial(100);

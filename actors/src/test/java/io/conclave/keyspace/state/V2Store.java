@@ -87,7 +87,7 @@ public final class V2Store {
     return live.stream().anyMatch(event -> event.concerns(KeyPath.of(key), recursive, false));
   }
 
-  /** Indexes of the events that a watcher from the past is told. */
+  /** Returns the indexes of the events that a watch from {@code fromIndex} receives. */
   List<Long> past(String key, boolean recursive, long fromIndex) {
     return tree.history()
         .from(fromIndex)

@@ -63,7 +63,7 @@ final class ExpiryIndexTest {
     assertEquals(List.of("/a", "/b", "/c/x", "/c/y"), expired());
   }
 
-  /** What its members told watchers stays true when its log is read again. */
+  /** Replaying the first release's log must produce the events that its watchers received. */
   @Test
   void whatAMemberOfTheFirstReleaseExpiredGoesByWholePath() {
     MemberId id = new MemberId(1);

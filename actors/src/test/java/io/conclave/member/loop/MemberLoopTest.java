@@ -41,7 +41,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
-/** A cluster of one, whose disk and key space are done whenever the test looks. */
+/**
+ * Tests a single-member cluster whose disk and key space finish their work whenever the test polls.
+ */
 final class MemberLoopTest {
   private static final MemberId SELF = new MemberId(1);
   private static final long TICK = 10_000_000;

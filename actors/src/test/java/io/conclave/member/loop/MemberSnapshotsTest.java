@@ -72,7 +72,7 @@ final class MemberSnapshotsTest {
     assertEquals(0, offers());
   }
 
-  /** What came since the last call. */
+  /** Returns the number of offers since the last call. */
   private int offers() {
     return follower.received(PeerLane.SNAPSHOT_RECEIVER).size();
   }

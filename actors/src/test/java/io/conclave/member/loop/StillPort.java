@@ -13,7 +13,7 @@ import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
 
-/** Nothing happens here but what a test says. */
+/** A {@link MemberPort} that does nothing. Tests override the methods that they need. */
 class StillPort implements MemberPort {
   @Override
   public void append(JournalEvent event) {}

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What we rely on in Pekko's remoting (architecture, "What it rests on"); an upgrade checks it
- * again.
+ * Checks the behaviour of Pekko's remoting that we rely on (architecture, "What it rests on"), so
+ * that an upgrade of Pekko can't change it unnoticed.
  */
 @Tag("slow")
 final class ArteryFactsTest {
@@ -162,7 +162,7 @@ final class ArteryFactsTest {
     assertEquals(2000 * KIB, ((byte[]) await(large)).length, "3 MiB are dropped, 2000 KiB pass");
   }
 
-  /** Why the lanes of each boot have paths of their own. */
+  /** This is why the lanes of each boot have their own paths. */
   @Test
   void theSuccessorOfAnActorIsNotReachedUnderItsPath() throws Exception {
     PeerSystem one = start(0);

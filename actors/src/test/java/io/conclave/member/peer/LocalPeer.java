@@ -25,7 +25,7 @@ public final class LocalPeer {
     restart();
   }
 
-  /** Its next boot; the others have not met it yet. */
+  /** Starts the next boot, with which the peers have had no handshake yet. */
   public void restart() {
     boots++;
     directory =
@@ -36,7 +36,7 @@ public final class LocalPeer {
     return id;
   }
 
-  /** Both believe each other from now on; the way from here to there. */
+  /** Makes both members trust each other, and returns the link to {@code other}. */
   public PeerLink meet(LocalPeer other) {
     other.directory.trust(directory.origin(), this::take);
     directory.trust(other.directory.origin(), other::take);
@@ -55,7 +55,7 @@ public final class LocalPeer {
     directory.publish(knownPeers);
   }
 
-  /** What came since the last call. */
+  /** Returns the envelopes received since the last call. */
   public List<PeerEnvelope> received(PeerLane lane) {
     return lanes.get(lane).getAllReceived();
   }

@@ -53,7 +53,7 @@ final class PeerAddressTest {
     assertEquals(Optional.empty(), PeerAddress.ofUrl(url));
   }
 
-  /** Seconds; the JVM itself would say 30 and 10. */
+  /** The DNS cache times are in seconds; the JVM's defaults are 30 and 10. */
   @Test
   void aHostThatMovedIsSoonFoundAgain() throws Exception {
     InetAddress.getByName("localhost");

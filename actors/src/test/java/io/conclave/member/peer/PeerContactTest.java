@@ -22,7 +22,10 @@ class PeerContactTest {
     assertEquals(2, losses(second -> true, second -> second % 30 == 0));
   }
 
-  /** How often it is taken for lost in an hour, by the seconds in which something comes. */
+  /**
+   * Returns how often contact counts as lost in an hour, given the seconds in which messages
+   * arrive.
+   */
   private int losses(IntPredicate speaks, IntPredicate large) {
     long heard = 0;
     long heardLarge = 0;

@@ -31,7 +31,7 @@ final class PeerEnvelopeCodecTest {
   private static final Boot BOOT = new Boot(3, 0x7766554433221100L);
   private static final LogPosition POSITION = new LogPosition(4, 10_000);
 
-  /** What the golden file holds, by name. Never change a value: add others. */
+  /** Returns the values in the golden file, by name. Never change a value: add new ones. */
   private static Map<String, PeerEnvelope> samples() {
     Map<String, PeerMessage> messages = new LinkedHashMap<>();
     messages.put("raft", new PeerMessage.Raft(new RaftMessage.HeartbeatResponse(5, 17), List.of()));

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Architecture, "Peers": who is believed, who is refused, and in which words. */
+/** Tests which peers are accepted or refused, and with which message (architecture, "Peers"). */
 final class PeerIdentityTest {
   private static final long CLUSTER = 0xcafe;
   private static final MemberId ME = new MemberId(1);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** From one member's link to what the other makes of it, without a network. */
+/** Tests the path from one member's link to the receiving member, without a network. */
 final class PeerLinkTest {
   private static final RaftMessage SMALL = new RaftMessage.HeartbeatResponse(3, 4);
 
@@ -69,7 +69,7 @@ final class PeerLinkTest {
     assertEquals(50, two.directory().peer(one.id()).orElseThrow().durableSeq());
   }
 
-  /** The first releases drop what has no higher one than before. */
+  /** The first releases drop a message whose number is not higher than the previous one. */
   @Test
   void messagesOnOneLaneHaveAscendingNumbers() {
     PeerLink link = meet();

@@ -101,7 +101,7 @@ final class PeerSystem implements AutoCloseable {
     return system.actorSelection(otherAddress + path);
   }
 
-  /** Has Artery decide that {@code other}, as it runs now, is never to be spoken with again. */
+  /** Makes Artery quarantine the running instance of {@code other} permanently. */
   void quarantine(PeerSystem other) {
     long uid = Cluster.get(other.system).selfUniqueAddress().longUid();
     ((RemoteActorRefProvider) ((ExtendedActorSystem) system).provider())
@@ -113,7 +113,7 @@ final class PeerSystem implements AutoCloseable {
     return found(received.poll(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
   }
 
-  /** Sends until something comes: a link may lose what it is given. */
+  /** Sends repeatedly until a message arrives, because a link may lose messages. */
   static Object await(BlockingQueue<Object> received, Runnable send) throws InterruptedException {
     long giveUp = System.nanoTime() + PATIENCE.toNanos();
     Object message = null;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Real systems that greet each other over Artery. */
+/** Tests handshakes between real actor systems over Artery. */
 @Tag("slow")
 final class PeerTransportTest {
   private static final long CLUSTER = 0xcafe;

@@ -19,7 +19,7 @@ import io.conclave.raft.core.Stamp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each size has room for what it must hold. */
+/** Checks that each size limit is large enough for the messages that it must hold. */
 final class SizesTest {
   /** Artery's own header with the paths of both actors. */
   private static final int ARTERY_HEAD_MAX = 4 << 10;

@@ -77,7 +77,7 @@ final class SnapshotTransferTest {
     assertEquals(1, disk.opened);
   }
 
-  /** Nothing that comes behind a lost part is kept, and the second offer begins where it is. */
+  /** Chunks after a lost one are discarded, and the second offer resumes at the lost chunk. */
   @Test
   void aRepeatedOfferGoesOnBehindWhatWasLost() {
     SnapshotOffer offer = offer(10, 2 * WINDOW * CHUNK);

@@ -33,7 +33,7 @@ final class EntryCodecTest {
   /** Marks an entry alone, as only the golden file holds it. */
   private static final int ENTRY = 4;
 
-  /** What the golden file holds, by name. Never change a value: add others. */
+  /** Returns the values in the golden file, by name. Never change a value: add new ones. */
   private static Map<String, Object> samples() {
     Map<String, Object> samples = new LinkedHashMap<>();
     samples.put("hard-state-initial", HardState.INITIAL);

@@ -30,7 +30,7 @@ final class PeerMessageCodecTest {
   private static final LogPosition POSITION = new LogPosition(4, 70_000);
   private static final long HUGE = Long.MAX_VALUE;
 
-  /** What the golden file holds, by name. Never change a value: add others. */
+  /** Returns the values in the golden file, by name. Never change a value: add new ones. */
   private static Map<String, RaftMessage> samples() {
     Map<String, RaftMessage> samples = new LinkedHashMap<>();
     samples.put("append-probe", new RaftMessage.AppendEntries(5, 300, POSITION, List.of(), 69_999));

@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A follower whose disk is nearly full, or stands still for hours because there is no room. */
+/** Tests a follower whose disk is nearly full, or blocks for hours because it is full. */
 final class DiskSpaceTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId LEADER = new MemberId(2);
@@ -74,7 +74,7 @@ final class DiskSpaceTest {
     assertEquals(2, acknowledgements());
   }
 
-  /** Without it nothing is committed in a new term, and nobody could read. */
+  /** Without that entry nothing is committed in a new term, and no read could succeed. */
   @Test
   void takesTheEmptyEntryOfANewLeaderButNoCommand() {
     core.step(new Input.Persisted());

@@ -4,7 +4,7 @@ import io.conclave.base.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Entries for tests, told by their terms. */
+/** Creates log entries for tests from their terms. */
 final class Entries {
   private Entries() {}
 

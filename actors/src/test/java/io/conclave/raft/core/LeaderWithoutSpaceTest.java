@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader with a full disk leaves the lead to somebody who can use it, whoever that is. */
+/** A leader with a full disk gives up leadership in favour of any member that can write. */
 final class LeaderWithoutSpaceTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId SECOND = new MemberId(2);
@@ -53,7 +53,7 @@ final class LeaderWithoutSpaceTest {
     assertEquals(List.of(SECOND), told);
   }
 
-  /** In which the others are heard of, but nobody campaigns. */
+  /** Lets an election timeout pass, in which the peers respond to heartbeats and none campaigns. */
   private void electionTimeout() {
     for (int i = 0; i < ELECTION_TICKS; i++) {
       tick();

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The log is bounded in bytes of memory, and nobody waits for ever because of it. */
+/** The log is bounded in bytes of memory, and no request waits for ever because of that. */
 final class LogLimitTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId OTHER = new MemberId(2);
@@ -188,7 +188,7 @@ final class LogLimitTest {
     assertEquals(List.of(OTHER), campaignOrders());
   }
 
-  /** What waits for a dead follower takes no room from the others. */
+  /** Entries that wait for a dead follower do not use up the budget of the other followers. */
   @Test
   void aLargeEntryForTheDeadHoldsUpNobodyElse() {
     MemberId dead = new MemberId(3);
@@ -277,7 +277,7 @@ final class LogLimitTest {
     assertEquals(last + 30, follow(30, false));
   }
 
-  /** Sends one entry after the other; the index that is acknowledged in the end. */
+  /** Sends entries one by one, and returns the last acknowledged index. */
   private long follow(int entries, boolean commits) {
     for (int i = 0; i < entries; i++) {
       LogPosition before = core.lastPosition();

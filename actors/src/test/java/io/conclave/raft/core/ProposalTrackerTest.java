@@ -51,7 +51,7 @@ final class ProposalTrackerTest {
     assertEquals(0, tracker.size());
   }
 
-  /** What was sent to a leader that is slow to reach is still in memory here. */
+  /** A proposal that was forwarded to a slow leader still occupies this member's memory. */
   @Test
   void whatNobodyWaitsForCountsUntilSomethingLaterArrives() {
     Proposal.Content large = new Proposal.Command(Bytes.adopt(new byte[600]));

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A leader of nine, whose followers take what it sends as they please. */
+/** Tests a leader of nine members, whose followers receive its messages at arbitrary speeds. */
 final class ReplicationTest {
   private static final int MEMBERS = 9;
   private static final int STEPS = 3_000;
@@ -30,7 +30,7 @@ final class ReplicationTest {
           RaftOptions.Compaction.DEFAULT,
           true);
 
-  /** On its way to a follower. */
+  /** A message in flight to a follower. */
   private record Sent(AppendEntries message, long bytes) {}
 
   private final Map<MemberId, Deque<Sent>> lanes = new TreeMap<>();

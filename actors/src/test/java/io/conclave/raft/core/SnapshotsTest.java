@@ -63,7 +63,7 @@ final class SnapshotsTest {
     core.step(new Input.Persisted());
   }
 
-  /** What the journal writes at that moment is still of the log before. */
+  /** The journal write that is in progress at that moment still belongs to the old log. */
   @Test
   void theTreeChangesWhenTheJournalNamesTheSnapshot() {
     SnapshotMeta meta = meta(10, 100);
@@ -119,7 +119,7 @@ final class SnapshotsTest {
     return indexes;
   }
 
-  /** Dropped, it would come again only after another offer. */
+  /** If the snapshot were dropped, it would be sent again only after another offer. */
   @Test
   void whoAsksForVotesFollowsAgainForASnapshot() {
     persisted();
@@ -192,7 +192,7 @@ final class SnapshotsTest {
     return offers;
   }
 
-  /** A leader whose log begins behind that snapshot, which it has just offered. */
+  /** Returns a leader whose log begins after that snapshot, which it has just offered. */
   private static RaftCore offerSnapshot(SnapshotMeta newest) {
     RaftCore leader =
         new RaftCore(

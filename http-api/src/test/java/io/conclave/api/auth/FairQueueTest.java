@@ -28,7 +28,7 @@ final class FairQueueTest {
   private final List<String> done = Collections.synchronizedList(new ArrayList<>());
   private final CountDownLatch busy = new CountDownLatch(1);
 
-  /** Everything else waits behind this. */
+  /** Blocks the queue with a job that all later jobs wait for. */
   @BeforeEach
   void occupy() throws Exception {
     var running = new CountDownLatch(1);
@@ -80,7 +80,7 @@ final class FairQueueTest {
     assertEquals(1, queue.refused());
   }
 
-  /** Providers give it more addresses than there is room for. */
+  /** Providers give one household more IPv6 addresses than the queue has slots. */
   @Test
   void aHouseholdOfIpv6IsOneAddress() throws UnknownHostException {
     for (int i = 0; i <= FairQueue.WAITING_EACH_MAX; i++) {
@@ -89,7 +89,7 @@ final class FairQueueTest {
     }
   }
 
-  /** Such as new passwords of users, from where somebody guesses. */
+  /** An example is hashing a new password for an address from which passwords are being guessed. */
   @Test
   void whatIsNeverInVainDoesNotWaitForGuesses() {
     add("1a", true);
@@ -103,7 +103,7 @@ final class FairQueueTest {
     assertEquals(List.of("1a", "sure"), done.subList(0, 2));
   }
 
-  /** Those that ask most make room. */
+  /** Jobs of the addresses with the most requests are evicted. */
   @Test
   void manyAddressesLeaveRoomForOneMore() {
     List<CompletableFuture<String>> all = new ArrayList<>();

@@ -25,7 +25,7 @@ final class CorsTest {
     }
   }
 
-  /** Forms of other pages, sandboxes, files, and names that lead here by a trick. */
+  /** Covers forms of other pages, sandboxes, local files and DNS rebinding. */
   @Test
   void onlyPagesOfAllowedOriginsWrite() throws IOException {
     String good = "http://good.example";

@@ -26,10 +26,10 @@ final class HttpServerTest {
   private static final int PIPELINED = 5000;
   private static final int CHUNKS = 20_000;
 
-  /** Their answers are more than the kernel holds. */
+  /** The responses to this many requests exceed the kernel's buffers. */
   private static final int UNREAD = 300;
 
-  /** Where nobody else takes a port that this process holds on the usual loopback address. */
+  /** A loopback address on which no other process takes a port that this one holds on 127.0.0.1. */
   private static final String ELSEWHERE = "127.0.0.2";
 
   private final Stopwatch clock = new Stopwatch();
@@ -55,7 +55,7 @@ final class HttpServerTest {
     }
   }
 
-  /** An error of the network would take the place of the answer. */
+  /** Otherwise the client would get a network error instead of the response. */
   @Test
   void whoIsRefusedWithinItsBodyCanSendOn() throws Exception {
     try (TestServer server = TestServer.start("conclave.http.connections-max = 1");
@@ -153,7 +153,7 @@ final class HttpServerTest {
       server.stop();
       assertEquals("", stream.chunk());
       assertTrue(stream.isAtEnd());
-      assertThrows(IOException.class, poll::chunk); // has nothing to tell but that it is over
+      assertThrows(IOException.class, poll::chunk); // ends without an event
       assertTrue(idle.isAtEnd());
       assertEquals(0, server.client().connections());
       assertStopped(server);

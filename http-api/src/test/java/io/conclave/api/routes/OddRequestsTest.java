@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Requests that no usual client sends, and what becomes of them before any route (row 19). */
+/** Tests how unusual requests are handled before they reach a route (row 19). */
 final class OddRequestsTest {
   private static final String ORIGIN = "http://listed.example";
   private static final String ALLOW = "Access-Control-Allow-Origin";
@@ -86,7 +86,7 @@ final class OddRequestsTest {
     assertEquals(400, Wire.ask(port, "GET", "nowhere").status());
   }
 
-  /** As HAProxy checks whether a server is well. */
+  /** HAProxy's health checks send such requests. */
   @Test
   void aRequestOfTheFirstHttpNeedsNoHost() throws IOException {
     for (String request : List.of("OPTIONS / HTTP/1.0\r\n\r\n", "GET /health HTTP/1.0\r\n\r\n")) {

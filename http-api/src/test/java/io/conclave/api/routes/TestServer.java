@@ -161,7 +161,7 @@ public final class TestServer implements AutoCloseable {
     return gateways;
   }
 
-  /** What was set through {@code /config/local/log}, in order. */
+  /** Returns the levels that were set through {@code /config/local/log}, in order. */
   public List<Level> levels() {
     return levels;
   }

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One connection to a server, spoken to in plain bytes, so that a test can send what no HTTP client
- * would and see what came back as it was. Texts are ISO 8859-1: a character is a byte.
+ * A raw connection to a server, so that a test can send what no HTTP client would and see the exact
+ * response. Strings are ISO 8859-1: a character is a byte.
  */
 public final class Wire implements AutoCloseable {
   private static final int PATIENCE_MILLIS = 120_000;
@@ -43,7 +43,7 @@ public final class Wire implements AutoCloseable {
     return new Wire(socket);
   }
 
-  /** What one request on a connection of its own is answered. */
+  /** Sends one request on a new connection and returns the response. */
   public static Answer ask(int port, String method, String target, String... headers)
       throws IOException {
     try (Wire wire = to(port)) {
@@ -68,7 +68,7 @@ public final class Wire implements AutoCloseable {
     return send(head.append("\r\n").toString());
   }
 
-  /** Sends a request with a form in the body, and reads its answer. */
+  /** Sends a request with a form in the body, and reads its response. */
   public Answer form(String method, String target, String form) throws IOException {
     request(
         method,
@@ -83,14 +83,14 @@ public final class Wire implements AutoCloseable {
     return this;
   }
 
-  /** Reads an answer to the end of its body. */
+  /** Reads a response to the end of its body. */
   public Answer answer(String method) throws IOException {
     Answer head = head();
     boolean bodiless = method.equals("HEAD") || head.status == 204 || head.status == 304;
     return bodiless ? head : head.withBody(body(head));
   }
 
-  /** Reads an answer up to its body, which is left to {@link #chunk}. */
+  /** Reads the head of a response, and leaves the body to {@link #chunk}. */
   public Answer head() throws IOException {
     String status = line();
     List<String> headers = new ArrayList<>();
@@ -121,12 +121,12 @@ public final class Wire implements AutoCloseable {
     return event.append(chunk).toString();
   }
 
-  /** Reads so many bytes, whatever they are. */
+  /** Reads and discards this many bytes. */
   public void read(int bytes) throws IOException {
     in.skipNBytes(bytes);
   }
 
-  /** Closes this side only; answers can still be read. */
+  /** Closes only the sending side; responses can still be read. */
   public void endOfRequests() throws IOException {
     socket.shutdownOutput();
   }
@@ -170,7 +170,7 @@ public final class Wire implements AutoCloseable {
   }
 
   /**
-   * An answer as it came.
+   * A response as it was received.
    *
    * @param headers whole lines, in order
    */

@@ -149,7 +149,7 @@ final class KeyFormTest {
         new KeyRequest.Get(expected, false, false, false), parse(Method.GET, target, "", ""));
   }
 
-  /** With the rest copied for each of them, it would take longer than anybody waits. */
+  /** A parser that copied the rest of the header for each parameter would take quadratic time. */
   @Test
   @Timeout(30)
   void aContentTypeMayHaveManyParameters() {

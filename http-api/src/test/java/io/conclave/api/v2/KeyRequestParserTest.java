@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which operation a request becomes, and which check fails first (spec v2-keys §2 to §4). */
+/** Tests which operation a request becomes, and which check fails first (spec v2-keys §2 to §4). */
 final class KeyRequestParserTest {
   private static final String FORM = "application/x-www-form-urlencoded";
   private static final KeyPath KEY = KeyPath.of("/foo");
@@ -261,6 +261,6 @@ final class KeyRequestParserTest {
     return "invalid value for \"" + name + "\"";
   }
 
-  /** What goes wrong with one parameter. */
+  /** An invalid parameter and the error that it causes. */
   private record Failing(String pair, Code code, String cause) {}
 }

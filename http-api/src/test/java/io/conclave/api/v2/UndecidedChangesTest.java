@@ -27,7 +27,7 @@ final class UndecidedChangesTest {
   /** Each is tried twice before the quorum is back. */
   private final CountDownLatch attempts = new CountDownLatch(4);
 
-  /** Somebody who has mistyped a URL without a quorum types it again. */
+  /** An operator who mistyped a URL while there was no quorum sends the corrected one. */
   @Test
   @Timeout(60)
   void theUrlsThatWereAskedForLastCount() throws Exception {

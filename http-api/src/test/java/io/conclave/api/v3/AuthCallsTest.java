@@ -30,7 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Clients of v3 with the users that v2 has; the answers are those of etcd 3.4. */
+/**
+ * Tests v3 clients with users that were created through v2. The responses are those of etcd 3.4.
+ */
 final class AuthCallsTest {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final String ROOT =
@@ -95,7 +97,7 @@ final class AuthCallsTest {
     return "\"key\":\"" + Base64.getEncoder().encodeToString(name.getBytes(UTF_8)) + "\"";
   }
 
-  /** Who: {@code -} has no token, {@code !} a wrong one. */
+  /** The first column is the caller: {@code -} has no token, {@code !} an invalid one. */
   @ParameterizedTest
   @CsvSource({
     "ann, kv/range, /a/1, 200, ",
@@ -154,7 +156,7 @@ final class AuthCallsTest {
     expect(200, "header", root, "role/add", "{'name':'root'}"); // guides begin with that
     expect(200, "}}", root, "role/get", "{'role':'root'}"); // no permissions: it needs none
     String prefix = "'key':'L2Qv','range_end':'L2Qw'"; // /d/ to /d0
-    String rest = "'key':'eA==','range_end':'AA=='"; // x and all behind it
+    String rest = "'key':'eA==','range_end':'AA=='"; // x and all keys after it
     for (String range : new String[] {prefix, rest}) {
       String perm = "{'name':'dev','perm':{'permType':'READWRITE'," + range + "}}";
       expect(200, "header", root, "role/grant", perm);

@@ -7,7 +7,7 @@ import io.conclave.net.grpc.GrpcClient;
 import io.conclave.net.grpc.Message;
 import org.junit.jupiter.api.Test;
 
-/** The service {@code Election}, asked for what clients can only get wrong. */
+/** Tests the service {@code Election} with invalid requests. */
 final class ElectionCallsTest {
   /** The command names it twice, and has to fit into a message between members. */
   @Test

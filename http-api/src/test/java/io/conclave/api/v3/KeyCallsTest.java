@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The service {@code KV}, asked for what clients can only get wrong. */
+/** Tests the service {@code KV} with invalid and unusual requests. */
 final class KeyCallsTest {
   private static final String SERVICE = "/etcdserverpb.KV/";
 
@@ -23,7 +23,7 @@ final class KeyCallsTest {
     return V3.client().call(SERVICE + "Put", Message.of("PutRequest").set("key", key));
   }
 
-  /** Etcd looks at no overlap with a range that has no end. */
+  /** etcd does not check for overlaps with an open-ended range. */
   @Test
   void aKeyThatIsDeletedAndPutAtOnceIsToldTwice() throws Exception {
     assertEquals("0", put("~").status());

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The service {@code Lease}, where the answers depend on time or go on. */
+/** Tests the calls of the service {@code Lease} that depend on time or are streamed. */
 final class LeaseCallsTest {
   private static final EtcdApi.Call KEEP_ALIVE =
       EtcdApi.ofGrpc("etcdserverpb.Lease/LeaseKeepAlive").orElseThrow();
@@ -78,7 +78,7 @@ final class LeaseCallsTest {
     }
   }
 
-  /** As the client of Go does for all its leases, in one stream. */
+  /** The Go client renews all its leases in one stream. */
   @Test
   void manyAreKeptAliveInOneStream() throws Exception {
     GrpcStream stream = V3.client().open(KEEP_ALIVE);
@@ -109,7 +109,7 @@ final class LeaseCallsTest {
     assertTrue(lines[1].endsWith("\"ID\":\"4\"}}"), lines[1]);
   }
 
-  /** Whoever reads no answers gets no more room than is left for others. */
+  /** A client that reads no responses can't use up the memory that other clients need. */
   @Test
   void whoReadsNoAnswersIsRefusedInTheEnd() throws Exception {
     GrpcStream greedy = V3.client().open(KEEP_ALIVE);

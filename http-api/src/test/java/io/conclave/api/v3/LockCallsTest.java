@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The services {@code Lock} and {@code Election}: one at a time, in the order in which they came.
+ * Tests the services {@code Lock} and {@code Election}: one holder at a time, in order of arrival.
  */
 final class LockCallsTest {
   private static final String LOCK = "/v3lockpb.Lock/Lock";
@@ -123,7 +123,7 @@ final class LockCallsTest {
     assertEquals("etcdserver: requested lease not found", waiting.get(20, TimeUnit.SECONDS).text());
   }
 
-  /** Deep ones would take every reader of the tree more memory than there is. */
+  /** Deep names would make every reader of the tree run out of memory. */
   @Test
   void namesAreLimitedAsKeysAre() throws Exception {
     Answer answer = V3.client().call(LOCK, lock("a/".repeat(1_000), 0));

@@ -35,9 +35,9 @@ public final class V3Server implements BeforeAllCallback, AfterAllCallback {
   }
 
   /**
-   * The answer to a call that has to succeed.
+   * Makes a call that has to succeed, and returns its response.
    *
-   * @param path with the service and all before it
+   * @param path the full gRPC path, including package and service
    */
   public Message call(String path, Message request) throws Exception {
     GrpcClient.Answer answer = client.call(path, request);

@@ -12,7 +12,7 @@ import io.conclave.net.grpc.GrpcStream;
 import io.conclave.net.grpc.Message;
 import org.junit.jupiter.api.Test;
 
-/** Writes and watches at a member that hears late of changed rights. */
+/** Tests writes and watches at a member that learns late of changed permissions. */
 final class WritesTest {
   private static Answer auth(GrpcClient client, String call, Message request) throws Exception {
     Answer answer = client.call("/etcdserverpb.Auth/" + call, request);

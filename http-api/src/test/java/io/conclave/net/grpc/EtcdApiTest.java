@@ -20,9 +20,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Our table beside the {@code .proto} files that clients are made from. */
+/** Compares our message table with the {@code .proto} files that clients are generated from. */
 final class EtcdApiTest {
-  /** What etcd 3.5 has, and those files don't. */
+  /** The fields that etcd 3.5 has and those files lack. */
   private static final Set<String> ONLY_IN_ETCD =
       Set.of(
           "Compare 8 lease int64",

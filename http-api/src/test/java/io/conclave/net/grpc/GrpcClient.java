@@ -39,7 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** One connection of a client that can do what real ones don't. */
+/** A gRPC connection that can also misbehave in ways that real clients don't. */
 public final class GrpcClient implements AutoCloseable {
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final Channel connection;
@@ -73,7 +73,7 @@ public final class GrpcClient implements AutoCloseable {
   }
 
   /**
-   * What came back.
+   * The response to a call.
    *
    * @param http status of the response
    * @param status of the call; "" if there was none
@@ -113,7 +113,7 @@ public final class GrpcClient implements AutoCloseable {
   }
 
   /**
-   * @param reads whether it takes the answer
+   * @param reads whether the client reads the response
    */
   public CompletableFuture<Answer> send(String path, String type, List<Bytes> parts, boolean reads)
       throws Exception {

@@ -268,7 +268,7 @@ final class GrpcServerTest {
     }
   }
 
-  /** Until a large answer finds some. */
+  /** Waits until the budget allows a large response again. */
   private static void awaitRoom(GrpcClient reader) throws Exception {
     String status = "8";
     for (int i = 0; i < 2_000 && !status.equals("0"); i++) {
@@ -294,7 +294,7 @@ final class GrpcServerTest {
   }
 
   /**
-   * What nobody reads takes room, until there is none; then the connection ends and all is free.
+   * Unread responses use up the budget; then the connection is closed and the budget is released.
    */
   @Test
   void aClientThatDoesNotReadKeepsNoMoreThanTheRoomForAnswers() throws Exception {

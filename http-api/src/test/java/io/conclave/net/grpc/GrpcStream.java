@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A call of a {@link GrpcClient} in which both sides go on. */
+/** A bidirectional streaming call of a {@link GrpcClient}. */
 public final class GrpcStream extends ChannelInboundHandlerAdapter {
   private static final int PREFIX_BYTES = 5;
 
@@ -29,7 +29,7 @@ public final class GrpcStream extends ChannelInboundHandlerAdapter {
   private Http2StreamChannel channel;
 
   /**
-   * @param type of the answers
+   * @param type of the responses
    */
   GrpcStream(MessageType type) {
     this.type = type;
@@ -43,23 +43,23 @@ public final class GrpcStream extends ChannelInboundHandlerAdapter {
     sendPart(GrpcClient.framed(Protobuf.encode(message)));
   }
 
-  /** Sends as much of a message. */
+  /** Sends a part of a message. */
   void sendPart(Bytes part) {
     channel.writeAndFlush(
         new DefaultHttp2DataFrame(Unpooled.wrappedBuffer(part.unsafeArray()), false));
   }
 
-  /** Says that nothing more is sent. */
+  /** Closes the sending side. */
   public void end() {
     channel.writeAndFlush(new DefaultHttp2DataFrame(Unpooled.EMPTY_BUFFER, true));
   }
 
-  /** Resets it. */
+  /** Resets the stream. */
   public void close() {
     channel.close();
   }
 
-  /** Whether it takes what comes. */
+  /** Sets whether the client reads incoming messages. */
   public void read(boolean reads) {
     channel.config().setAutoRead(reads);
   }
@@ -81,7 +81,7 @@ public final class GrpcStream extends ChannelInboundHandlerAdapter {
     return !messages.isEmpty();
   }
 
-  /** Number and text, when the server has ended it. */
+  /** Returns the status code and message, once the server has ended the call. */
   public String status() throws Exception {
     return status.get(20, TimeUnit.SECONDS);
   }

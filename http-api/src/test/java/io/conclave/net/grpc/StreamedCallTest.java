@@ -29,13 +29,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Calls in which both sides go on, with a service that counts down from what it is told. */
+/** Tests bidirectional streams, with a service that counts down from the number in the request. */
 final class StreamedCallTest {
   private static final EtcdApi.Call WATCH = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").get();
   private static final int LARGE = 20 << 10;
   private static final int ALL_ANSWERS = 1 << 20;
 
-  /** Counted down from there, the first answer is larger than all together may be. */
+  /** A count whose first response is larger than the whole budget for responses. */
   private static final long TOO_LARGE = Integer.MAX_VALUE;
 
   private final EventLoops loops = new EventLoops(true);
@@ -167,7 +167,7 @@ final class StreamedCallTest {
     assertEquals("0", stream.status());
   }
 
-  /** Whoever does not read keeps nothing but the first messages, and misses none. */
+  /** For a client that does not read, only the first messages are buffered, and none is lost. */
   @Test
   void theServiceIsAskedOnlyWhileTheClientReads() throws Exception {
     int all = 1_000;
@@ -190,7 +190,7 @@ final class StreamedCallTest {
     }
   }
 
-  /** Each takes far more memory than it is long. */
+  /** Each short message takes far more memory than its length. */
   @Test
   void oneShortMessageWaitsForAClientWithoutAWindow() throws Exception {
     answerBytes = 1;
@@ -204,7 +204,7 @@ final class StreamedCallTest {
     }
   }
 
-  /** Else it would wait for room for ever. */
+  /** Otherwise the response would wait for memory for ever. */
   @Test
   void anAnswerThatNeverHasRoomEndsIt() throws Exception {
     GrpcStream stream = client.open(WATCH);
@@ -279,7 +279,7 @@ final class StreamedCallTest {
     assertTrue(closed.await(20, TimeUnit.SECONDS));
   }
 
-  /** A member that is cut off would tell nothing any more, and its clients would not notice. */
+  /** A member that is cut off would send no more events, and its clients would not notice. */
   @Test
   void aStreamThatNeedsALeaderEndsWithoutOne() throws Exception {
     GrpcStream other = client.open(WATCH);
@@ -299,7 +299,7 @@ final class StreamedCallTest {
     other.next();
   }
 
-  /** Without the minutes that other calls have. */
+  /** A stream gets none of the minutes of grace that other calls have. */
   @Test
   void aServerThatStopsEndsIt() throws Exception {
     GrpcStream stream = client.open(WATCH);

@@ -53,7 +53,7 @@ final class CleanPathsTest {
     assertEquals(location, header(answer, "Location"));
   }
 
-  /** As Go's server does: whatever is there tells that it can't be connected to. */
+  /** As in Go's server, CONNECT is not redirected: the handler of the path refuses it. */
   @Test
   void connectIsNotLedElsewhere() {
     HttpMethod connect =
@@ -87,7 +87,7 @@ final class CleanPathsTest {
     assertEquals(431, answer.status().intValue());
   }
 
-  /** Copied for each of its components, it would take longer than anybody waits. */
+  /** Copying the path for each of its components would take quadratic time. */
   @Test
   @Timeout(30)
   void aPathMayHaveAMillionComponents() {

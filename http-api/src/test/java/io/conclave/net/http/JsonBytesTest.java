@@ -25,7 +25,10 @@ final class JsonBytesTest {
     assertEquals(json, new JsonBytes(1).number(number).toByteString().utf8String());
   }
 
-  /** Wherever it stands among others, and as long as was told before. */
+  /**
+   * Checks the byte at every position of a text, and that the length matches the one computed
+   * before.
+   */
   @ParameterizedTest
   @ValueSource(
       ints = {0, 0x1f, ' ', '"', '&', '$', '<', '>', '=', '\\', '[', 0x7f, 0x80, 0xc3, 0xff})

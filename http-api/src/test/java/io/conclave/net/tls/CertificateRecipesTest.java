@@ -74,7 +74,7 @@ final class CertificateRecipesTest {
     loops.shutdownGracefully();
   }
 
-  /** Of the table, by their first word, which is left out. */
+  /** Returns the rows of the table whose first word is {@code kind}, without that word. */
   private static Stream<String[]> rows(String kind) throws IOException {
     Path table = Path.of("src", "test", "resources", "certificates.txt");
     return Files.readAllLines(table).stream()
@@ -140,7 +140,7 @@ final class CertificateRecipesTest {
     return made.write(names + ".pem", text.toString());
   }
 
-  /** Whether a client gets an answer, or one of the two refuses the other. */
+  /** Returns whether a client gets a response, or one side refuses the other. */
   private static String outcome(
       TlsFiles served, boolean demandsCertificate, SSLContext client, String host)
       throws Exception {

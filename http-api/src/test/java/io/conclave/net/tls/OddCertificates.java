@@ -45,7 +45,7 @@ final class OddCertificates {
     this.alice = keys();
   }
 
-  /** By what is wrong. */
+  /** Returns the certificates by the name of their defect. */
   static Map<String, Shown> of(Certificates made) throws Exception {
     OddCertificates odd = new OddCertificates(made);
     Instant now = Instant.now();
@@ -64,14 +64,14 @@ final class OddCertificates {
     return all;
   }
 
-  /** Right, until it ends. */
+  /** Returns a certificate that is valid until {@code end}. */
   static Shown until(Instant end, Certificates made) throws Exception {
     OddCertificates odd = new OddCertificates(made);
     String ca = odd.root.getSubjectX500Principal().getName();
     return odd.alone(ca, odd.authority, end, 0, "SHA256");
   }
 
-  /** What a client has, and shows to everybody. */
+  /** A certificate chain and key that a client presents to every server. */
   record Shown(List<X509Certificate> chain, PrivateKey key) {
     SSLContext context(String authority) throws Exception {
       TlsMaterial trust = TlsFiles.of("", "", authority).read();
@@ -102,7 +102,7 @@ final class OddCertificates {
         alice.getPrivate());
   }
 
-  /** All is right with it but its length. */
+  /** Returns a chain that is valid except for its length. */
   private Shown longest(String ca, Instant end) throws Exception {
     List<X509Certificate> chain = new ArrayList<>(List.of(root));
     KeyPair above = authority;
@@ -147,7 +147,10 @@ final class OddCertificates {
     return generator.generateKeyPair();
   }
 
-  /** The JDK's own would keep back what no authority of the server has signed. */
+  /**
+   * Always presents the chain. The JDK's key manager would withhold one that none of the server's
+   * CAs signed.
+   */
   private static final class Always extends X509ExtendedKeyManager {
     private static final String ALIAS = "alice";
     private final Shown shown;

@@ -74,7 +74,7 @@ final class ServerTlsTest {
   /** A ClientHello's first bytes: a record of 512 bytes that begins a handshake. */
   private static final byte[] HELLO_BEGUN = {22, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3};
 
-  /** Of a client that knows no later version, with three of its cipher suites. */
+  /** The ClientHello of a client that supports at most TLS 1.1, with three of its cipher suites. */
   private static final byte[] TLS_1_1_HELLO =
       HexFormat.of()
           .parseHex(
@@ -193,7 +193,7 @@ final class ServerTlsTest {
     }
   }
 
-  /** A renewal that went wrong keeps nobody in. */
+  /** A failed renewal of the server's certificate does not keep a revoked client admitted. */
   @Test
   void aRevocationCountsThoughTheServersKeyDoesNotFit() throws Exception {
     Certificates own = new Certificates(directory.resolve("renewed").toAbsolutePath());
@@ -312,7 +312,10 @@ final class ServerTlsTest {
     }
   }
 
-  /** TLS 1.2 lets a client begin anew within a connection, which costs the server more than it. */
+  /**
+   * TLS 1.2 lets a client renegotiate within a connection, which costs the server more than the
+   * client.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aSecondHandshakeEndsTheConnection(boolean demandsCertificate) throws Exception {
@@ -407,7 +410,7 @@ final class ServerTlsTest {
     }
   }
 
-  /** What a class logs until this is closed. */
+  /** Captures the log lines of a class until it is closed. */
   private record Told(Logger log, ListAppender<ILoggingEvent> lines) implements AutoCloseable {
     static Told by(Class<?> type) {
       Told told = new Told((Logger) LoggerFactory.getLogger(type), new ListAppender<>());
@@ -416,7 +419,7 @@ final class ServerTlsTest {
       return told;
     }
 
-    /** One line that has both. */
+    /** Waits for a line that contains both texts. */
     void await(String one, String other) {
       long deadline = System.nanoTime() + Duration.ofMillis(PATIENCE_MILLIS).toNanos();
       while (all().stream().noneMatch(line -> line.contains(one) && line.contains(other))) {
@@ -488,7 +491,9 @@ final class ServerTlsTest {
     }
   }
 
-  /** All say that they are alice, and are sent whatever authorities the server names. */
+  /**
+   * All certificates claim to be alice's, and are sent regardless of the CAs that the server names.
+   */
   @Test
   void noOddCertificateGetsIn() throws Exception {
     Map<String, OddCertificates.Shown> odd = OddCertificates.of(made);
@@ -549,7 +554,7 @@ final class ServerTlsTest {
         // An alert may come first.
       }
     } catch (SocketException reset) {
-      // The same end.
+      // A reset also ends the connection.
     }
   }
 

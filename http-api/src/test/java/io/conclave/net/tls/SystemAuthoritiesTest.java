@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whom a machine trusts, by the two variables that Go and OpenSSL know. */
+/** Tests which CAs a machine trusts, given the two variables that Go and OpenSSL read. */
 final class SystemAuthoritiesTest {
   @TempDir private Path directory;
 

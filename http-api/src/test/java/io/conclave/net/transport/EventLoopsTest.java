@@ -29,7 +29,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Who may keep a loop waiting: a sync only where there is one connection, many jobs nowhere. */
+/**
+ * Tests what may block an event loop: a sync only if there is a single connection, and a long
+ * series of jobs never.
+ */
 @Timeout(120)
 final class EventLoopsTest {
   private final ActorTestKit kit = ActorTestKit.create("loops", ConfigFactory.load("test-server"));
@@ -39,7 +42,7 @@ final class EventLoopsTest {
   private final List<Socket> clients = new ArrayList<>();
   private Channel listener;
 
-  /** Every byte that comes brings about a sync. */
+  /** Triggers a sync for every byte received. */
   private final class Writes extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
@@ -86,7 +89,7 @@ final class EventLoopsTest {
     alone.execute(() -> ((LentThreads.Loan) alone).block(synced::join, () -> syncs.add("others'")));
     assertEquals("others'", syncs.poll(30, TimeUnit.SECONDS));
     while (!write().equals("here")) {
-      // It has to do with its beginning.
+      // The loop is still busy with its start.
     }
     for (int others = 0; others < 10; others++) {
       assertNotSame(alone, loopOfNewClient());
@@ -157,7 +160,7 @@ final class EventLoopsTest {
     return connection.eventLoop();
   }
 
-  /** Where the sync runs that the newest client's request brings about. */
+  /** Sends a request from the newest client, and returns where its sync ran. */
   private String write() throws Exception {
     clients.getLast().getOutputStream().write(1);
     return syncs.poll(30, TimeUnit.SECONDS);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What becomes of the bytes of a client, however they come. */
+/** Tests how a client's bytes are parsed, however they are split into reads. */
 final class HttpConnectionTest {
   private static final String HOST = "Host: x\r\n";
   private static final String PUT = "PUT /v2/keys/a HTTP/1.1\r\n" + HOST;
@@ -135,7 +135,7 @@ final class HttpConnectionTest {
     assertEquals(List.of("GET / {} ", "PUT / {} x"), asked);
   }
 
-  /** Whoever reads such a thing in another way than we do sees another request behind it. */
+  /** A proxy that parses these headers differently would see another request after this one. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -210,7 +210,7 @@ final class HttpConnectionTest {
     assertEquals(List.of(), asked);
   }
 
-  /** Looked at again for each byte, it would take longer than anybody waits. */
+  /** Scanning the head again for each byte would take quadratic time. */
   @Test
   @Timeout(30)
   void aLongHeadMayComeByteByByte() {
@@ -374,7 +374,9 @@ final class HttpConnectionTest {
     return text.toString();
   }
 
-  /** Notes each request with its body, and answers "ok", but for those that are {@link #late}. */
+  /**
+   * Records each request with its body and responds "ok", except to those that are {@link #late}.
+   */
   private final class Echo implements Exchanges {
     @Override
     public void begin(Head head, byte[] body, Exchange exchange) {

@@ -91,7 +91,7 @@ public final class RestartChecks {
     if (known.byMember().size() == 1 && founders > 1) {
       log.warn(
           ("--initial-cluster names %d members and is ignored: %s belongs to a single-member"
-               + " cluster, and the flag applies only to an empty data directory")
+                  + " cluster, and the flag applies only to an empty data directory")
               .formatted(founders, settings.dataDirectory()));
     }
     if (settings.advertisePeerUrlsGiven() && !Bootstrap.sameUrls(own, advertised)) {

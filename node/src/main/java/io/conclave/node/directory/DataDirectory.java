@@ -56,7 +56,7 @@ public final class DataDirectory implements AutoCloseable {
   private final List<FileChannel> locks;
   private Optional<Identity> identity;
 
-  /** What a data directory holds. */
+  /** The kind of data in a data directory. */
   public enum Content {
     /** No data that must be preserved: no member has formed or joined a cluster here. */
     NOTHING,

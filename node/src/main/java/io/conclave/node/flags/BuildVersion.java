@@ -47,7 +47,7 @@ public final class BuildVersion {
             ProcessHandle.current().pid());
   }
 
-  /** What {@code --version} prints. */
+  /** Returns the output of {@code --version}. */
   public static String text(EtcdVersion etcd) {
     return String.join(
         "\n",

@@ -80,7 +80,7 @@ public record NodeSettings(
   /** Upper bound for {@code --max-snapshots}, which in practice means keeping all files. */
   private static final int SNAPSHOTS_MAX = 1_000_000;
 
-  /** What a {@code --snapshot-count} of 0 means. */
+  /** The value that a {@code --snapshot-count} of 0 stands for. */
   private static final long SNAPSHOT_COUNT_DEFAULT = 10_000;
 
   private static final String ADVERTISE_HINT =

@@ -85,7 +85,7 @@ final class BootstrapTest {
         Bootstrap.of(settings()).equals(Bootstrap.of(settings("--initial-cluster-token", "x"))));
   }
 
-  /** Who has an identity is not asked again where the others are. */
+  /** A member that has an identity does not look up its peers again. */
   @Test
   void theIdentityIsWrittenLast(@TempDir Path home) throws Exception {
     NodeSettings settings = settings("--data-dir", home.toString());

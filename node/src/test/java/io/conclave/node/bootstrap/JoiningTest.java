@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Against a peer that says what a member of etcd 2.3.8 says on its peer port. */
+/** Tests joining against a fake peer that responds like the peer port of etcd 2.3.8. */
 final class JoiningTest {
   private static final String OWN = "http://127.0.0.1:1";
 
@@ -151,7 +151,7 @@ final class JoiningTest {
     assertEquals(1, refused.hints().size());
   }
 
-  /** It would be alone in a cluster of its own, and say so nowhere. */
+  /** Otherwise the member would silently form a separate cluster. */
   @Test
   void nobodyFoundsWhereAnotherClusterRuns() {
     var refused = assertThrows(StartRefused.class, () -> begin(cluster(), "new"));

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** Says on a port of its own what a member of etcd 2.3.8 says on its peer port. */
+/** An HTTP server that responds like the peer port of an etcd 2.3.8 member. */
 final class PeerAnswering implements AutoCloseable {
   static final String CLUSTER_ID = "fedcba9876543210";
 
-  /** What it says. */
+  /** The cluster ID in the responses. */
   volatile String clusterId = CLUSTER_ID;
 
   private final HttpServer server;

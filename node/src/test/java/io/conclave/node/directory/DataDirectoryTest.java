@@ -102,7 +102,7 @@ final class DataDirectoryTest {
     }
   }
 
-  /** Who waits for a discovery service has looked long ago. */
+  /** A process that waits for a discovery service may have checked the directory long ago. */
   @Test
   void aMemberThatBeganMeanwhileIsNotForgotten() throws Exception {
     try (DataDirectory directory = DataDirectory.open(settings())) {
@@ -115,7 +115,9 @@ final class DataDirectoryTest {
     }
   }
 
-  /** All that it has acknowledged could be deleted, or gone on with by two. */
+  /**
+   * Otherwise its acknowledged writes could be deleted, or two members could continue the journal.
+   */
   @Test
   void theJournalOfAMemberThatStillNeedsItIsRefused() throws Exception {
     String[] flags = {"--wal-dir", temporary.resolve("wal").toString()};
@@ -231,7 +233,7 @@ final class DataDirectoryTest {
 
   @Test
   void whyADirectoryCanNotBeWrittenIsSaid() {
-    root = Path.of("/proc/conclave/data"); // nobody can make a directory there, root neither
+    root = Path.of("/proc/conclave/data"); // not even root can create a directory there
     var refused = assertThrows(StartRefused.class, () -> DataDirectory.open(settings()));
     assertEquals(
         "cannot write to data directory /proc/conclave/data: /proc/conclave: no such file or"

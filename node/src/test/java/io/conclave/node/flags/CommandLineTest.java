@@ -28,7 +28,7 @@ final class CommandLineTest {
     return ((Request.Start) read(environment, arguments)).values();
   }
 
-  /** With where to look further, which is the same for all. */
+  /** Returns the usage error without the pointer to the help, with which all of them end. */
   private String misused(String... arguments) throws StartRefused {
     String problem = ((Request.Misused) read(Map.of(), arguments)).problem();
     String end = " See 'etcd --help'.";

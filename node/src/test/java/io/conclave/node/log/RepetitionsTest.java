@@ -37,7 +37,10 @@ final class RepetitionsTest {
     assertEquals("Too many open files", event.getKeyValuePairs().getFirst().value);
   }
 
-  /** Such as one who uses an address that this member does not know as its own. */
+  /**
+   * Artery warns, for example, of a peer that uses an address which this member does not know as
+   * its own.
+   */
   @Test
   void aWarningOfArteryIsNotRepeated() {
     for (int i = 0; i < 1000; i++) {

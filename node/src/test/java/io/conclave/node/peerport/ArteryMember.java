@@ -27,8 +27,8 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 
 /**
- * An actor system with the Artery of a member and two actors that keep what they are told. It
- * listens on loopback addresses that nobody else uses, at a port that it holds on the usual one.
+ * An actor system with a member's Artery configuration and two actors that collect their messages.
+ * It listens on otherwise unused loopback addresses, at a port that it reserves on 127.0.0.1.
  */
 final class ArteryMember {
   private static final String KNOWN = "127.0.0.2";
@@ -60,7 +60,7 @@ final class ArteryMember {
     port = openPort(bound, tls, https);
   }
 
-  /** As in production: Artery is bound to an address that nobody else knows. */
+  /** As in production, Artery is bound to a private address behind the peer port. */
   static ArteryMember behindPeerPort() throws IOException {
     return new ArteryMember(Optional.empty(), false);
   }
@@ -106,7 +106,7 @@ final class ArteryMember {
     return received;
   }
 
-  /** Whose connections have ended. */
+  /** Returns the remote addresses of the connections that have closed. */
   BlockingQueue<InetSocketAddress> closed() {
     return closed;
   }

@@ -66,7 +66,9 @@ final class ConnectionSlotsTest {
     assertRefused(A);
   }
 
-  /** Where any may have to, also one that says something in this moment. */
+  /**
+   * With a patience of zero any connection can be evicted, even one that is active at this moment.
+   */
   @Test
   void withoutPatienceSomebodyAlwaysGivesWay() {
     var impatient = new ConnectionSlots<Connection>(1, Duration.ZERO, 0, () -> 0);
@@ -74,7 +76,7 @@ final class ConnectionSlotsTest {
     assertEquals(true, impatient.reserve(new Connection(A, 0)).admitted());
   }
 
-  /** Two strangers who only connect would keep a member out that starts again. */
+  /** Otherwise two clients that connect and send nothing could lock out a restarted member. */
   @Test
   void whoNeverSpokeGivesWaySoon() {
     fill(A, B, C);

@@ -106,7 +106,7 @@ final class MessageStreamsTest {
     assertTrue(received.isEmpty());
   }
 
-  /** It answers no more, as when a network has forgotten the connection. */
+  /** The peer stops responding, as when the network has dropped the connection's state. */
   @Test
   void aConnectionThatLeadsNowhereIsGivenUp() throws Exception {
     try (ServerSocket frozen = new ServerSocket(0, 1, HERE)) {

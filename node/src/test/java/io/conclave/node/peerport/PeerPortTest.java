@@ -491,7 +491,7 @@ final class PeerPortTest {
         2 * LARGE);
   }
 
-  /** A bug of whoever is told, as good as any other. */
+  /** Returns a listener that throws, to simulate a bug in the port's owner. */
   private PeerPort.Events failingOn(ResetReason bad) {
     return new PeerPort.Events() {
       @Override

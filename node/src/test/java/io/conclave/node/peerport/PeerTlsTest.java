@@ -108,7 +108,7 @@ final class PeerTlsTest {
     assertTrue(elsewhere.received().isEmpty());
   }
 
-  /** Its certificate and what it has to say may come together. */
+  /** The client's certificate and its first data may arrive together. */
   @Test
   void aClientIsFoundOutBeforeItsFirstWordIsHeard() throws Exception {
     assertRefused(tls("ours/alice", true), "serverAuth");
@@ -145,12 +145,15 @@ final class PeerTlsTest {
     String refused = assertThrows(SSLException.class, () -> hear(server, last)).getMessage();
     assertTrue(refused.contains(reason), refused);
     while (server.wrap(nothing, ByteBuffer.allocate(1 << 16)).bytesProduced() > 0) {
-      // It says why.
+      // The engine sends its alert.
     }
     assertTrue(server.isOutboundDone(), "Artery would keep the connection");
   }
 
-  /** What an engine says to what has come, and then the clear text. */
+  /**
+   * Feeds {@code came} to the engine, and returns its handshake output followed by {@code clear},
+   * encrypted.
+   */
   private static ByteBuffer answer(SSLEngine engine, ByteBuffer came, ByteBuffer clear)
       throws SSLException {
     ByteBuffer said = ByteBuffer.allocate(1 << 16);
@@ -163,7 +166,7 @@ final class PeerTlsTest {
     return said.flip();
   }
 
-  /** Until there is no more, or it has something to say first. */
+  /** Unwraps until the input is used up, or the engine has to send first. */
   private static void hear(SSLEngine engine, ByteBuffer came) throws SSLException {
     while (engine.unwrap(came, ByteBuffer.allocate(1 << 16)).bytesConsumed() > 0) {
       think(engine);
@@ -178,7 +181,9 @@ final class PeerTlsTest {
     }
   }
 
-  /** Hellos that end too soon, claim too much, or are none; some of them want to be members'. */
+  /**
+   * Sends truncated, oversized and invalid ClientHellos, some of which claim to be from members.
+   */
   @Test
   void garbageDisturbsNobody() throws Exception {
     ArteryMember one = member("ours/m1", true);
@@ -219,7 +224,7 @@ final class PeerTlsTest {
         // An alert comes first.
       }
     } catch (SocketException reset) {
-      // The same end.
+      // A reset also ends the connection.
     }
     assertTrue(member.received().isEmpty());
   }
@@ -236,7 +241,7 @@ final class PeerTlsTest {
     assertHears(alsoBefore, before, "so will I");
   }
 
-  /** One that was down while the others moved believes what its log says. */
+  /** A member that was down while its peers moved to https still has their old URLs in its log. */
   @Test
   void aMemberFindsOutThatAnotherHasMovedToHttps() throws Exception {
     ArteryMember returned = member("ours/m1", false);

@@ -23,7 +23,7 @@ final class RegisterClient implements Runnable {
   private Known known = new Known("", "never", 0);
   private long written;
 
-  /** What the client last saw of a register. */
+  /** The state of a register that the client saw last. */
   private record Known(String key, String value, long index) {}
 
   RegisterClient(

@@ -68,7 +68,10 @@ class LoadLoopTest {
     }
   }
 
-  /** A port that is held but not listened on: one given back might belong to somebody by now. */
+  /**
+   * The port is bound but not listened on, because a released port might be reused by another
+   * process.
+   */
   @Test
   void nobodyListeningIsAConnectFailure() throws Exception {
     try (Socket held = new Socket()) {
@@ -98,7 +101,7 @@ class LoadLoopTest {
     }
   }
 
-  /** Once more if the machine was too busy for a single answer in that time. */
+  /** Runs the load again if the machine was too busy for a single response in that time. */
   private LoadResult answered(Target target, Workload workload, boolean kept) throws Exception {
     LoadResult result = load(target, workload, kept, Duration.ofSeconds(10));
     while (result.steady().count() == 0) {

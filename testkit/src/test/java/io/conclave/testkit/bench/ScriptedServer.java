@@ -12,12 +12,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** A server of one's own words: for each request it is asked what to do with the connection. */
+/** A server that lets a script decide how to handle each request and its connection. */
 final class ScriptedServer implements AutoCloseable {
-  /** What to do about one request. */
+  /** Handles one request. */
   interface Script {
     /**
-     * Answers on the stream, or not.
+     * Writes a response to the stream, or none.
      *
      * @return whether the connection stays open for the next request
      */

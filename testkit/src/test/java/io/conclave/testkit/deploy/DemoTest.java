@@ -92,7 +92,10 @@ final class DemoTest {
             "-XX:TieredStopAtLevel=1"));
   }
 
-  /** The first of as many ports in a row as a demo may use; nobody else in this JVM gets one. */
+  /**
+   * Reserves as many consecutive ports as a demo may use against other tests in this JVM, and
+   * returns the first.
+   */
   private static int firstOfManyPorts() {
     while (true) {
       int first = FreePort.take();

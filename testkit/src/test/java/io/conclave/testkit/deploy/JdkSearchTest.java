@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which JDK the launchers take. */
+/** Tests which JDK the launchers choose. */
 final class JdkSearchTest {
   @TempDir private Path home;
   private Path ofBuild;

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ManualTest {
   private static final Pattern COMMANDS = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
 
-  /** Who, and what that user may read and write. */
+  /** Matches a table row with a kind of user and the keys that it may read and write. */
   private static final Pattern RIGHTS =
       Pattern.compile("\n\\| ([^|]+) \\| `(/.*)` \\| `?(.*?)`? ?\\|");
 
@@ -136,7 +136,9 @@ final class ManualTest {
     return Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Makes the user of a row of the table, and what such a client does all day. */
+  /**
+   * Returns commands that create the user of a table row and make that client's typical requests.
+   */
   private static String typical(String who, String read, String write) {
     String user = who.split("\\W")[0];
     String patterns = write.isEmpty() ? "" : "\"" + write + "\"";
@@ -177,7 +179,7 @@ final class ManualTest {
         };
   }
 
-  /** All of it must succeed. */
+  /** Runs the commands, all of which must succeed. */
   private void type(MemberProcess member, String commands) throws Exception {
     String url = member.clientUrl().toString();
     String programs = ShellScript.root() + "/deploy/";

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code mvn -Prelease package} makes runs elsewhere, with the Java that it brings. */
+/**
+ * Checks that the packages from {@code mvn -Prelease package} run elsewhere, on their bundled Java.
+ */
 @Tag("campaign")
 final class PackageTest {
   @TempDir private static Path made;

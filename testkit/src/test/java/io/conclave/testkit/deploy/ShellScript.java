@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Runs what lies in {@code deploy/}, as its users do. */
+/** Runs the scripts in {@code deploy/}, as their users do. */
 final class ShellScript {
   private static final long MINUTES_MAX = 5;
 
   private ShellScript() {}
 
-  /** What came of it; both streams in one. */
+  /** The exit code, and stdout and stderr combined. */
   record Outcome(int exitCode, String output) {}
 
   /** The project's root, from which tests run one directory down. */

@@ -24,10 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a real process does when its data was damaged while it was down: it refuses the start with
- * exit code 11 and a sentence that says what to do, or serves everything that it ever acknowledged.
- * The table of all damages is that of the journal's own tests; here stand those that take different
- * ways through a process.
+ * Tests a real process whose data was damaged while it was down. It either refuses to start, with
+ * exit code 11 and a message that gives the remedy, or serves everything that it ever acknowledged.
+ * The journal's own tests cover all kinds of damage; this class has those that take different paths
+ * through a process.
  */
 @Tag("campaign")
 class DamagedDataTest {

@@ -115,7 +115,7 @@ class DiskFullTest {
 
     disk.fail();
     assertEquals(OptionalInt.of(JOURNAL_FAILED), member.awaitExit(EXIT), member::logTail);
-    // a sync on its way is told "Input/output error", a later write "Read-only file system"
+    // a running sync fails with "Input/output error", a later write with "Read-only file system"
     assertTrue(member.log().contains("IO error: "), member::logTail);
     end.get();
 
@@ -130,8 +130,9 @@ class DiskFullTest {
   }
 
   /**
-   * The disk is filled while LevelDB is inside a write: the member is stopped there, because the
-   * moment is short. When that came too late the journal finds no room and ends the process itself.
+   * The disk is filled while LevelDB is inside a write. That moment is short, so the member is
+   * paused in it. If the pause comes too late, the journal finds no free space and ends the process
+   * itself.
    */
   @Test
   @Tag("campaign")

@@ -24,10 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills a member in the middle of many writes, again and again on the same data, and holds the
- * store against everything that it acknowledged. Snapshots and segments are small, so that kills
- * hit their making and dropping too. The system property {@code conclave.rounds} asks for more
- * rounds, {@code conclave.seed} repeats the choices of a run (not the moments of the scheduler).
+ * Repeatedly kills a member during many writes, on the same data, and checks the store against
+ * everything that it acknowledged. Snapshots and segments are small, so that kills also hit their
+ * creation and deletion. The system property {@code conclave.rounds} sets the number of rounds;
+ * {@code conclave.seed} repeats the random choices of a run, but not its thread scheduling.
  */
 class DurabilityTest {
   private static final int FEW_ROUNDS = 2;

@@ -96,7 +96,7 @@ class FullDiskClusterTest {
     awaitAgreement("while-full");
     cluster.awaitFact("room", () -> tryPut(full, "after").head().status() == 201);
     awaitAgreement("after");
-    // Only then can it answer the one that was started again, which asks for its vote below.
+    // Only then can it respond to the restarted member, which requests its vote below.
     cluster.awaitFact("a meeting that is saved", () -> hasMetSecondBoot(full.log()));
 
     disk.fill(0);

@@ -34,8 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What released versions wrote opens for ever, whole. Each archive in {@code resources/released}
- * holds a data directory and what the member that wrote it answered; the script there makes more.
+ * Checks that the data of every released version can still be opened completely. Each archive in
+ * {@code resources/released} holds a data directory and the responses of the member that wrote it;
+ * the script there creates more.
  */
 @Tag("slow")
 final class ReleasedDataTest {
@@ -103,7 +104,9 @@ final class ReleasedDataTest {
     return WireConnection.exchange(ports.clientUrl(), request, PATIENCE).body().utf8();
   }
 
-  /** But for what moves with the clock, and the URLs of clients, which each start tells anew. */
+  /**
+   * Compares two responses, except for times and for client URLs, which each start publishes again.
+   */
   private static void requireSame(String path, JsonNode expected, JsonNode found) {
     Map<String, Long> ttls = takeTimes(expected);
     Map<String, Long> left = takeTimes(found);
@@ -117,7 +120,7 @@ final class ReleasedDataTest {
         });
   }
 
-  /** Takes out what two answers may differ in, and tells the TTLs by key. */
+  /** Removes the fields in which two responses may differ, and returns the TTLs by key. */
   private static Map<String, Long> takeTimes(JsonNode answer) {
     Map<String, Long> ttls = new TreeMap<>();
     List<JsonNode> open = new ArrayList<>(List.of(answer));

@@ -17,7 +17,7 @@ final class SettingClient extends WritingClient {
   private static final int KEYS = 20;
   private static final int LONG_VALUE_CHARS_MAX = 64 * 1024;
 
-  /** What a key held at an index; nothing when it was deleted then. */
+  /** The value of a key at an index; empty if it was deleted at that index. */
   private record Known(Optional<String> value, long index) {}
 
   private record Doubt(String key, Optional<String> value) {}

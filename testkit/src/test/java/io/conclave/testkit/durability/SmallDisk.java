@@ -62,7 +62,10 @@ final class SmallDisk {
     return new SmallDisk(directory);
   }
 
-  /** What the kernel does to an ext4 after an error: open files can't be written any more. */
+  /**
+   * Aborts the file system, as the kernel does after an ext4 error: open files can't be written any
+   * more.
+   */
   void fail() throws IOException, InterruptedException {
     require("mount", "-o", "remount,abort", directory.toString());
   }
@@ -80,7 +83,7 @@ final class SmallDisk {
       }
     } catch (IOException e) {
       if (leaveBytes > 0 || usableBytes() > 0) {
-        throw e; // otherwise somebody else took the last bytes
+        throw e; // otherwise another writer took the last bytes
       }
     }
   }
@@ -99,7 +102,7 @@ final class SmallDisk {
     return Files.getFileStore(directory).getUsableSpace();
   }
 
-  /** What it holds is lost, unless it is in an image. */
+  /** Unmounts the file system. Its content is lost, unless it is in an image. */
   void unmount() throws IOException, InterruptedException {
     require("umount", directory.toString());
   }
@@ -115,7 +118,7 @@ final class SmallDisk {
     }
   }
 
-  /** What the command complains about; empty if it succeeded. */
+  /** Runs a command and returns its error output; empty if it succeeded. */
   private static String run(String... command) throws IOException, InterruptedException {
     List<String> words = Arrays.asList(command);
     Process process;

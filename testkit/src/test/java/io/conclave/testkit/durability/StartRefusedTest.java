@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts that can't succeed: one sentence for people, exit code 1, and nothing is touched. */
+/**
+ * Tests starts that can't succeed: each prints one sentence, exits with code 1 and changes nothing.
+ */
 @Tag("slow")
 class StartRefusedTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -99,7 +101,7 @@ class StartRefusedTest {
     }
   }
 
-  /** Each of the two URLs can be listened on, as long as nobody listens on the other. */
+  /** Either of the two URLs can be bound, but not both. */
   @Test
   void aPortThatIsTakenWhileItStarts() throws Exception {
     String patient = "-Dconclave.http.stop-grace=60s";

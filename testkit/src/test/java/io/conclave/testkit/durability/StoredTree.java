@@ -21,7 +21,7 @@ record StoredTree(long index, Map<String, StoredNode> nodes) {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  /** A file as the server tells it. */
+  /** A file as the server reports it. */
   record StoredNode(String value, long createdIndex, long modifiedIndex) {}
 
   /** Reads the directory; one that does not exist holds nothing. */
@@ -49,7 +49,7 @@ record StoredTree(long index, Map<String, StoredNode> nodes) {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
-  /** What cannot be true of the indexes of any store. */
+  /** Adds a problem for each index that no correct store could have. */
   void checkIndexes(List<String> problems) {
     Set<Long> modified = new HashSet<>();
     nodes.forEach(

@@ -24,10 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A killed process says nothing about syncs, because the page cache outlives it. So this looks at
- * the system calls of a member that really runs: a success leaves only after the sync that covers
- * it. It is watched twice, from outside and from within, because either may be impossible
- * somewhere.
+ * Checks in the system calls of a real member that a success response is sent only after the sync
+ * that covers it. Killing a process can't show this, because the page cache survives. The calls are
+ * traced in two ways, from outside and from within the process, because either may be unavailable.
  */
 @Tag("slow")
 class SyncBeforeSuccessTest {
@@ -126,7 +125,7 @@ class SyncBeforeSuccessTest {
     assertEquals(WRITES, order.successes(), "successes seen in " + lines.size() + " calls");
   }
 
-  /** Who traces it; the trace is complete when that process has ended. */
+  /** Returns the tracing process. The trace is complete when that process has ended. */
   private static Optional<ProcessHandle> tracerOf(MemberProcess member) throws IOException {
     try (Stream<String> status = Files.lines(Path.of("/proc/" + member.pid() + "/status"))) {
       return status

@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A client that writes below a directory of its own, one request at a time, and remembers what was
- * acknowledged. A request whose answer never came may have happened or not; that one, and no other,
- * leaves the client in doubt until it sees the store again.
+ * A client that writes below its own directory, one request at a time, and records what was
+ * acknowledged. A request without a response may or may not have taken effect; only that write is
+ * in doubt until the client reads the store again.
  */
 abstract sealed class WritingClient
     permits SettingClient, SwappingClient, AppendingClient, LargeValueClient {
@@ -33,14 +33,14 @@ abstract sealed class WritingClient
   }
 
   /**
-   * Makes one write and waits for its answer.
+   * Makes one write and waits for its response.
    *
    * @throws IOException when the outcome is not known
    */
   abstract void write(WireConnection connection) throws IOException;
 
   /**
-   * Writes until an answer is missing or says that it was not done; how it went.
+   * Writes until a response is missing or reports a failure, and returns that failure.
    *
    * @param acknowledged counted down for each write
    */
@@ -61,7 +61,7 @@ abstract sealed class WritingClient
    */
   abstract void check(StoredTree tree, List<String> problems);
 
-  /** Sends a write; its node as answered, and nothing when the server says that it was not done. */
+  /** Sends a write. Returns the node in the response, or empty if the server refused the write. */
   static Optional<JsonNode> send(WireConnection connection, WireRequest request)
       throws IOException {
     WireResponse response = connection.exchange(request);

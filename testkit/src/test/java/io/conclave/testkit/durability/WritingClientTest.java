@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which states of a store the clients of the durability test accept, and which they don't. */
+/** Tests which states of a store the clients of the durability test accept and reject. */
 class WritingClientTest {
   private final Map<String, StoredNode> store = new HashMap<>();
   private HttpServer server;

@@ -12,11 +12,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What came back, or should have, in the words of a recording: volatile values are placeholders.
+ * The actual or expected result of a step, in the notation of a recording: volatile values are
+ * placeholders.
  *
  * @param facts {@code status}, {@code ended}, {@code silent}, {@code error}, {@code dropped},
  *     {@code noAnswer}, as far as they apply
- * @param headers the headers that count, names in lower case
+ * @param headers the headers that are compared, names in lower case
  * @param body the text of the body
  * @param summary names in the body, where only these are compared
  */
@@ -26,17 +27,17 @@ record Answer(
     Optional<String> body,
     Optional<SortedSet<String>> summary) {
 
-  /** What comes back from a step that only does something. */
+  /** The result of a step that has no response. */
   static final Answer NOTHING =
       new Answer(new TreeMap<>(), new TreeMap<>(), Optional.empty(), Optional.empty());
 
-  /** An answer that is no response, such as a silence. */
+  /** Returns a result other than a response, such as silence. */
   static Answer of(String fact, String value) {
     return new Answer(
         new TreeMap<>(Map.of(fact, value)), new TreeMap<>(), Optional.empty(), Optional.empty());
   }
 
-  /** How a line of a body came. */
+  /** Returns the result of reading one line of a body. */
   static Answer line(String body, boolean ended) {
     return new Answer(
         new TreeMap<>(Map.of("ended", Boolean.toString(ended))),
@@ -45,7 +46,7 @@ record Answer(
         Optional.empty());
   }
 
-  /** The answer that a recording expects. */
+  /** Returns the result that a recording expects. */
   static Answer recorded(Json.Obj response) {
     SortedMap<String, String> facts = new TreeMap<>();
     SortedMap<String, String> headers = new TreeMap<>();
@@ -89,8 +90,8 @@ record Answer(
   }
 
   /**
-   * Whether this is a response that says a write was done. The server of July 2013 did that also
-   * behind the error for a TTL that is no number.
+   * Whether this response reports a successful write. The server of July 2013 also reported one
+   * after the error for a non-numeric TTL.
    */
   boolean isWritten() {
     return Set.of("200", "201").contains(facts.getOrDefault("status", ""))
@@ -106,10 +107,10 @@ record Answer(
   }
 
   /**
-   * What is wrong with another answer, taking this one as right.
+   * Lists how {@code got} differs from this expected result.
    *
    * @param ignoredHeaders names in lower case that are not compared
-   * @param lagSeconds how much later the other answer may have been asked for than this one
+   * @param lagSeconds how much later than in the recording the request may have been sent
    */
   List<String> differences(Answer got, Set<String> ignoredHeaders, long lagSeconds) {
     List<String> differences = new ArrayList<>();

@@ -9,8 +9,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells where two bodies differ. They must be the same text, except that a remaining time to live
- * may be a second off, and shorter by as much as the replay is slower than the recording was.
+ * Finds the differences between two bodies. They must be the same text, except that a remaining
+ * time to live may be a second off, and shorter by as much as the replay is slower than the
+ * recording was.
  */
 final class BodyDifference {
   private static final Pattern TTL = Pattern.compile("<ttl:(-?\\d+)>");

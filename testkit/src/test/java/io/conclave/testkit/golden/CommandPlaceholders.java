@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 final class CommandPlaceholders {
   private static final int SPARE_PORTS = 9;
 
-  /** Where a fresh etcd 2.3.8 stands. */
+  /** The index of a fresh etcd 2.3.8. */
   private static final int RECORDED_START = 3;
 
   private static final Pattern FILLED = Pattern.compile("<idx:\\+(\\d+)>");
@@ -42,7 +42,7 @@ final class CommandPlaceholders {
 
   private final IndexOffsets indexes;
 
-  /** What stands for what, the longest texts first. */
+  /** The placeholder for each text, the longest texts first. */
   private final Map<String, String> texts = new LinkedHashMap<>();
 
   private final Map<String, String> ids = new LinkedHashMap<>();
@@ -104,7 +104,7 @@ final class CommandPlaceholders {
     return text;
   }
 
-  /** What a program printed, in the words of the recording. */
+  /** Replaces the volatile parts of a program's output with the recording's placeholders. */
   String hide(String printed, Step step) {
     String text = printed;
     for (Map.Entry<String, String> known : texts.entrySet()) {

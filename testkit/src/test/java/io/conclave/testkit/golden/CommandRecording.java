@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
 /**
- * What etcdctl 2.3.8 printed and how it ended, command by command: one JSON object a line, first
- * what the recording is, then its steps.
+ * A recording of the output and exit status of etcdctl 2.3.8, command by command. The file has one
+ * JSON object per line: a header, then the steps.
  *
  * @param servers how many members it needs; none, one or three
  * @param variables of the environment of all its commands
@@ -24,7 +24,7 @@ record CommandRecording(
     String scenario, int servers, Map<String, String> variables, List<Step> steps) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /** One line. What it does is named by the first of its fields that a replay knows. */
+  /** One line of the file. The first field that the replay knows determines the kind of step. */
   record Step(int number, Json.Obj line) {
     boolean has(String name) {
       return line.has(name);
@@ -46,7 +46,7 @@ record CommandRecording(
       return CommandRecording.variables(line);
     }
 
-    /** What can be asked again. */
+    /** Whether this step is a health check, which can be repeated. */
     boolean isAboutHealth() {
       return has("expect") && has("program") && arguments().contains("cluster-health");
     }
@@ -76,7 +76,7 @@ record CommandRecording(
   }
 
   /**
-   * What came of a step; what is not there was not recorded or is none.
+   * The outcome of a step. An empty component was not recorded or does not apply.
    *
    * @param status of the process; a death by signal n counts as 128 + n
    */
@@ -101,13 +101,13 @@ record CommandRecording(
         text(header, "scenario"), servers, variables(header), List.copyOf(steps));
   }
 
-  /** Whether time has a part in it. */
+  /** Whether the recording depends on timing. */
   boolean isTimed() {
     return steps.stream()
         .anyMatch(step -> step.has("sleepMs") || step.line().text().matches(".*--(ttl|timeout).*"));
   }
 
-  /** In what an outcome is not as recorded; the words of a time to live may be late. */
+  /** Lists how an outcome differs from the recorded one. TTLs may lag by {@code lagSeconds}. */
   static List<String> differences(Step step, Outcome got, long lagSeconds) {
     Json.Obj expected = (Json.Obj) step.line().find("expect").orElse(new Json.Obj(List.of()));
     String comparison = step.has("compare") ? step.text("compare") : "";

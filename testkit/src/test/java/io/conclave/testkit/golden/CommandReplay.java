@@ -32,8 +32,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Gives the commands of a recording to our command line, and compares what they print. Those that
- * wait for signals run as processes, from their launcher; the others in this JVM, which is quicker.
+ * Runs the commands of a recording with our command line, and compares their output. Commands that
+ * wait for signals run as processes, from their launcher; the others run in this JVM, which is
+ * quicker.
  */
 final class CommandReplay implements AutoCloseable {
   private static final Pattern WATCHERS = Pattern.compile("\"watchers\":(\\d+)");
@@ -44,7 +45,9 @@ final class CommandReplay implements AutoCloseable {
   /** Begins the reason of a step that also may come out as recorded. */
   private static final String MAY_DIFFER = "may differ";
 
-  /** The real limits would make a busy machine a difference; what a step says itself counts. */
+  /**
+   * Long timeouts, so that a busy machine causes no difference. A step's own options override them.
+   */
   private static final List<String> PATIENT =
       List.of("--timeout", "60s", "--total-timeout", "120s");
 
@@ -55,12 +58,12 @@ final class CommandReplay implements AutoCloseable {
   private final Map<String, Background> background = new HashMap<>();
   private final long startNanos = System.nanoTime();
 
-  /** Who is asked. */
+  /** The members that the commands are sent to. */
   interface Members {
     /** Client URLs of all that run, by their numbers from 1 on. */
     List<URI> clientUrls();
 
-    /** Of the first, if it is a process. */
+    /** Returns the data directory of the first member, if it is a process. */
     default Optional<Path> dataDirectory() {
       return Optional.empty();
     }
@@ -73,7 +76,7 @@ final class CommandReplay implements AutoCloseable {
 
   /** A process that goes on while other commands run. */
   private record Background(Step step, Process process, Path out, Path err, int[] read) {
-    /** What it has printed since the last look. */
+    /** Returns the output that has not been read yet. */
     String unread() throws IOException {
       String all = Files.readString(out);
       return all.substring(read[0]);
@@ -100,7 +103,7 @@ final class CommandReplay implements AutoCloseable {
     long written = 0;
     for (Step step : recording.steps()) {
       Outcome got = play(step);
-      // Healthy is what a majority confirms within a second, which a busy machine may not.
+      // Healthy means that a majority confirms within a second, which may fail on a busy machine.
       for (int i = 1; i < LOOKS_AT_HEALTH && step.isAboutHealth() && differs(step, got); i++) {
         Thread.sleep(POLL_MILLIS);
         got = play(step);
@@ -230,7 +233,7 @@ final class CommandReplay implements AutoCloseable {
       throws IOException {
     Path out = home.resolve(step.number() + ".out");
     Path err = home.resolve(step.number() + ".err");
-    // What runs in the background of a shell would not notice an interrupt.
+    // A shell's background process would otherwise ignore SIGINT.
     List<String> words = new ArrayList<>(List.of("env", "--default-signal=INT"));
     words.add(Path.of("../deploy/bin").toRealPath().resolve(step.text("program")).toString());
     words.addAll(arguments);

@@ -33,9 +33,9 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Our command line prints and ends as etcdctl 2.3.8 did, wherever the list of differences says
- * nothing else. The system property {@code conclave.replay.only} is a pattern for the names of the
- * recordings.
+ * Checks that our command line has the output and exit status of etcdctl 2.3.8, except for the
+ * listed differences. The system property {@code conclave.replay.only} is a pattern for the names
+ * of the recordings.
  */
 @Tag("campaign")
 class CommandReplayTest {
@@ -43,7 +43,9 @@ class CommandReplayTest {
   private static final Pattern ONLY =
       Pattern.compile(System.getProperty("conclave.replay.only", ".*"));
 
-  /** What they leave behind besides keys, or do to members, is for nobody else. */
+  /**
+   * Recordings that need their own members, because they change members or state other than keys.
+   */
   private static final Set<String> ALONE =
       Set.of(
           "ctl-auth",
@@ -211,7 +213,9 @@ class CommandReplayTest {
       return all.stream().map(MemberProcess::clientUrl).toList();
     }
 
-    /** Two that start again may need each other: who waits for the first waits for both. */
+    /**
+     * Two restarted members may need each other for a quorum, so waiting for one waits for both.
+     */
     @Override
     public void control(int number, String what) throws Exception {
       MemberProcess member = all.get(number - 1);

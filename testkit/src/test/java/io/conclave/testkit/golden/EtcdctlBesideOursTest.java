@@ -26,9 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The etcdctl that people have today, 3.4 with {@code ETCDCTL_API=2}, and ours do the same one
- * after the other, each in a directory of its own, and say the same. Where 3.4 says something else
- * than the 2.3.8 that ours follows, a line begins with {@code !}.
+ * Runs the same commands with etcdctl 3.4 ({@code ETCDCTL_API=2}) and with ours, each in its own
+ * directory, and compares the output. A line begins with {@code !} where 3.4 differs from 2.3.8,
+ * which ours follows.
  */
 @Tag("campaign")
 class EtcdctlBesideOursTest {
@@ -166,7 +166,7 @@ class EtcdctlBesideOursTest {
     return outcome(status, Files.readString(out), Files.readString(err));
   }
 
-  /** Without what must differ. */
+  /** Returns the outcome without the parts that necessarily differ. */
   private static Outcome outcome(int status, String out, String err) {
     return new Outcome(status, alike(out), alike(err));
   }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Placeholders hide the time of an expiration; this looks whether it lies as far ahead of now as
- * the remaining time to live says, give or take 2.5 seconds.
+ * Checks that an expiration time, which placeholders hide, is as far in the future as the remaining
+ * time to live, give or take 2.5 seconds.
  */
 final class ExpirationCheck {
   private static final Pattern UTC =

@@ -32,7 +32,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Carries out the steps of one recording and says what came back, in placeholders. */
+/** Executes the steps of one recording and returns their results, with placeholders. */
 final class GoldenPlayer implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int POLL_MILLIS = 5;
@@ -85,7 +85,7 @@ final class GoldenPlayer implements AutoCloseable {
     this.restarter = restarter;
   }
 
-  /** What came back, and what is wrong with it that placeholders hide. */
+  /** The result of a step, and its problems that placeholders would hide. */
   record Played(Answer answer, List<String> complaints) {
     static Played of(Answer answer) {
       return new Played(answer, List.of());
@@ -93,7 +93,7 @@ final class GoldenPlayer implements AutoCloseable {
   }
 
   /**
-   * Does one step; nothing comes back from steps that only do something.
+   * Executes one step. Returns empty for steps that have no response.
    *
    * @param differs whether the step is listed as different from the recording
    */
@@ -175,7 +175,7 @@ final class GoldenPlayer implements AutoCloseable {
     return new Answer(facts(head), headers(head), Optional.empty(), Optional.empty());
   }
 
-  /** Returns when the server has the watch, or has answered. */
+  /** Returns when the server has registered the watch, or has responded. */
   private void openWaiting(GoldenStep.Open step) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     // A watch that has just ended may still be counted.

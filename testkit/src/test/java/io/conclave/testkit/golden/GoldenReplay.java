@@ -212,7 +212,9 @@ public final class GoldenReplay {
       return Duration.between(start, server.now()).minus(scheduled).toSeconds();
     }
 
-    /** A write that only one of the two has done on purpose has no index with the other. */
+    /**
+     * Adjusts the offsets for a write that, on purpose, only one of the two servers has executed.
+     */
     private void leaveOut(GoldenStep step, Answer got) {
       if (!(step instanceof GoldenStep.Exchange exchange)
           || exchange.request().method().equals("GET")) {
@@ -226,7 +228,7 @@ public final class GoldenReplay {
       }
     }
 
-    /** The offset of the write that was answered so; v1 tells it in the body only. */
+    /** Returns the offset of the write with this response. v1 reports it only in the body. */
     private static Optional<Long> writtenAt(Answer recorded) {
       String told = recorded.headers().getOrDefault("x-etcd-index", recorded.body().orElse(""));
       Matcher offset = OFFSET.matcher(told);

@@ -19,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What counts as a match is decided here by a server that only counts writes. */
+/** Tests the rules for a match, against a server that only counts writes. */
 class GoldenReplayRulesTest {
   private static final String HEADER =
       "{\"scenario\":\"s\",\"server\":\"x\",\"format\":1,\"startIndex\":3,\"about\":\"y\"}\n";

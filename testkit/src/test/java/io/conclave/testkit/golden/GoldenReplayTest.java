@@ -41,8 +41,8 @@ class GoldenReplayTest {
   private static final Pattern SHORT_TTL = Pattern.compile("ttl=\\d\\b");
 
   /**
-   * A process may still be busy with itself when it begins to answer. Time that passes then is in
-   * the recorded TTLs, and ours leave out what passes while nobody leads.
+   * A process may still be starting up when it first responds. The recorded TTLs include that time,
+   * whereas ours exclude time without a leader.
    */
   private static final Duration SETTLE_PROCESS = Duration.ofMillis(600);
 
@@ -64,7 +64,7 @@ class GoldenReplayTest {
     return tests.stream().onClose(threads::shutdownNow);
   }
 
-  /** TLS changes nothing of what is said. */
+  /** TLS does not change the responses. */
   @Test
   void overTlsTheSame(@TempDir Path home) throws Exception {
     Certificates certificates = Certificates.generate(home);
@@ -97,7 +97,10 @@ class GoldenReplayTest {
     assertEquals(List.of(), result.mismatches(), result::describe);
   }
 
-  /** Those that take longest come late in the alphabet, and begin first. */
+  /**
+   * Returns the recordings in reverse order, so that the slowest, which are late in the alphabet,
+   * start first.
+   */
   private static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(RECORDINGS)) {
       return files

@@ -10,7 +10,7 @@ import java.util.Optional;
 sealed interface GoldenStep {
   int number();
 
-  /** What was recorded; nothing for steps that only do something. */
+  /** Returns the recorded result; empty for steps that have no response. */
   Optional<Answer> expected();
 
   /** How long the step takes by itself, because it waits. */
@@ -26,7 +26,7 @@ sealed interface GoldenStep {
     };
   }
 
-  /** What a person calls this step. */
+  /** Returns a description of this step for messages. */
   String describe();
 
   /** How much of a body is compared. */
@@ -42,13 +42,13 @@ sealed interface GoldenStep {
   }
 
   /**
-   * What to send; its texts still contain placeholders.
+   * A request to send; its texts still contain placeholders.
    *
    * @param body text before the repeated piece, if any
-   * @param piece sent {@code times} times behind the body
+   * @param piece sent {@code times} times after the body
    * @param toPeer whether it goes to the peer port
    * @param unordered whether lists of nodes come in an order of the server's choice
-   * @param timeout how long no answer is an answer, where it is
+   * @param timeout how long to wait, if the expected result is that no response arrives
    */
   record Request(
       String method,

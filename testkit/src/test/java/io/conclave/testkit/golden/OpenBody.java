@@ -27,7 +27,7 @@ final class OpenBody implements AutoCloseable {
     this.hasHead = hasHead;
   }
 
-  /** What was asked to get this body. */
+  /** Returns the request that this body belongs to. */
   GoldenStep.Request request() {
     return request;
   }
@@ -56,7 +56,7 @@ final class OpenBody implements AutoCloseable {
     return hasHead;
   }
 
-  /** The whole answer, of which nothing has been read yet. */
+  /** Reads the whole response, of which nothing has been read yet. */
   WireResponse readWhole(Duration wait) throws IOException {
     connection.setReadTimeout(wait);
     WireHead head = connection.readHead();

@@ -13,9 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Everything in which two runs of the same recording differ: indexes, identifiers, URLs, counters.
- * Fills placeholders of requests in, and puts placeholders into what the server answers. One for
- * each run of a recording.
+ * Handles the values in which two runs of the same recording differ: indexes, identifiers, URLs and
+ * counters. It fills in the placeholders of requests, and puts placeholders into responses. Each
+ * run of a recording needs its own instance.
  */
 final class Placeholders {
   private static final Pattern INDEX = Pattern.compile("<idx:([+-]\\d+)>");

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * How a replay went.
+ * The result of a replay.
  *
  * @param matched steps that came out as recorded
  * @param differAsListed steps that differ, as the list of expected differences says
@@ -16,7 +16,7 @@ public record ReplayResult(
     mismatches = List.copyOf(mismatches);
   }
 
-  /** A step that did not come out as recorded, and in what. */
+  /** A step that did not come out as recorded, with its differences. */
   public record Mismatch(int step, String what, List<String> differences) {
     public Mismatch {
       differences = List.copyOf(differences);

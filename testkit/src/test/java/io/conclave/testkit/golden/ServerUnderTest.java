@@ -45,9 +45,9 @@ public interface ServerUnderTest extends AutoCloseable {
   default void elapse(Duration time) {}
 
   /**
-   * Complains when it has ended by itself.
+   * Checks that the server has not exited by itself.
    *
-   * @throws IllegalStateException with its last words
+   * @throws IllegalStateException with the end of its log
    */
   void requireAlive();
 

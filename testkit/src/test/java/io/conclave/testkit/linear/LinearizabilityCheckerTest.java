@@ -200,7 +200,10 @@ final class LinearizabilityCheckerTest {
     assertTrue(history.byKey().get("b").getFirst().isUnknown());
   }
 
-  /** Clients on a register that works; some answers get lost, some operations fail before it. */
+  /**
+   * Records clients of a correct register. Some responses are lost, and some operations fail before
+   * they reach it.
+   */
   private static List<Operation> record(Random random, int count, int clients, int lossPermille) {
     History history = new History();
     Client[] waiting = new Client[clients];

@@ -13,7 +13,9 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Histories as long as those of a torture run, with as many answers lost as faults cost. */
+/**
+ * Tests histories as long as those of a torture run, with as many lost responses as faults cause.
+ */
 final class LongHistoryTest {
   private static final int OPERATIONS = 1_000;
   private static final int CLIENTS = 3;
@@ -53,7 +55,7 @@ final class LongHistoryTest {
     assertTrue(spoiled > SEEDS / 2, spoiled + " of " + SEEDS);
   }
 
-  /** Lets the last read find what was found, and then no more, by reads long before it. */
+  /** Makes the last read return a stale value, which reads long before it saw replaced. */
   private static boolean replaceOneRead(List<Operation> operations) {
     List<Operation> reads =
         operations.stream().filter(operation -> value(operation).isPresent()).toList();

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * A register that works, and clients some of whose answers get lost: what they asked for happens
- * much later, or never. Every value is written once.
+ * A correct register whose clients lose some responses. Such an operation takes effect much later,
+ * or never. Every value is written once.
  */
 final class LossyRegister {
   private static final int LATE_ONE_IN = 40;
@@ -39,7 +39,7 @@ final class LossyRegister {
     this.lossPermille = lossPermille;
   }
 
-  /** What clients recorded. */
+  /** Returns the history that the clients recorded. */
   static List<Operation> record(Random random, int count, int clients, int lossPermille) {
     return new LossyRegister(random, lossPermille).record(count, clients);
   }

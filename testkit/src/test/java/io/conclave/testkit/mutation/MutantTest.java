@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Shows that the simulation has teeth: with each deliberate bug for which a seed is noted it fails.
- * The noted seed mostly still finds its bug; after a change of the core or of the simulator it may
- * not, and then others are tried, for a minute. The table tells which should be noted anew.
+ * Checks that the simulation detects each deliberate bug that has a recorded seed. After a change
+ * of the core or of the simulator that seed may no longer find its bug; other seeds are then tried
+ * for a minute. The printed table shows which seeds should be updated.
  */
 final class MutantTest {
   private static final Path ROOT = Path.of("..");

@@ -33,9 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Somebody who may use {@code /pub/} alone tries every way around that, at a leader and a follower.
- * Whatever is answered, the secret must not be in it, and afterwards all that was there must be as
- * it was.
+ * A user who may access only {@code /pub/} tries to bypass that, at a leader and a follower. No
+ * response may contain the secret, and all existing data must be unchanged afterwards.
  */
 @Tag("slow")
 final class AccessAttackTest {
@@ -45,7 +44,7 @@ final class AccessAttackTest {
   private static final String ROOT = basic("root:pw");
   private static final String EVE = basic("eve:pw");
 
-  /** Each leads to the secret if somebody reads it in another way than the rule does. */
+  /** Paths that lead to the secret if a route parses them differently than the access rule does. */
   private static final List<String> PATHS =
       List.of(
           "/v2/keys/secret/x",
@@ -111,7 +110,10 @@ final class AccessAttackTest {
   private static final List<String> METHODS =
       List.of("GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "get", "TRACE");
 
-  /** What is written, if anything is: a key, a user who may do everything, the switch, a member. */
+  /**
+   * Request bodies that would write a key, grant root permissions, switch authentication or change
+   * a member.
+   */
   private static final List<String> BODIES =
       List.of(
           "value=broken",
@@ -198,7 +200,9 @@ final class AccessAttackTest {
     assertEquals(before, everything());
   }
 
-  /** They may be open for something else than they say; a change of the secret would tell. */
+  /**
+   * A watch might cover other keys than its path names; a change of the secret would reveal that.
+   */
   @Test
   void noWatchGetsAroundTheRule() throws Exception {
     List<WireConnection> open = new ArrayList<>();
@@ -234,7 +238,7 @@ final class AccessAttackTest {
     assertTrue(refused > open.size());
   }
 
-  /** To its end; one that has told nothing is cut. */
+  /** Reads a watch to its end. A watch that has sent nothing is cut off. */
   private static String told(WireConnection watch) throws IOException {
     StringBuilder told = new StringBuilder();
     try {
@@ -247,7 +251,10 @@ final class AccessAttackTest {
     return told.toString();
   }
 
-  /** While it is on, the secret is there; while it is off, everybody may read everything else. */
+  /**
+   * The secret exists only while authentication is on; while it is off, all other keys are
+   * readable.
+   */
   @Test
   void theSwitchLeavesNoGap() throws Exception {
     AtomicBoolean done = new AtomicBoolean();
@@ -272,7 +279,7 @@ final class AccessAttackTest {
       root("DELETE", "/v2/keys/gap", "");
       root("DELETE", "/v2/auth/enable", "");
       root("PUT", "/v2/auth/enable", "");
-      // The other member may not know yet that anybody has to be asked.
+      // The other member may not know yet that authentication is on.
       root(URLS.getLast(), "DELETE", "/v2/auth/roles/guest", "");
     }
     done.set(true);
@@ -281,7 +288,10 @@ final class AccessAttackTest {
     assertTrue(reads.get() > 0);
   }
 
-  /** Else names could be guessed one by one: without bcrypt an answer takes a hundredth. */
+  /**
+   * Otherwise user names could be guessed one by one: a response without bcrypt is 100 times
+   * faster.
+   */
   @Test
   @Tag("campaign")
   void anUnknownUserTakesAsLongAsAWrongPassword() {
@@ -311,7 +321,7 @@ final class AccessAttackTest {
     return (System.nanoTime() - begun) / 1_000;
   }
 
-  /** The first is that of somebody who may do a little. */
+  /** The first credentials are those of the user with limited permissions. */
   private static List<List<WireHeader>> credentials() {
     return List.of(
         List.of(as(EVE)),
@@ -357,7 +367,7 @@ final class AccessAttackTest {
     answers.merge(status, 1, Integer::sum);
   }
 
-  /** All that must stay as it is, as both members tell it. */
+  /** Returns all the state that must not change, as both members report it. */
   private static String everything() throws Exception {
     awaitSameEverywhere();
     StringBuilder all = new StringBuilder();
@@ -398,13 +408,13 @@ final class AccessAttackTest {
     Optional<Bytes> sent = body.isEmpty() ? Optional.empty() : Optional.of(Bytes.utf8(body));
     WireResponse answer = send(url, new WireRequest(method, target, List.of(as(ROOT)), sent));
     int status = answer.head().status();
-    int doneBefore = method.equals("DELETE") ? 404 : 409; // by an attempt whose answer was lost
+    int doneBefore = method.equals("DELETE") ? 404 : 409; // by an attempt whose response was lost
     assertTrue(
         status < 300 || status == doneBefore,
         () -> method + " " + target + ": " + status + " " + answer.body().utf8());
   }
 
-  /** Again while there is no leader: what was written then may have been, or not. */
+  /** Retries while there is no leader. An earlier attempt may or may not have taken effect. */
   private static WireResponse send(URI url, WireRequest request) {
     try {
       WireResponse answer = WireConnection.exchange(url, request, PATIENCE);

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A headless Chromium with one page, driven over its DevTools protocol. Every name leads it to this
- * machine, so it asks nobody but the servers of the test.
+ * A headless Chromium with one page, driven over its DevTools protocol. Every host name resolves to
+ * this machine, so it contacts only the test's servers.
  */
 final class Browser implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -99,7 +99,7 @@ final class Browser implements AutoCloseable {
     await("document.readyState === 'complete' && location.href.startsWith('" + address + "')");
   }
 
-  /** What the script yields, as text; promises are waited for. */
+  /** Evaluates the script and returns its result as text. Promises are awaited. */
   String ask(String script) throws Exception {
     JsonNode answer =
         command(
@@ -123,7 +123,7 @@ final class Browser implements AutoCloseable {
     }
   }
 
-  /** Until the script yields true. */
+  /** Waits until the script yields true. */
   void await(String script) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
     while (!tryToAsk("Boolean(" + script + ")").equals(Optional.of("true"))) {
@@ -155,7 +155,7 @@ final class Browser implements AutoCloseable {
     }
   }
 
-  /** Of what the selector finds, which is scrolled into view if need be. */
+  /** Returns the centre of the selected element, after scrolling it into view if necessary. */
   private String middle(String selector) throws Exception {
     return ask(
         """
@@ -215,7 +215,7 @@ final class Browser implements AutoCloseable {
     process.onExit().join();
   }
 
-  /** Puts texts together and hands each to whoever waits for it; events are nobody's. */
+  /** Assembles messages and passes each reply to the waiting command. Events are ignored. */
   private final class Replies implements WebSocket.Listener {
     private final StringBuilder text = new StringBuilder();
 

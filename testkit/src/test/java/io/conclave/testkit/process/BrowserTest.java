@@ -201,7 +201,7 @@ final class BrowserTest {
   }
 
   /**
-   * Its name leads to the member by now, which the browser then takes for the page's own server.
+   * The page's host name now resolves to the member, which the browser treats as the same origin.
    */
   @Test
   void aPageWhoseNameWasReboundCanNotWrite() throws Exception {

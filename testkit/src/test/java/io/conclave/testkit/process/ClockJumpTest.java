@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member whose clock somebody sets to another hour; libfaketime plays that for one process. */
+/**
+ * Tests a member whose clock is set to another hour, which libfaketime simulates for one process.
+ */
 @Tag("campaign")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class ClockJumpTest {
@@ -90,7 +92,10 @@ final class ClockJumpTest {
     return JSON.readTree(ProcessCluster.ask(member, "/v2/keys/" + key)).at("/node/ttl").asInt();
   }
 
-  /** The server looks at its clock once a second for the dates of its answers. */
+  /**
+   * Waits for the diagnosis, because the server updates the date of its responses only once a
+   * second.
+   */
   private static void awaitDiagnosis(MemberProcess member, String words) throws Exception {
     var out = new ByteArrayOutputStream();
     var printed = new PrintStream(out);

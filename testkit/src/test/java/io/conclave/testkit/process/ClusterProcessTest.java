@@ -25,7 +25,7 @@ class ClusterProcessTest {
   private static final int STOPPED = 143;
   private static final String SHOW_ROLES = "--log-package-levels=raft=DEBUG";
 
-  /** Of all tests; whoever doesn't run is started before the next. */
+  /** Shared by all tests. Stopped members are restarted before each test. */
   private static ProcessCluster cluster;
 
   @TempDir private static Path home;
@@ -50,7 +50,7 @@ class ClusterProcessTest {
     assertAllServeWhatOneTakes(cluster);
   }
 
-  /** Where it is not even loaded everything rests on Raft alone. */
+  /** Without Pekko Cluster loaded, everything relies on Raft alone. */
   @Test
   @Tag("campaign")
   void pekkoClusterIsNotNeeded() throws Exception {
@@ -130,7 +130,7 @@ class ClusterProcessTest {
     cluster.awaitFact("the third to catch up", () -> Keys.of(third).holds("after", "restart"));
   }
 
-  /** Not each of them does on a machine that stands still for longer than a handover may take. */
+  /** Retries, because a handover can time out when the machine stalls. */
   @Test
   void aStoppingLeaderHandsOver() throws Exception {
     for (int stops = 1; !handsOver(); stops++) {
@@ -154,8 +154,8 @@ class ClusterProcessTest {
   }
 
   /**
-   * How often it was told to take over. Whoever is told does not ask first whether the others would
-   * vote for it; whoever finds the leader gone does.
+   * Returns how often leadership was transferred to this member. The target of a transfer skips the
+   * pre-vote; a member that detects a lost leader does not.
    */
   private static long timesTold(MemberProcess member) {
     String before = "";

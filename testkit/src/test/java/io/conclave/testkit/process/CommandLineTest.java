@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What no etcdctl does, with a cluster in which things go wrong. */
+/** Tests the commands that etcdctl lacks, against a cluster with faults. */
 @Tag("slow")
 final class CommandLineTest {
   private static final List<String> PATIENT = List.of("--timeout", "30s");
   private static final int HISTORY = 50;
 
-  /** It has digits of its own; no file or answer may show them. */
+  /** A locale with its own digits, which must not appear in any file or response. */
   private static final List<String> PERSIAN = List.of("-Duser.language=fa", "-Duser.country=IR");
 
   @TempDir private static Path home;
@@ -97,7 +97,7 @@ final class CommandLineTest {
     }
   }
 
-  /** Whoever asked again from where it was would come too late. */
+  /** A watch that resumed from its last event would find that index gone from the history. */
   @Test
   void aWatchOfAQuietKeyOutlivesWhatHappensToOthers() throws Exception {
     MemberProcess watched = cluster.member(3);
@@ -275,7 +275,7 @@ final class CommandLineTest {
     assertEquals("a letter", Files.readString(file));
   }
 
-  /** As behind a query that takes its time, and before {@code head}. */
+  /** The command runs in a pipeline, after a slow producer and before {@code head}. */
   @Test
   void itIsPatientWithWhoWritesToItAndQuietWhenNobodyReads() throws Exception {
     Path output = home.resolve("piped");

@@ -130,7 +130,9 @@ class DescriptorLimitTest {
     assertTrue(status == 200 || status == 201, () -> status + member.logTail());
   }
 
-  /** The others are told that they are too many, or just closed. */
+  /**
+   * Returns whether the watch was accepted. Excess connections get status 503, or are just closed.
+   */
   private static boolean isWatching(WireConnection connection) throws IOException {
     connection.setReadTimeout(Duration.ofMinutes(1));
     try {

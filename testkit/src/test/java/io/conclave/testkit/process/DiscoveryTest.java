@@ -122,7 +122,7 @@ final class DiscoveryTest {
     }
   }
 
-  /** Else whoever came earlier would found another cluster than whoever comes later. */
+  /** Otherwise members that registered earlier and later would create different clusters. */
   @Test
   void whoseRegistrationIsWithdrawnIsNobodysFounder() throws Exception {
     String token = Discovery.newToken(client, 3);

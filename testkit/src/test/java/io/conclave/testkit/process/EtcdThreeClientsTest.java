@@ -171,7 +171,7 @@ class EtcdThreeClientsTest {
     }
   }
 
-  /** Notes what leaders say, and any end. */
+  /** Records the values that leaders proclaim, and the end of the stream. */
   private record Observer(BlockingQueue<String> observed) implements Election.Listener {
     @Override
     public void onNext(LeaderResponse leader) {

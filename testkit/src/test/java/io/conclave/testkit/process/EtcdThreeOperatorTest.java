@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What operators do with {@code etcdctl} of v3: members, status, hashes and alarms. */
+/** Tests the operator commands of {@code etcdctl} v3: members, status, hashes and alarms. */
 @Tag("slow")
 class EtcdThreeOperatorTest {
   @TempDir private Path home;
@@ -29,7 +29,7 @@ class EtcdThreeOperatorTest {
     assumeTrue(EtcdThreeClientsTest.isInstalled("etcdctl"), "etcdctl is missing");
   }
 
-  /** What it prints, errors too. */
+  /** Runs etcdctl and returns its output, including errors. */
   private static String etcdctl(MemberProcess at, String... words) {
     List<String> command =
         new ArrayList<>(
@@ -77,7 +77,7 @@ class EtcdThreeOperatorTest {
       assertHas("in sync with leader", etcdctl(first, "member", "promote", id));
       cluster.join(second, List.of(first));
       cluster.awaitReady(List.of(second));
-      // The columns tell whether it leads, and whether it is a learner.
+      // The columns show whether the member is the leader, and whether it is a learner.
       cluster.awaitFact(
           "a voter", () -> etcdctl(second, "endpoint", "status").contains(", false, false, "));
       assertHas(" promoted in cluster ", etcdctl(first, "member", "promote", id));

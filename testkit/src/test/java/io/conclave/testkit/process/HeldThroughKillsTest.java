@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code etcdctl} holds by leases outlives each member, the leader too. */
+/**
+ * Checks that the leases and locks of {@code etcdctl} survive the kill of each member, including
+ * the leader.
+ */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 class HeldThroughKillsTest {

@@ -25,8 +25,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A data directory that is not the one that the cluster knows never gets a second vote: its process
- * ends with exit code 13, and the others go on. What looks alike and is harmless goes on, too.
+ * Checks that a data directory other than the one that the cluster knows never gets a second vote:
+ * its process exits with code 13, and the other members continue. Similar but harmless cases are
+ * accepted.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
@@ -35,7 +36,7 @@ class IdentityTest {
   private static final Duration LOST_ANSWER = Duration.ofMillis(500);
 
   /**
-   * Of all tests: each of them leaves three members that can start on what lies in their places.
+   * Shared by all tests. Each test leaves three members that can start on their data directories.
    */
   private static ProcessCluster cluster;
 
@@ -54,7 +55,7 @@ class IdentityTest {
     Keys.of(victim).set("acknowledged", "1");
   }
 
-  /** It is accepted after whatever took its place. */
+  /** The original directory is accepted again after any replacement. */
   @AfterEach
   void bringTheTrueDirectoryBack() throws IOException {
     if (Files.exists(aside())) {
@@ -157,7 +158,7 @@ class IdentityTest {
     assertTrue(!Keys.of(victim).holds("acknowledged", "1"), "it got the other cluster's data");
   }
 
-  /** It takes itself for a founder before the others can tell. */
+  /** Starts the member first, so that it considers itself a founder before its peers can object. */
   private static void startFirst(MemberProcess member, String... flags) throws Exception {
     cluster.start(member, flags);
     Path identity = member.dataDirectory().resolve("member/identity");
@@ -167,7 +168,7 @@ class IdentityTest {
     }
   }
 
-  /** A tail that was never committed is lost by right. */
+  /** Losing a tail that was never committed is legitimate. */
   @Test
   void aTruncatedTailIsNotRefused() throws Exception {
     MemberProcess leader = cluster.awaitLeader();
@@ -191,7 +192,10 @@ class IdentityTest {
     }
   }
 
-  /** It may find out in time that nobody hears it any more. */
+  /**
+   * Asserts that a write fails or times out. The leader may notice in time that it has lost its
+   * quorum.
+   */
   private static void assertNotDone(MemberProcess leader, String key) throws IOException {
     try {
       assertEquals(500, new Keys(leader, LOST_ANSWER).trySet(key, "lost").head().status());

@@ -84,7 +84,9 @@ class KeepAliveTest {
         .isPresent();
   }
 
-  /** Of the end of a connection that has these ports: kind and hundredths of seconds, in hex. */
+  /**
+   * Returns the timer of the socket with these ports: its kind and hundredths of seconds, in hex.
+   */
   private static Optional<String> timer(int localPort, int remotePort) throws IOException {
     List<String> lines = new ArrayList<>();
     for (Path table : TABLES) {

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The keys of a member, for tests that need few words.
+ * A concise client for the keys of one member.
  *
  * @param timeout of one request
  */
@@ -21,7 +21,7 @@ record Keys(MemberProcess member, Duration timeout) {
     return new Keys(member, ProcessCluster.PATIENCE);
   }
 
-  /** Writes, and must be told that it is done. */
+  /** Sets a key and asserts that the write is acknowledged. */
   void set(String key, String value) throws IOException {
     WireResponse response = trySet(key, value);
     int status = response.head().status();
@@ -34,7 +34,7 @@ record Keys(MemberProcess member, Duration timeout) {
     return answered(WireRequest.form("PUT", "/v2/keys/" + key, "value=" + value));
   }
 
-  /** Asks again while an election takes longer than a request may; so it must be repeatable. */
+  /** Retries while an election outlasts the request timeout, so the request must be idempotent. */
   private WireResponse answered(WireRequest request) throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
@@ -55,7 +55,7 @@ record Keys(MemberProcess member, Duration timeout) {
     }
   }
 
-  /** What the member says as soon as it says anything. */
+  /** Returns the value in the member's first response, as soon as it accepts connections. */
   Optional<String> firstAnswer(String key) throws IOException, InterruptedException {
     while (true) {
       try {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ways back that docs/backup.md tells of, when most of a cluster is lost for good. */
+/** Tests the recovery procedures of docs/backup.md for a permanently lost quorum. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 class LostQuorumTest {
@@ -50,7 +50,7 @@ class LostQuorumTest {
     lost.close();
   }
 
-  /** One cluster is lost for all of them: to form one takes longer than the rest. */
+  /** All procedures share one lost cluster, because forming it takes longer than the rest. */
   @Test
   void oneDataDirectoryIsEnoughAndSoIsOneBackup() throws Exception {
     lost.form();
@@ -107,7 +107,7 @@ class LostQuorumTest {
     String members = ProcessCluster.ask(survivor, "/v2/members");
     assertEquals(1, JSON.readTree(members).path("members").size(), members);
 
-    // It grows again, and who joins is not forgotten by a start without the flag.
+    // The cluster grows again, and a start without the flag keeps the new member.
     MemberProcess fourth = lost.prepareOneMore();
     Members.of(survivor).add(fourth);
     lost.join(fourth, List.of(survivor));
@@ -122,7 +122,7 @@ class LostQuorumTest {
     Keys.of(fourth).set("after", "2");
     assertEquals(Optional.of("2"), Keys.of(survivor).quorumGet("after"));
 
-    // One that was given up and comes back hears that it was removed.
+    // A dropped member that comes back learns that it was removed.
     MemberProcess second = lost.member(2);
     lost.start(second);
     assertEquals(OptionalInt.of(0), second.awaitExit(ProcessCluster.PATIENCE), second::logTail);

@@ -21,7 +21,7 @@ record Members(MemberProcess asked) {
     return new Members(asked);
   }
 
-  /** Tells the cluster of a member that is to be started. */
+  /** Adds a member that has not been started yet. */
   void add(MemberProcess member) throws IOException {
     expect(201, tryAdd(member.peerUrl()));
   }
@@ -30,7 +30,7 @@ record Members(MemberProcess asked) {
     expect(204, tryRemove(id(member)));
   }
 
-  /** Tells the cluster where a member will serve its peers. */
+  /** Updates the peer URL of a member. */
   void move(MemberProcess member, URI peerUrl) throws IOException {
     expect(204, withUrl("PUT", PATH + "/" + id(member), peerUrl));
   }

@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster tells of itself, grows and shrinks (spec v2-cluster §3 to §10). */
+/** Tests how a cluster reports its state, grows and shrinks (spec v2-cluster §3 to §10). */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class MembershipProcessTest {
-  /** Now, or by an attempt whose answer was lost. */
+  /** The statuses of a removal that succeeded now, or in an attempt whose response was lost. */
   private static final List<Integer> REMOVED = List.of(204, 410);
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -145,7 +145,7 @@ class MembershipProcessTest {
     assertTrue(writes(leader));
   }
 
-  /** As long as nobody else comes to lead. */
+  /** Repeats the comparison if the leader changes meanwhile. */
   private void assertAllTellTheSameOfTheirCluster() throws Exception {
     while (true) {
       String leader = id("/v2/members/leader", cluster.member(1));
@@ -176,7 +176,7 @@ class MembershipProcessTest {
     }
   }
 
-  /** As many as there are: in etcd that would have cost the quorum (divergence 7). */
+  /** Adds as many members as there are, which in etcd would have cost the quorum (divergence 7). */
   private void addAndRemoveSomeThatNeverStart() throws IOException {
     List<String> added = new ArrayList<>();
     for (MemberProcess member : cluster.members()) {
@@ -208,7 +208,7 @@ class MembershipProcessTest {
     followers.forEach(f -> assertTrue(f.path("counts").path("success").asLong() > 0));
   }
 
-  /** By a leader: without one there is no arithmetic. */
+  /** Retries until there is a leader, because only a leader's refusal has the member counts. */
   private static void assertRefused(String arithmetic, Members members, String id)
       throws IOException {
     WireResponse answer = members.tryRemove(id);
@@ -246,7 +246,7 @@ class MembershipProcessTest {
         .collect(Collectors.joining(", "));
   }
 
-  /** Names of the members that have told their client URLs. */
+  /** Returns the names of the members that have published their client URLs. */
   private static List<String> namedBy(MemberProcess member) {
     List<String> names = new ArrayList<>();
     for (JsonNode each : json("/v2/members", member).path("members")) {

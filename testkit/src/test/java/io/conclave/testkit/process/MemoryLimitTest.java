@@ -158,7 +158,10 @@ class MemoryLimitTest {
     }
   }
 
-  /** The number of the last value that was acknowledged; the others found no room. */
+  /**
+   * Returns the number of the last acknowledged value; the other writes were refused for lack of
+   * memory.
+   */
   private int write(String key) throws IOException {
     int acknowledged = -1;
     for (int i = 0; i < 5; i++) {

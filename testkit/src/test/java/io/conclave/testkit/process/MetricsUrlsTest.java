@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MetricsUrlsTest {
   @TempDir private Path home;
 
-  /** The status of a GET, or 0 if nobody responds. */
+  /** Returns the status of a GET, or 0 if there is no response. */
   private static int status(HttpClient client, String url) {
     try {
       return get(client, url);

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * other by {@code --initial-cluster}. Not safe for several threads.
  */
 public final class ProcessCluster implements AutoCloseable {
-  /** As patient as a busy machine needs. */
+  /** A timeout that is long enough for a busy machine. */
   public static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(15);
@@ -87,7 +87,7 @@ public final class ProcessCluster implements AutoCloseable {
     return members.get(number - 1);
   }
 
-  /** Everybody but this one. */
+  /** Returns all members except this one. */
   public List<MemberProcess> others(MemberProcess member) {
     return members.stream().filter(other -> other != member).toList();
   }
@@ -112,7 +112,10 @@ public final class ProcessCluster implements AutoCloseable {
     return leader.isPresent() ? leader.get() : awaitLeader(); // it may have stepped down since
   }
 
-  /** The running member that says it leads; of two, the one in office is not known. */
+  /**
+   * Returns a running member that reports itself as the leader. If two do, it may be the deposed
+   * one.
+   */
   public Optional<MemberProcess> leader() {
     return members.stream()
         .filter(MemberProcess::isAlive)
@@ -120,7 +123,7 @@ public final class ProcessCluster implements AutoCloseable {
         .findFirst();
   }
 
-  /** The body of an answer to a GET; empty if there is none. */
+  /** Returns the body of the response to a GET; empty if there is none. */
   public static String ask(MemberProcess member, String path) {
     try {
       return WireConnection.exchange(member.clientUrl(), WireRequest.get(path), QUESTION_TIMEOUT)
@@ -132,9 +135,9 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * Looks again and again until it is so.
+   * Polls until {@code fact} holds.
    *
-   * @param what for the message if it does not become so in time; the logs' ends follow
+   * @param what describes the fact in the timeout's message, followed by the ends of the logs
    */
   public void awaitFact(String what, BooleanSupplier fact)
       throws TimeoutException, InterruptedException {
@@ -158,7 +161,7 @@ public final class ProcessCluster implements AutoCloseable {
     members.forEach(MemberProcess::close);
   }
 
-  /** As {@code --initial-cluster} wants it. */
+  /** Formats the members as a value of {@code --initial-cluster}. */
   public static String initialCluster(List<MemberProcess> members) {
     return members.stream()
         .map(member -> member.name() + "=" + member.peerUrl())

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A proxy before a cluster, as {@code deploy/Procfile} starts them. */
+/** Tests a proxy in front of a cluster, as {@code deploy/Procfile} starts them. */
 @Tag("slow")
 final class ProxyTest {
   private static final String ENDPOINTS = "/v2/config/local/proxy";
@@ -126,7 +126,7 @@ final class ProxyTest {
     }
   }
 
-  /** Its kernel still takes connections and what is sent, and nobody ever answers. */
+  /** The paused member's kernel still accepts connections and data, but no response ever comes. */
   @Test
   void aMemberThatStandsStillIsLeftForAnother() throws Exception {
     Keys.of(proxy).set("still", "1");
@@ -158,7 +158,7 @@ final class ProxyTest {
     // The index as clients in Go send it; they mean from now on.
     try (WireConnection watch = watch(proxy, "/v2/keys/late?wait=true&waitIndex=0");
         WireConnection silent = WireConnection.open(proxy.clientUrl(), ProcessCluster.PATIENCE)) {
-      silent.send(WireRequest.get("/v1/watch/late")); // nobody knows from where it would go on
+      silent.send(WireRequest.get("/v1/watch/late")); // its resume index is unknown
       Thread.sleep(200); // one that is cut at once stays so
       proxy.pause();
       asked.kill();
@@ -326,8 +326,9 @@ final class ProxyTest {
   }
 
   /**
-   * The one that gets all requests goes last: till then, no failure tells the proxy that members
-   * are new. Runs alone, with the campaigns: nobody else would find the members.
+   * The member that gets all requests is replaced last, so until then no failure makes the proxy
+   * refresh its members. Runs alone, with the campaigns, because other tests would not find the
+   * members.
    */
   @Test
   @Tag("campaign")
@@ -369,7 +370,7 @@ final class ProxyTest {
     assertTrue(count > 100, proxy::logTail);
   }
 
-  /** One key after the other, each again until it is acknowledged. */
+  /** Writes keys one by one, and retries each until it is acknowledged. */
   private static int writeUntil(AtomicBoolean done, Map<String, Integer> refusals) {
     int number = 0;
     while (!done.get()) {
@@ -402,7 +403,7 @@ final class ProxyTest {
     process.start(flags);
   }
 
-  /** The one that gets all requests. */
+  /** Returns the member that gets all requests. */
   private static MemberProcess firstAsked() throws IOException {
     String endpoints = ProcessCluster.ask(proxy, ENDPOINTS);
     return cluster.members().stream()

@@ -48,7 +48,10 @@ class StopUnderLoadTest {
     member.close();
   }
 
-  /** The grace is long, so that a busy machine doesn't cut off what an idle one would answer. */
+  /**
+   * The grace period is long, so that a busy machine cuts off no request that an idle one would
+   * complete.
+   */
   @Test
   void writesAreAnsweredOrNotDoneAndWatchesEnd() throws Exception {
     start(List.of("-Dconclave.http.stop-grace=60s"));
@@ -98,7 +101,10 @@ class StopUnderLoadTest {
     }
   }
 
-  /** As behind a terminal after Ctrl-S, or a supervisor that hangs. Each snapshot is logged. */
+  /**
+   * The log's reader blocks, like a terminal after Ctrl-S or a hung supervisor. Each snapshot is
+   * logged.
+   */
   @Test
   void whoReadsTheLogAndStandsStillHoldsUpNobody() throws Exception {
     Path pipe = home.resolve("pipe");
@@ -125,7 +131,7 @@ class StopUnderLoadTest {
     member.awaitReady();
   }
 
-  /** What the watch delivers; its body has a proper end, unless nothing was in it. */
+  /** Returns the body of the watch, which must end properly unless it is empty. */
   private String watch(String target, CountDownLatch watching) throws IOException {
     try (WireConnection connection = WireConnection.open(member.clientUrl(), ANSWER)) {
       connection.send(WireRequest.get(target));
@@ -137,7 +143,7 @@ class StopUnderLoadTest {
     }
   }
 
-  /** Counts up until the server wants no more; the number that was acknowledged last. */
+  /** Counts up until the server refuses, and returns the last acknowledged number. */
   private int write(int writer, CountDownLatch acknowledged) throws IOException {
     int last = 0;
     try (WireConnection connection = WireConnection.open(member.clientUrl(), ANSWER)) {
@@ -159,7 +165,10 @@ class StopUnderLoadTest {
     return WireRequest.form("PUT", "/v2/keys/load/w" + writer, "value=" + number);
   }
 
-  /** The first answer of a member that starts: there is none until it has its data. */
+  /**
+   * Returns the first response of a starting member, which sends none until it has recovered its
+   * data.
+   */
   private int readAsSoonAsPossible(int writer) throws IOException {
     WireRequest get = WireRequest.get("/v2/keys/load/w" + writer);
     while (true) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What supervisors and scripts that were written for etcd see of the process. */
+/** Tests how the process appears to supervisors and scripts that were written for etcd. */
 @Tag("slow")
 final class SupervisionTest {
   /** Says "Terminated" of a command that has died of SIGTERM, and nothing of an exit code. */
@@ -44,7 +44,7 @@ final class SupervisionTest {
     }
   }
 
-  /** Whoever starts one machine after the other would wait for ever. */
+  /** Otherwise a tool that starts the machines one after the other would wait for ever. */
   @Test
   void theFirstOfSeveralFoundersTellsSystemdWithoutTheOthers() throws Exception {
     Map<String, String> systemd = Map.of("NOTIFY_SOCKET", "/nosuch/socket");

@@ -169,7 +169,7 @@ final class TlsProcessTest {
       plain.send(WireRequest.get("/v2/members"));
       assertEquals(400, plain.readHead().status());
     } catch (ConnectionDropped | SocketException cut) {
-      // No answer is another way to say so.
+      // Closing without a response also counts as a refusal.
     }
   }
 
@@ -202,7 +202,7 @@ final class TlsProcessTest {
     }
   }
 
-  /** As many as this process may open. */
+  /** Returns the number of handshakes to start, limited by this process's file descriptors. */
   private static long handshakes() {
     var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     return Math.min(HANDSHAKES_MAX, system.getMaxFileDescriptorCount() / 2);
@@ -214,7 +214,7 @@ final class TlsProcessTest {
         // An alert may come first.
       }
     } catch (IOException reset) {
-      // The same end.
+      // A reset also ends the connection.
     }
   }
 
@@ -225,7 +225,9 @@ final class TlsProcessTest {
     member.awaitReady();
   }
 
-  /** Each number until some member acknowledges it; how many did. */
+  /**
+   * Writes each number until some member acknowledges it, and returns how many were acknowledged.
+   */
   private int writeAlways(List<MemberProcess> members) {
     int number = 0;
     for (int at = 0; !over; at = (at + 1) % members.size()) {

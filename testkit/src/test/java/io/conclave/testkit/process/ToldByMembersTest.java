@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member that runs tells people, in its metrics and in its log. */
+/** Tests what a running member reports in its metrics and in its log. */
 @Tag("slow")
 final class ToldByMembersTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -36,7 +36,7 @@ final class ToldByMembersTest {
       assertEquals(index + 1, sample(member, "etcd_wal_last_index_saved"));
       assertEquals(index + 1, sample(member, "etcd_server_proposals_committed_total"));
       while (sample(member, "etcd_server_proposals_applied_total") <= index) {
-        member.requireAlive(); // told after the answer, by the next message
+        member.requireAlive(); // counted after the response, with the next message
       }
       assertTrue(sample(member, "etcd_journal_appended_bytes_total") > bytes + 1000);
       while (sample(member, "etcd_snapshot_save_total_durations_seconds_count") == 0) {
@@ -51,7 +51,7 @@ final class ToldByMembersTest {
   void theLogNamesSlowRequestsWithoutValuesAndFollowsItsLevel() throws Exception {
     LaunchCommand command = LaunchCommand.member(List.of("-Dconclave.http.slow-request=1ms"));
     try (MemberProcess member = MemberProcess.prepare(command, "one", home)) {
-      // What Pekko has to warn of has a level of its own.
+      // Pekko's warnings have their own log level.
       member.start(List.of("--log-package-levels", "pekko=ERROR"));
       member.awaitReady();
       while (!member.log().contains("a request was slow method=PUT path=/v2/keys/")) {

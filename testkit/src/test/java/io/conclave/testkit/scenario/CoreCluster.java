@@ -20,8 +20,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 
 /**
- * Several cores in one thread under full control: nothing happens by itself, messages wait until
- * somebody lets them through, and all that happens is written down.
+ * Runs several cores in one thread under the test's control. Nothing happens by itself: messages
+ * wait until the test delivers them, and every event is added to a trace.
  */
 final class CoreCluster {
   /** More rounds than any exchange needs; beyond that two members talk for ever. */
@@ -80,21 +80,21 @@ final class CoreCluster {
     wires.add(new Wire(new Link(from, to), Optional.empty(), Optional.of(meta)));
   }
 
-  /** Repeated heartbeats say nothing new, so they are written down once. */
+  /** Adds a line to the trace. Repeated heartbeats are recorded only once. */
   void say(String line) {
     if (!(line.contains(" Heartbeat") && trace.contains(line))) {
       trace.add(line);
     }
   }
 
-  /** What was written down since the last call. */
+  /** Returns the trace since the last call. */
   List<String> takeTrace() {
     List<String> taken = trace;
     trace = new ArrayList<>();
     return taken;
   }
 
-  /** From now on nothing gets through between {@code id} and anybody else. */
+  /** Cuts all links between {@code id} and the other members. */
   void isolate(long id) {
     for (MemberId other : members.keySet()) {
       if (other.value() != id) {
@@ -125,7 +125,7 @@ final class CoreCluster {
     throw new IllegalStateException(id + " does not campaign");
   }
 
-  /** The usual beginning: {@code id} is elected and everybody knows it; not written down. */
+  /** Elects {@code id} and lets all members learn of it, without tracing. */
   void elect(long id) {
     List<String> before = takeTrace();
     electTraced(id);
@@ -135,7 +135,7 @@ final class CoreCluster {
   private void electTraced(long id) {
     for (CoreMember other : members.values()) {
       if (other.id().value() != id) {
-        other.tick(options.timing().electionTicks()); // nobody protects an earlier leader
+        other.tick(options.timing().electionTicks()); // expires the earlier leader's lease
       }
     }
     loseMessages();
@@ -155,7 +155,7 @@ final class CoreCluster {
     stabilizeUntil(among, () -> false);
   }
 
-  /** The same, but stops as soon as {@code enough}. */
+  /** Like {@link #stabilize}, but stops as soon as {@code enough} holds. */
   void stabilizeUntil(Collection<MemberId> among, BooleanSupplier enough) {
     for (int round = 0; round < ROUNDS_MAX; round++) {
       boolean busy = false;

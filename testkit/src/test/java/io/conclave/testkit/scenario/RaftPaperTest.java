@@ -111,7 +111,7 @@ final class RaftPaperTest {
     assertTrue(trace.contains("1->3 Heartbeat term=2 round=2 commit=2"), trace::toString);
   }
 
-  /** §5.2: a follower that hears nothing for an election timeout begins an election. */
+  /** §5.2: a follower that receives nothing for an election timeout begins an election. */
   @Test
   void silentLeaderIsReplaced() {
     cluster.elect(1);
@@ -162,7 +162,10 @@ final class RaftPaperTest {
     assertTrue(sent("3->2 RequestVoteResponse term=5 rejected"));
   }
 
-  /** §5.2: a candidate that hears a leader of its own or a later term becomes its follower. */
+  /**
+   * §5.2: a candidate that receives a message from a leader of its own or a later term becomes its
+   * follower.
+   */
   @Test
   void candidateRecognizesALeader() {
     cluster.isolate(2);
@@ -194,7 +197,7 @@ final class RaftPaperTest {
     assertTrue(timeouts.size() > 20, "only " + timeouts);
   }
 
-  /** §5.3: the leader applies an entry and answers once a majority has it. */
+  /** §5.3: the leader applies an entry and responds once a majority has it. */
   @Test
   void entryOnAMajorityIsCommitted() {
     cluster.elect(1);

@@ -31,7 +31,7 @@ import java.util.Locale;
 public final class ScenarioRunner {
   private CoreCluster cluster = new CoreCluster(0, RaftOptions.DEFAULT);
 
-  /** The same scenario with what really happens in the place of what was expected. */
+  /** Runs the scenario, and returns it with the actual trace in place of the expected one. */
   public ScenarioFile run(ScenarioFile scenario) {
     List<ScenarioFile.Block> blocks = new ArrayList<>();
     for (ScenarioFile.Block block : scenario.blocks()) {

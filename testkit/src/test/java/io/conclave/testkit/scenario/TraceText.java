@@ -25,7 +25,7 @@ import io.conclave.raft.core.RaftMessage.TimeoutNow;
 import java.util.List;
 import java.util.Locale;
 
-/** How scenarios write down what happens: short, and the same each time. */
+/** Formats the events of a scenario's trace, briefly and deterministically. */
 final class TraceText {
   private TraceText() {}
 

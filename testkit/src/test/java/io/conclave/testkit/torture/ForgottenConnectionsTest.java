@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nobody tells a member that its connections lead nowhere: a machine without power says nothing,
- * and neither does a router that lost its tables. The kernel gives up after 15 minutes.
+ * Tests connections that break without notice, as when a machine loses power or a router loses its
+ * tables. The kernel gives up on them only after 15 minutes.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
@@ -51,7 +51,7 @@ class ForgottenConnectionsTest {
     }
   }
 
-  /** Whatever it carries, the others go on, so nobody is silent. */
+  /** Only one connection breaks. The others keep working, so no member appears silent. */
   @Test
   void membersMissASingleConnectionThatLeadsNowhere() throws Exception {
     TorturePlan plan =
