@@ -127,7 +127,7 @@ final class MemberLoopTest {
         new SplittableRandom(1));
   }
 
-  private final class QuickPort extends StillPort {
+  private final class QuickPort extends NoOpPort {
     private AppliedTree applied;
     private long appended;
 

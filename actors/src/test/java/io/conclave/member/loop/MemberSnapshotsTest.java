@@ -77,7 +77,7 @@ final class MemberSnapshotsTest {
     return follower.received(PeerLane.SNAPSHOT_RECEIVER).size();
   }
 
-  private static final class Finding extends StillPort {
+  private static final class Finding extends NoOpPort {
     private int finds;
 
     @Override

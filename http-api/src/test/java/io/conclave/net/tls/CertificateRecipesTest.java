@@ -126,7 +126,7 @@ final class CertificateRecipesTest {
 
     TlsMaterial client = new TlsFiles(file, own, List.of(), List.of()).read();
     SSLContext showing =
-        new OddCertificates.Shown(client.chain(), client.key().orElseThrow())
+        new OddCertificates.ClientCertificate(client.chain(), client.key().orElseThrow())
             .context(made.file("root.crt"));
     var judge = new TlsFiles(made.file("make.crt"), keyOf.get("make"), authorities, List.of());
     assertEquals(asClient, outcome(judge, true, showing, "localhost"), "as a client");
@@ -178,7 +178,7 @@ final class CertificateRecipesTest {
             new ChannelInitializer<>() {
               @Override
               protected void initChannel(Channel connection) {
-                connection.pipeline().addLast(new Answer());
+                connection.pipeline().addLast(new Responder());
                 tls.secure(connection);
               }
             })
@@ -187,7 +187,7 @@ final class CertificateRecipesTest {
         .channel();
   }
 
-  private static final class Answer extends ChannelInboundHandlerAdapter {
+  private static final class Responder extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object question) {
       ReferenceCountUtil.release(question);

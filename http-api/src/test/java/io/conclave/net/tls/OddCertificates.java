@@ -46,12 +46,12 @@ final class OddCertificates {
   }
 
   /** Returns the certificates by the name of their defect. */
-  static Map<String, Shown> of(Certificates made) throws Exception {
+  static Map<String, ClientCertificate> of(Certificates made) throws Exception {
     OddCertificates odd = new OddCertificates(made);
     Instant now = Instant.now();
     String ca = odd.root.getSubjectX500Principal().getName();
     KeyPair stranger = keys();
-    Map<String, Shown> all = new LinkedHashMap<>();
+    Map<String, ClientCertificate> all = new LinkedHashMap<>();
     all.put("expired", odd.alone(ca, odd.authority, now.minus(DAY), 0, "SHA256"));
     all.put(
         "not yet valid", odd.alone(ca, odd.authority, now.plus(DAY.multipliedBy(3)), 0, "SHA256"));
@@ -65,14 +65,14 @@ final class OddCertificates {
   }
 
   /** Returns a certificate that is valid until {@code end}. */
-  static Shown until(Instant end, Certificates made) throws Exception {
+  static ClientCertificate until(Instant end, Certificates made) throws Exception {
     OddCertificates odd = new OddCertificates(made);
     String ca = odd.root.getSubjectX500Principal().getName();
     return odd.alone(ca, odd.authority, end, 0, "SHA256");
   }
 
   /** A certificate chain and key that a client presents to every server. */
-  record Shown(List<X509Certificate> chain, PrivateKey key) {
+  record ClientCertificate(List<X509Certificate> chain, PrivateKey key) {
     SSLContext context(String authority) throws Exception {
       TlsMaterial trust = TlsFiles.of("", "", authority).read();
       SSLContext context = SSLContext.getInstance("TLS");
@@ -84,17 +84,17 @@ final class OddCertificates {
   /**
    * @param end a day and a half after its beginning
    */
-  private Shown alone(String issuer, KeyPair by, Instant end, int padding, String hash)
+  private ClientCertificate alone(String issuer, KeyPair by, Instant end, int padding, String hash)
       throws Exception {
     X509Certificate leaf = signed(ALICE, alice, issuer, by, end, padding, hash);
-    return new Shown(List.of(leaf, root), alice.getPrivate());
+    return new ClientCertificate(List.of(leaf, root), alice.getPrivate());
   }
 
   /** Two authorities that confirm each other. */
-  private Shown cyclic(Instant end) throws Exception {
+  private ClientCertificate cyclic(Instant end) throws Exception {
     KeyPair one = keys();
     KeyPair two = keys();
-    return new Shown(
+    return new ClientCertificate(
         List.of(
             signed(ALICE, alice, "CN=one", one, end, 0, "SHA256"),
             signed("CN=one", one, "CN=two", two, end, 0, "SHA256"),
@@ -103,7 +103,7 @@ final class OddCertificates {
   }
 
   /** Returns a chain that is valid except for its length. */
-  private Shown longest(String ca, Instant end) throws Exception {
+  private ClientCertificate longest(String ca, Instant end) throws Exception {
     List<X509Certificate> chain = new ArrayList<>(List.of(root));
     KeyPair above = authority;
     String name = ca;
@@ -114,7 +114,7 @@ final class OddCertificates {
       name = "CN=a" + i;
     }
     chain.addFirst(signed(ALICE, alice, name, above, end, 0, "SHA256"));
-    return new Shown(List.copyOf(chain), alice.getPrivate());
+    return new ClientCertificate(List.copyOf(chain), alice.getPrivate());
   }
 
   private static X509Certificate signed(
@@ -153,9 +153,9 @@ final class OddCertificates {
    */
   private static final class Always extends X509ExtendedKeyManager {
     private static final String ALIAS = "alice";
-    private final Shown shown;
+    private final ClientCertificate shown;
 
-    Always(Shown shown) {
+    Always(ClientCertificate shown) {
       this.shown = shown;
     }
 

@@ -372,7 +372,7 @@ final class ServerTlsTest {
 
   @Test
   void theLogTellsWhyAndFromWhereOnceAMinute() throws Exception {
-    try (Told told = Told.by(ServerTls.class);
+    try (CapturedLog told = CapturedLog.by(ServerTls.class);
         Served served = Served.by(true)) {
       List<String> clients = new ArrayList<>();
       for (int count = 1; count <= 3; count++) {
@@ -400,7 +400,7 @@ final class ServerTlsTest {
     Certificates own = new Certificates(directory.resolve("ending").toAbsolutePath());
     Files.createDirectory(own.directory());
     own.make("--days", "20", "--member", "m1", "--client", "alice");
-    try (Told told = Told.by(LiveTls.class);
+    try (CapturedLog told = CapturedLog.by(LiveTls.class);
         LiveTls<TlsMaterial> live = LiveTls.open(filesIn(own), Function.identity())) {
       told.await("ending", "expires soon");
       Files.copy(Path.of(own.file("alice.key")), Path.of(own.file("m1.key")), REPLACE_EXISTING);
@@ -411,9 +411,11 @@ final class ServerTlsTest {
   }
 
   /** Captures the log lines of a class until it is closed. */
-  private record Told(Logger log, ListAppender<ILoggingEvent> lines) implements AutoCloseable {
-    static Told by(Class<?> type) {
-      Told told = new Told((Logger) LoggerFactory.getLogger(type), new ListAppender<>());
+  private record CapturedLog(Logger log, ListAppender<ILoggingEvent> lines)
+      implements AutoCloseable {
+    static CapturedLog by(Class<?> type) {
+      CapturedLog told =
+          new CapturedLog((Logger) LoggerFactory.getLogger(type), new ListAppender<>());
       told.lines().start();
       told.log().addAppender(told.lines());
       return told;
@@ -496,7 +498,7 @@ final class ServerTlsTest {
    */
   @Test
   void noOddCertificateGetsIn() throws Exception {
-    Map<String, OddCertificates.Shown> odd = OddCertificates.of(made);
+    Map<String, OddCertificates.ClientCertificate> odd = OddCertificates.of(made);
     try (Served served = Served.by(true)) {
       for (var one : odd.entrySet()) {
         SSLContext tls = one.getValue().context(made.file("ca.crt"));

@@ -322,7 +322,7 @@ final class HttpConnectionTest {
     for (String first : List.of("PRI * HTTP/2.0\r\n\r\nSM", "PUT / HTTP/1.1\r\nHost:x\r\n\r\n")) {
       EmbeddedChannel client =
           new EmbeddedChannel(
-              new FirstBytes(channel -> channel.pipeline().addLast(new Taker(taken))));
+              new FirstBytes(channel -> channel.pipeline().addLast(new Collector(taken))));
       new HttpConnection(client, new Echo(), connections).start();
       for (char c : first.toCharArray()) {
         send(client, String.valueOf(c));
@@ -334,10 +334,10 @@ final class HttpConnectionTest {
     assertEquals(0, connections.count());
   }
 
-  private static final class Taker extends ChannelInboundHandlerAdapter {
+  private static final class Collector extends ChannelInboundHandlerAdapter {
     private final List<String> taken;
 
-    Taker(List<String> taken) {
+    Collector(List<String> taken) {
       this.taken = taken;
     }
 

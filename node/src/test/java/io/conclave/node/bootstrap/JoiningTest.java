@@ -23,11 +23,11 @@ final class JoiningTest {
   private static final String OWN = "http://127.0.0.1:1";
 
   private final CapturedLog log = new CapturedLog();
-  private PeerAnswering peer;
+  private FakeEtcdPeer peer;
 
   @BeforeEach
   void listen() throws IOException {
-    peer = new PeerAnswering();
+    peer = new FakeEtcdPeer();
     peer.members(members(""));
   }
 

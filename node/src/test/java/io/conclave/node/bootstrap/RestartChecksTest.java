@@ -32,13 +32,13 @@ final class RestartChecksTest {
 
   @TempDir private Path root;
   private DataDirectory directory;
-  private PeerAnswering peer;
+  private FakeEtcdPeer peer;
 
   @BeforeEach
   void open() throws Exception {
-    peer = new PeerAnswering();
+    peer = new FakeEtcdPeer();
     directory = DataDirectory.open(settings());
-    directory.write(identity(Long.parseUnsignedLong(PeerAnswering.CLUSTER_ID, 16)));
+    directory.write(identity(Long.parseUnsignedLong(FakeEtcdPeer.CLUSTER_ID, 16)));
   }
 
   @AfterEach

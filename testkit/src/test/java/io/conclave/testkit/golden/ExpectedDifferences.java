@@ -15,11 +15,11 @@ public final class ExpectedDifferences {
   /** Nothing may differ. */
   public static final ExpectedDifferences NONE = new ExpectedDifferences(Map.of());
 
-  private record Place(String scenario, int step) {}
+  private record StepId(String scenario, int step) {}
 
-  private final Map<Place, String> reasons;
+  private final Map<StepId, String> reasons;
 
-  private ExpectedDifferences(Map<Place, String> reasons) {
+  private ExpectedDifferences(Map<StepId, String> reasons) {
     this.reasons = Map.copyOf(reasons);
   }
 
@@ -29,7 +29,7 @@ public final class ExpectedDifferences {
    * @throws IllegalArgumentException naming the line that has no step or no reason
    */
   public static ExpectedDifferences read(Path path) throws IOException {
-    Map<Place, String> reasons = new HashMap<>();
+    Map<StepId, String> reasons = new HashMap<>();
     for (String line : Files.readAllLines(path)) {
       String entry = line.split("#", 2)[0].strip();
       if (entry.isEmpty()) {
@@ -42,13 +42,13 @@ public final class ExpectedDifferences {
       String[] range = words[1].split("-");
       int last = Integer.parseInt(range[range.length - 1]);
       for (int step = Integer.parseInt(range[0]); step <= last; step++) {
-        reasons.put(new Place(words[0], step), words[2]);
+        reasons.put(new StepId(words[0], step), words[2]);
       }
     }
     return new ExpectedDifferences(reasons);
   }
 
   Optional<String> reason(String scenario, int step) {
-    return Optional.ofNullable(reasons.get(new Place(scenario, step)));
+    return Optional.ofNullable(reasons.get(new StepId(scenario, step)));
   }
 }

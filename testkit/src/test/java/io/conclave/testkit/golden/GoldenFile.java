@@ -81,8 +81,8 @@ public final class GoldenFile {
 
   private static GoldenStep step(Json.Obj line) {
     int number = Math.toIntExact(number(line, "step").orElseThrow());
-    Optional<Answer> answer =
-        line.find("response").map(response -> Answer.recorded((Json.Obj) response));
+    Optional<StepResult> answer =
+        line.find("response").map(response -> StepResult.recorded((Json.Obj) response));
     if (line.has("sleepMs")) {
       return new GoldenStep.Sleep(number, millis(line, "sleepMs").orElseThrow());
     }

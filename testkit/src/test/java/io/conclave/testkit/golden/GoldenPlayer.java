@@ -86,8 +86,8 @@ final class GoldenPlayer implements AutoCloseable {
   }
 
   /** The result of a step, and its problems that placeholders would hide. */
-  record Played(Answer answer, List<String> complaints) {
-    static Played of(Answer answer) {
+  record Played(StepResult answer, List<String> complaints) {
+    static Played of(StepResult answer) {
       return new Played(answer, List.of());
     }
   }
@@ -110,7 +110,7 @@ final class GoldenPlayer implements AutoCloseable {
       case GoldenStep.Silent silent -> {
         server.elapse(silent.patience());
         boolean isSilent = opened(silent.connection()).isSilent(silent.patience());
-        yield Optional.of(Played.of(Answer.of("silent", Boolean.toString(isSilent))));
+        yield Optional.of(Played.of(StepResult.of("silent", Boolean.toString(isSilent))));
       }
       case GoldenStep.Close close -> {
         opened(close.connection()).close();
@@ -145,10 +145,10 @@ final class GoldenPlayer implements AutoCloseable {
       if (limit.isEmpty()) {
         throw e;
       }
-      return Played.of(Answer.of("noAnswer", "true"));
+      return Played.of(StepResult.of("noAnswer", "true"));
     } catch (ConnectionDropped | SocketException e) {
       server.requireAlive();
-      return Played.of(Answer.of("dropped", "true"));
+      return Played.of(StepResult.of("dropped", "true"));
     }
     String body = decode(response.body());
     List<String> complaints =
@@ -156,8 +156,8 @@ final class GoldenPlayer implements AutoCloseable {
             ? ExpirationCheck.complaints(body, sent, server.now())
             : List.of();
     boolean hasBody = !request.method().equals("HEAD") && step.comparison() == Comparison.WHOLE;
-    Answer answer =
-        new Answer(
+    StepResult answer =
+        new StepResult(
             facts(response.head()),
             headers(response.head()),
             hasBody
@@ -167,12 +167,12 @@ final class GoldenPlayer implements AutoCloseable {
     return new Played(answer, complaints);
   }
 
-  private Answer open(GoldenStep.Open step) throws IOException {
+  private StepResult open(GoldenStep.Open step) throws IOException {
     WireConnection connection = WireConnection.open(base(step.request()), TIMEOUT);
     open.put(step.connection(), new OpenBody(connection, step.request(), true));
     connection.send(wire(step.request()));
     WireHead head = connection.readHead();
-    return new Answer(facts(head), headers(head), Optional.empty(), Optional.empty());
+    return new StepResult(facts(head), headers(head), Optional.empty(), Optional.empty());
   }
 
   /** Returns when the server has registered the watch, or has responded. */
@@ -200,8 +200,8 @@ final class GoldenPlayer implements AutoCloseable {
         : 0;
   }
 
-  private Answer read(GoldenStep.Read step, boolean differs) throws IOException {
-    Answer recorded = step.answer();
+  private StepResult read(GoldenStep.Read step, boolean differs) throws IOException {
+    StepResult recorded = step.answer();
     if (recorded.isExpiry() && awaitedExpiries.add(recorded.body().orElseThrow())) {
       server.elapse(UNTIL_EXPIRY);
     }
@@ -211,7 +211,7 @@ final class GoldenPlayer implements AutoCloseable {
       if (!body.hasHead()) {
         WireResponse response = body.readWhole(patience);
         BodyNormalizer normalizer = new BodyNormalizer(placeholders, body.request());
-        return new Answer(
+        return new StepResult(
             facts(response.head()),
             headers(response.head()),
             Optional.of(normalizer.normalize(decode(response.body()))),
@@ -220,9 +220,9 @@ final class GoldenPlayer implements AutoCloseable {
       OpenBody.Line line =
           body.readLine(patience, !differs && "true".equals(recorded.facts().get("ended")));
       BodyNormalizer normalizer = new BodyNormalizer(placeholders, body.request());
-      return Answer.line(normalizer.normalize(decode(line.bytes())), line.ended());
+      return StepResult.line(normalizer.normalize(decode(line.bytes())), line.ended());
     } catch (SocketTimeoutException e) {
-      return Answer.of("error", "timeout");
+      return StepResult.of("error", "timeout");
     }
   }
 

@@ -91,7 +91,7 @@ public final class GoldenReplay {
     try {
       return player.play(step, differs);
     } catch (IOException e) {
-      return Optional.of(GoldenPlayer.Played.of(Answer.of("error", e.toString())));
+      return Optional.of(GoldenPlayer.Played.of(StepResult.of("error", e.toString())));
     }
   }
 
@@ -161,7 +161,7 @@ public final class GoldenReplay {
 
     /** In recordings of v1 a write that was refused by the store took an index, too. */
     private void noteWrite(GoldenStep.Exchange exchange) {
-      Answer recorded = exchange.answer();
+      StepResult recorded = exchange.answer();
       boolean writes = !exchange.request().method().equals("GET");
       if (writes && exchange.request().path().startsWith("/v1/keys/")) {
         if (recorded.isWritten()) {
@@ -193,8 +193,8 @@ public final class GoldenReplay {
     }
 
     private List<String> differences(GoldenStep step, Optional<GoldenPlayer.Played> played) {
-      Answer want = step.expected().orElse(Answer.NOTHING);
-      Answer got = played.map(GoldenPlayer.Played::answer).orElse(Answer.NOTHING);
+      StepResult want = step.expected().orElse(StepResult.NOTHING);
+      StepResult got = played.map(GoldenPlayer.Played::answer).orElse(StepResult.NOTHING);
       List<String> differences =
           new ArrayList<>(want.differences(got, ignoredHeaders, lagSeconds()));
       differences.addAll(placeholders.takeNotes());
@@ -215,7 +215,7 @@ public final class GoldenReplay {
     /**
      * Adjusts the offsets for a write that, on purpose, only one of the two servers has executed.
      */
-    private void leaveOut(GoldenStep step, Answer got) {
+    private void leaveOut(GoldenStep step, StepResult got) {
       if (!(step instanceof GoldenStep.Exchange exchange)
           || exchange.request().method().equals("GET")) {
         return;
@@ -229,7 +229,7 @@ public final class GoldenReplay {
     }
 
     /** Returns the offset of the write with this response. v1 reports it only in the body. */
-    private static Optional<Long> writtenAt(Answer recorded) {
+    private static Optional<Long> writtenAt(StepResult recorded) {
       String told = recorded.headers().getOrDefault("x-etcd-index", recorded.body().orElse(""));
       Matcher offset = OFFSET.matcher(told);
       return offset.find() ? Optional.of(Long.parseLong(offset.group(1))) : Optional.empty();

@@ -11,7 +11,7 @@ sealed interface GoldenStep {
   int number();
 
   /** Returns the recorded result; empty for steps that have no response. */
-  Optional<Answer> expected();
+  Optional<StepResult> expected();
 
   /** How long the step takes by itself, because it waits. */
   default Duration length() {
@@ -63,10 +63,10 @@ sealed interface GoldenStep {
       Optional<Duration> timeout) {}
 
   /** A plain exchange. */
-  record Exchange(int number, Request request, Comparison comparison, Answer answer)
+  record Exchange(int number, Request request, Comparison comparison, StepResult answer)
       implements GoldenStep {
     @Override
-    public Optional<Answer> expected() {
+    public Optional<StepResult> expected() {
       return Optional.of(answer);
     }
 
@@ -81,7 +81,7 @@ sealed interface GoldenStep {
    *
    * @param expected its head; empty if that is not waited for either, and read with the body
    */
-  record Open(int number, String connection, Request request, Optional<Answer> expected)
+  record Open(int number, String connection, Request request, Optional<StepResult> expected)
       implements GoldenStep {
 
     @Override
@@ -91,10 +91,10 @@ sealed interface GoldenStep {
   }
 
   /** Reads the next line of an open body. */
-  record Read(int number, String connection, Duration patience, Answer answer)
+  record Read(int number, String connection, Duration patience, StepResult answer)
       implements GoldenStep {
     @Override
-    public Optional<Answer> expected() {
+    public Optional<StepResult> expected() {
       return Optional.of(answer);
     }
 
@@ -105,10 +105,10 @@ sealed interface GoldenStep {
   }
 
   /** Nothing may come on an open body in that time. */
-  record Silent(int number, String connection, Duration patience, Answer answer)
+  record Silent(int number, String connection, Duration patience, StepResult answer)
       implements GoldenStep {
     @Override
-    public Optional<Answer> expected() {
+    public Optional<StepResult> expected() {
       return Optional.of(answer);
     }
 
@@ -121,7 +121,7 @@ sealed interface GoldenStep {
   /** The client closes an open connection. */
   record Close(int number, String connection) implements GoldenStep {
     @Override
-    public Optional<Answer> expected() {
+    public Optional<StepResult> expected() {
       return Optional.empty();
     }
 
@@ -134,7 +134,7 @@ sealed interface GoldenStep {
   /** Lets time pass, because the server's clock matters. */
   record Sleep(int number, Duration pause) implements GoldenStep {
     @Override
-    public Optional<Answer> expected() {
+    public Optional<StepResult> expected() {
       return Optional.empty();
     }
 
@@ -147,7 +147,7 @@ sealed interface GoldenStep {
   /** Stops the server, with or without warning, and starts it on the same data. */
   record Restart(int number, boolean kill) implements GoldenStep {
     @Override
-    public Optional<Answer> expected() {
+    public Optional<StepResult> expected() {
       return Optional.empty();
     }
 

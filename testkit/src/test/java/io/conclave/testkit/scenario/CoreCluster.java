@@ -31,11 +31,12 @@ final class CoreCluster {
 
   private record Link(MemberId from, MemberId to) {}
 
-  private record Wire(Link link, Optional<RaftMessage> message, Optional<SnapshotMeta> snapshot) {}
+  private record InFlight(
+      Link link, Optional<RaftMessage> message, Optional<SnapshotMeta> snapshot) {}
 
   private final RaftOptions options;
   private final TreeMap<MemberId, CoreMember> members = new TreeMap<>();
-  private final Deque<Wire> wires = new ArrayDeque<>();
+  private final Deque<InFlight> wires = new ArrayDeque<>();
   private final Set<Link> cut = new HashSet<>();
   private List<String> trace = new ArrayList<>();
 
@@ -72,12 +73,12 @@ final class CoreCluster {
 
   void send(MemberId from, MemberId to, RaftMessage message) {
     say("%s->%s %s".formatted(from, to, TraceText.of(message)));
-    wires.add(new Wire(new Link(from, to), Optional.of(message), Optional.empty()));
+    wires.add(new InFlight(new Link(from, to), Optional.of(message), Optional.empty()));
   }
 
   void offer(MemberId from, MemberId to, SnapshotMeta meta) {
     say("%s->%s snapshot %s".formatted(from, to, meta.position()));
-    wires.add(new Wire(new Link(from, to), Optional.empty(), Optional.of(meta)));
+    wires.add(new InFlight(new Link(from, to), Optional.empty(), Optional.of(meta)));
   }
 
   /** Adds a line to the trace. Repeated heartbeats are recorded only once. */
@@ -179,10 +180,10 @@ final class CoreCluster {
   }
 
   private boolean deliver(Collection<MemberId> among) {
-    List<Wire> ready = new ArrayList<>(wires);
+    List<InFlight> ready = new ArrayList<>(wires);
     wires.clear();
     boolean any = false;
-    for (Wire wire : ready) {
+    for (InFlight wire : ready) {
       if (among.contains(wire.link().from()) && among.contains(wire.link().to())) {
         any = true;
         arrive(wire);
@@ -193,7 +194,7 @@ final class CoreCluster {
     return any;
   }
 
-  private void arrive(Wire wire) {
+  private void arrive(InFlight wire) {
     CoreMember receiver = members.get(wire.link().to());
     boolean lost = cut.contains(wire.link()) || receiver == null || receiver.isDown();
     if (!lost) {

@@ -14,7 +14,7 @@ import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
 
 /** A {@link MemberPort} that does nothing. Tests override the methods that they need. */
-class StillPort implements MemberPort {
+class NoOpPort implements MemberPort {
   @Override
   public void append(JournalEvent event) {}
 

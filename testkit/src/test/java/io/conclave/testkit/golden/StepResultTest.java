@@ -8,19 +8,20 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class AnswerTest {
+class StepResultTest {
   private static final String HEADERS = ",\"headers\":{\"Allow\":\"GET\"}";
 
   @Test
   void theSameAnswerHasNoDifferences() {
-    Answer answer = recorded("\"status\":200" + HEADERS + ",\"body\":\"{\\\"a\\\":<ttl:5>}\\n\"");
+    StepResult answer =
+        recorded("\"status\":200" + HEADERS + ",\"body\":\"{\\\"a\\\":<ttl:5>}\\n\"");
     assertEquals(List.of(), answer.differences(answer, Set.of(), 0));
   }
 
   @Test
   void everyKindOfDifferenceIsNamed() {
-    Answer want = recorded("\"status\":200" + HEADERS + ",\"body\":\"x\"");
-    Answer got = recorded("\"status\":404,\"body\":\"y\"");
+    StepResult want = recorded("\"status\":200" + HEADERS + ",\"body\":\"x\"");
+    StepResult got = recorded("\"status\":404,\"body\":\"y\"");
     assertEquals(
         List.of(
             "status: 404, expected 200",
@@ -68,8 +69,8 @@ class AnswerTest {
 
   @Test
   void aSummaryMayHaveMoreButNotLess() {
-    Answer want = recorded("\"status\":200,\"bodySummary\":[\"a\",\"b\"]");
-    Answer more = recorded("\"status\":200,\"bodySummary\":[\"a\",\"b\",\"c\"]");
+    StepResult want = recorded("\"status\":200,\"bodySummary\":[\"a\",\"b\"]");
+    StepResult more = recorded("\"status\":200,\"bodySummary\":[\"a\",\"b\",\"c\"]");
     assertEquals(List.of(), want.differences(more, Set.of(), 0));
     assertEquals(List.of("body lacks c"), more.differences(want, Set.of(), 0));
   }
@@ -85,10 +86,10 @@ class AnswerTest {
   }
 
   private static List<String> bodies(String want, String got) {
-    return Answer.line(want, false).differences(Answer.line(got, false), Set.of(), 0);
+    return StepResult.line(want, false).differences(StepResult.line(got, false), Set.of(), 0);
   }
 
-  private static Answer recorded(String fields) {
-    return Answer.recorded((Json.Obj) JsonParser.parse("{" + fields + "}"));
+  private static StepResult recorded(String fields) {
+    return StepResult.recorded((Json.Obj) JsonParser.parse("{" + fields + "}"));
   }
 }

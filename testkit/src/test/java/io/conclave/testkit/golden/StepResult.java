@@ -21,25 +21,25 @@ import java.util.TreeSet;
  * @param body the text of the body
  * @param summary names in the body, where only these are compared
  */
-record Answer(
+record StepResult(
     SortedMap<String, String> facts,
     SortedMap<String, String> headers,
     Optional<String> body,
     Optional<SortedSet<String>> summary) {
 
   /** The result of a step that has no response. */
-  static final Answer NOTHING =
-      new Answer(new TreeMap<>(), new TreeMap<>(), Optional.empty(), Optional.empty());
+  static final StepResult NOTHING =
+      new StepResult(new TreeMap<>(), new TreeMap<>(), Optional.empty(), Optional.empty());
 
   /** Returns a result other than a response, such as silence. */
-  static Answer of(String fact, String value) {
-    return new Answer(
+  static StepResult of(String fact, String value) {
+    return new StepResult(
         new TreeMap<>(Map.of(fact, value)), new TreeMap<>(), Optional.empty(), Optional.empty());
   }
 
   /** Returns the result of reading one line of a body. */
-  static Answer line(String body, boolean ended) {
-    return new Answer(
+  static StepResult line(String body, boolean ended) {
+    return new StepResult(
         new TreeMap<>(Map.of("ended", Boolean.toString(ended))),
         new TreeMap<>(),
         Optional.of(body),
@@ -47,7 +47,7 @@ record Answer(
   }
 
   /** Returns the result that a recording expects. */
-  static Answer recorded(Json.Obj response) {
+  static StepResult recorded(Json.Obj response) {
     SortedMap<String, String> facts = new TreeMap<>();
     SortedMap<String, String> headers = new TreeMap<>();
     Optional<String> body = Optional.empty();
@@ -69,7 +69,7 @@ record Answer(
         default -> throw new IllegalArgumentException("unknown field " + member.name());
       }
     }
-    return new Answer(facts, headers, body, summary);
+    return new StepResult(facts, headers, body, summary);
   }
 
   /** Whether the client gave up waiting. */
@@ -112,7 +112,7 @@ record Answer(
    * @param ignoredHeaders names in lower case that are not compared
    * @param lagSeconds how much later than in the recording the request may have been sent
    */
-  List<String> differences(Answer got, Set<String> ignoredHeaders, long lagSeconds) {
+  List<String> differences(StepResult got, Set<String> ignoredHeaders, long lagSeconds) {
     List<String> differences = new ArrayList<>();
     compare(differences, "", facts, got.facts, Set.of());
     compare(differences, "header ", headers, got.headers, ignoredHeaders);

@@ -8,7 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /** An HTTP server that responds like the peer port of an etcd 2.3.8 member. */
-final class PeerAnswering implements AutoCloseable {
+final class FakeEtcdPeer implements AutoCloseable {
   static final String CLUSTER_ID = "fedcba9876543210";
 
   /** The cluster ID in the responses. */
@@ -18,7 +18,7 @@ final class PeerAnswering implements AutoCloseable {
   private String members = "[]";
   private String version = "{\"etcdserver\":\"2.3.8\",\"etcdcluster\":\"2.3.0\"}";
 
-  PeerAnswering() throws IOException {
+  FakeEtcdPeer() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 16);
     serve("/members", () -> members);
     serve("/version", () -> version);

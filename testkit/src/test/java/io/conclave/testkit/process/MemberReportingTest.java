@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what a running member reports in its metrics and in its log. */
 @Tag("slow")
-final class ToldByMembersTest {
+final class MemberReportingTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   @TempDir private Path home;
