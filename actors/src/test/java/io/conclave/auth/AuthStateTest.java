@@ -87,7 +87,7 @@ final class AuthStateTest {
     assertEquals(Optional.empty(), auth.role(Role.GUEST));
   }
 
-  /** 0 stands for a NUL. The last ones have no pattern in v2. */
+  /** The value 0 stands for a NUL byte. The last ranges have no v2 pattern. */
   @ParameterizedTest
   @CsvSource({
     "/a, '', /a",

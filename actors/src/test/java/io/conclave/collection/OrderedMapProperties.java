@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The persistent map against {@link TreeMap}; versions that were kept are checked again later. */
+/** Compares the persistent map with {@link TreeMap}. Retained versions are checked again later. */
 final class OrderedMapProperties {
   private static final OrderedMap.Naming<String> TEXT =
       new OrderedMap.Naming<>() {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** A member that has missed more than the log still holds. */
+/** Tests a member that has missed more entries than the leader's log still holds. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 final class ClusterSnapshotTest {

@@ -45,7 +45,7 @@ final class LoopbackCluster implements AutoCloseable {
                 new LoopbackMember(id, ownPorts.get(id), port, Optional.of(initial), overrides)));
   }
 
-  /** Starts all and waits until each of them knows the leader and has introduced itself. */
+  /** Starts all members, and waits until each knows the leader and has published its attributes. */
   LoopbackCluster start() {
     members.forEach(LoopbackMember::start);
     awaitReady();

@@ -94,7 +94,7 @@ final class StrictReconfigurationTest {
     return new Membership.Member(new MemberId(id), "n" + id, List.of("http://h:" + id), false);
   }
 
-  /** Ids from 1 on; the first {@code started} have names. */
+  /** Returns members with IDs from 1; the first {@code started} have names. */
   private static List<ClusterMember> cluster(int members, int started) {
     return LongStream.rangeClosed(1, members)
         .mapToObj(id -> member(id, id <= started ? "n" + id : ""))

@@ -41,7 +41,7 @@ final class BackupsTest {
     assertEquals("the only copy", Files.readString(other));
   }
 
-  /** As that of an etcd whose log is in its {@code --wal-dir}. */
+  /** The directory looks like that of an etcd whose log is in a separate {@code --wal-dir}. */
   @Test
   void aFileThatIsMissingIsNamedWithTheReason() throws Exception {
     Path data = home.resolve("etcd");

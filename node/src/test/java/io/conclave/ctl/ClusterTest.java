@@ -15,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ClusterTest {
-  /** A watch has no limit once it knows the members. */
+  /** The total timeout applies to a watch only until it has the member list. */
   @Test
   void theTotalTimeoutEndsACommandThatStillAsksForTheMembers() throws IOException {
     try (var silent = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {

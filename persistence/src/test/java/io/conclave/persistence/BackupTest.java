@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BackupTest {
   @TempDir Path directory;
 
-  /** Its cluster has gone on since, so indexes have to jump. */
+  /** The member's cluster has continued since the snapshot, so indexes have to jump. */
   @Test
   void theSnapshotOfAMemberIsNotTheEndOfItsCluster() throws Exception {
     KeySpace tree = KeySpace.initial(10);

@@ -223,7 +223,7 @@ final class ChunkedSnapshotStoreTest {
     assertEquals(20, loaded());
   }
 
-  /** Else its tree would stay in memory beside the one that is loaded. */
+  /** Otherwise the abandoned snapshot's tree would stay in memory beside the one that is loaded. */
   @Test
   void whatNobodyOwnsAnyMoreEndsAtItsNextPiece() throws IOException {
     save(10);

@@ -83,7 +83,7 @@ final class TransferredSnapshotsTest {
     assertEquals(1, DurableFiles.list(receiving).size());
   }
 
-  /** Each takes as much memory as the tree. */
+  /** Each received snapshot takes as much memory as the tree. */
   @Test
   void whileOneWaitsNoOtherIsWanted() throws IOException {
     save(12, 40);

@@ -111,7 +111,7 @@ final class EventHistoryTest {
     assertEquals(List.of(event(4)), events(history, 3));
   }
 
-  /** As after a restore, whose index jumps. */
+  /** The history is empty after a restore, which makes the index jump. */
   @Test
   void aHistoryThatHasForgottenAllSaysSo() {
     EventHistory history = EventHistory.startingAfter(100, HistoryLimits.ofEvents(10));

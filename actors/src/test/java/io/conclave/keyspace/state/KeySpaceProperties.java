@@ -21,7 +21,9 @@ import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The key space against {@link KeySpaceModel}: every outcome, every event, the whole tree. */
+/**
+ * Compares the key space with {@link KeySpaceModel}: every outcome, every event and the whole tree.
+ */
 final class KeySpaceProperties {
   private static final List<String> NAMES = List.of("a", "b", "c", "dd", "_h", "a1");
   private static final int COMMANDS = 4_000;

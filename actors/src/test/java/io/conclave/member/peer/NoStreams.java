@@ -2,7 +2,9 @@ package io.conclave.member.peer;
 
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Artery carries everything, as to a member of an earlier release. */
+/**
+ * Offers no message streams, so Artery carries all messages, as to a member of an earlier release.
+ */
 public final class NoStreams implements PeerStreams {
   @Override
   public void receive(Boot boot, PeerLane lane, ActorRef<PeerEnvelope> receiver) {}

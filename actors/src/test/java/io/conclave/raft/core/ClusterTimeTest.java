@@ -21,7 +21,9 @@ final class ClusterTimeTest {
     assertEquals(1_500, time.now(NEWEST).clusterTime());
   }
 
-  /** Keys of a later leader would expire by what only an earlier one has counted. */
+  /**
+   * Otherwise keys would expire under a later leader by time that only an earlier one has counted.
+   */
   @Test
   void isForgottenWhenAnotherEntryTellsLess() {
     pass(80_000, 131_000, true);

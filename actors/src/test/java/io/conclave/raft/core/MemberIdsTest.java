@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Against ids that etcd 2.3.8 gave (spec v2-cluster §4). */
+/** Compares member IDs with those that etcd 2.3.8 computed (spec v2-cluster §4). */
 final class MemberIdsTest {
   private static final String TOKEN = "etcd-cluster";
 

@@ -19,7 +19,9 @@ final class PasswordsTest {
 
   private final Passwords passwords = new Passwords(new FairQueue());
 
-  /** They all come back when a member starts again, more of them than may wait for a check. */
+  /**
+   * All clients reconnect when a member restarts, and they outnumber the slots for password checks.
+   */
   @Test
   void hundredsOfMachinesMayShareAPassword() throws Exception {
     Bytes hash = passwords.hash(Bytes.utf8("secret"), address(1)).toCompletableFuture().get();

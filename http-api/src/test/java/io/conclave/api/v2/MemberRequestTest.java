@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Requests that change members, and the order in which they are found wrong. */
+/** Tests the parsing of requests that change members, and the order of the checks. */
 final class MemberRequestTest {
   private static final String JSON = "application/json";
   private static final String URLS = "{\"peerURLs\":[\"http://a:1\"]}";

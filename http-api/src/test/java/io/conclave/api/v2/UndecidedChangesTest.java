@@ -24,7 +24,7 @@ final class UndecidedChangesTest {
   private final UndecidedChanges undecided = new UndecidedChanges();
   private final Set<MemberRequest> tried = ConcurrentHashMap.newKeySet();
 
-  /** Each is tried twice before the quorum is back. */
+  /** Each change is tried twice before the quorum is back. */
   private final CountDownLatch attempts = new CountDownLatch(4);
 
   /** An operator who mistyped a URL while there was no quorum sends the corrected one. */

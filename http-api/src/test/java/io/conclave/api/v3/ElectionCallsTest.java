@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the service {@code Election} with invalid requests. */
 final class ElectionCallsTest {
-  /** The command names it twice, and has to fit into a message between members. */
+  /** The command contains the key twice, and has to fit into a message between members. */
   @Test
   void theKeyOfALeaderIsLimited() throws Exception {
     try (var server = TestServer.start("conclave.http.v3 = on");

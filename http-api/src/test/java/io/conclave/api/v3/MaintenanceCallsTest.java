@@ -26,7 +26,7 @@ final class MaintenanceCallsTest {
     return done.message("header").orElseThrow().number("revision");
   }
 
-  /** Members are compared by it, while clients go on writing. */
+  /** Operators compare members by this hash while clients keep writing. */
   @Test
   void theHashOfARevisionStaysTheSame() throws Exception {
     GrpcClient client = V3.client();

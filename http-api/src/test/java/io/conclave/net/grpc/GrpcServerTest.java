@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** gRPC on the port of HTTP/1.1, also with clients that don't do what they should. */
+/** Tests gRPC on the HTTP/1.1 port, including clients that misbehave. */
 final class GrpcServerTest {
   private static final String PUT = "/etcdserverpb.KV/Put";
   private static final String RANGE = "/etcdserverpb.KV/Range";
@@ -202,7 +202,7 @@ final class GrpcServerTest {
     }
   }
 
-  /** Its clients would wait for their own time limits otherwise. */
+  /** Otherwise clients would wait for their own timeouts. */
   @Test
   void aServerThatStopsClosesIdleConnections() throws Exception {
     try (var stopping = TestServer.start("conclave.http.v3 = on");
@@ -252,7 +252,7 @@ final class GrpcServerTest {
     }
   }
 
-  /** Together they are larger than the budget for responses. */
+  /** Together the responses exceed the budget. */
   @Test
   void manyLargeReadsShareTheBudget() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {

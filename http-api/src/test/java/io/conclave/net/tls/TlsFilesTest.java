@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files as people have them, made by OpenSSL. */
+/** Tests the key and certificate formats that users have, in files made by OpenSSL. */
 final class TlsFilesTest {
   @TempDir private static Path directory;
   private static Certificates made;
@@ -44,7 +44,7 @@ final class TlsFilesTest {
     return material.chain().get(at).getSubjectX500Principal().getName();
   }
 
-  /** Each with the command that makes it. */
+  /** Each parameter is the OpenSSL command that creates the key. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -126,7 +126,7 @@ final class TlsFilesTest {
             .contains(": the certificate is not valid before 2049-01-01T00:00:00Z"));
   }
 
-  /** A new one may be put beside the old one long before. */
+  /** A new CA may be added to the bundle long before it becomes valid. */
   @Test
   void anAuthorityCountsFromItsTimeOnWithoutANewFile() throws Exception {
     dated("490101000000Z", "491231000000Z");
@@ -139,7 +139,7 @@ final class TlsFilesTest {
     assertTrue(files.authoritiesChanged(files.content(), before));
   }
 
-  /** It may have been the only one when it ended, so that it stays until there is another. */
+  /** An expired CA stays loaded if it was the only one, until there is another. */
   @Test
   void anAuthorityThatIsOverIsNotBelieved() throws Exception {
     List<X509Certificate> over =

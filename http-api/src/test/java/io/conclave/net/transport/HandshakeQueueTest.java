@@ -19,7 +19,7 @@ import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A client that sends on while its handshake waits behind those of others. */
+/** Tests a client that keeps sending while its handshake is queued behind others. */
 @Timeout(120)
 final class HandshakeQueueTest {
   private static final int OTHERS = 50;

@@ -18,7 +18,10 @@ final class EtcdTakeoverTest {
   private static final String OWN = "http://127.0.0.1:2";
   private static final String OTHER = "http://127.0.0.1:1";
 
-  /** Each machine has its own directory of the old cluster, and could begin alone with it. */
+  /**
+   * Each machine has its own directory of the old cluster, and could start a separate cluster from
+   * it.
+   */
   @ParameterizedTest
   @CsvSource({
     "7, http://127.0.0.1:3, false, true",

@@ -108,7 +108,7 @@ final class JoiningTest {
         text);
   }
 
-  /** Sorted by their texts the two would be paired the wrong way round. */
+  /** Sorting the URLs as text would pair the two members wrongly. */
   @Test
   void aHostNameStandsForItsAddress() throws StartRefused {
     String byName = peer.url().replace("127.0.0.1", "localhost");

@@ -116,7 +116,7 @@ final class RestartChecksTest {
     assertEquals("127.0.0.1:2", address(), "not noted");
   }
 
-  /** As etcd's guide to member migration starts it on the new machine. */
+  /** etcd's guide to member migration starts the member like this on the new machine. */
   @Test
   void itAsksThemWithoutTheFlagToo() throws Exception {
     know(Map.of(SELF, List.of("http://127.0.0.1:1"), OTHER, List.of(peer.url())));

@@ -72,7 +72,10 @@ final class Etcd01FlagsTest {
     assertEquals("http://10.0.0.2:7001", MemberUrl.join(released.advertisePeerUrls()));
   }
 
-  /** Else the machines of the old cluster would take its empty log for that of a member. */
+  /**
+   * Otherwise the old cluster's machines would mistake the restarted node, with its empty log, for
+   * a member.
+   */
   @Test
   void whoBeginsAnewFoundsAnotherCluster() throws StartRefused {
     assertNotEquals(settings("-i").clusterToken(), settings("-i").clusterToken());

@@ -80,7 +80,7 @@ final class NodeSettingsTest {
     assertEquals("https://10.0.0.1:1", MemberUrl.join(secure.advertiseClientUrls()));
   }
 
-  /** As in etcd 2.3.8; its old flags demand what the new ones only judge. */
+  /** As in etcd 2.3.8, the old flags require a certificate, while the new ones only verify one. */
   @ParameterizedTest
   @CsvSource({
     "--peer-trusted-ca-file, false, false",

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Made by the script that users have. */
+/** Creates peer certificates with the script {@code deploy/tls/make-certificates}. */
 final class PeerCertificates {
   private PeerCertificates() {}
 

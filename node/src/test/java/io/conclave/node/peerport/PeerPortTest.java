@@ -397,7 +397,7 @@ final class PeerPortTest {
                   try (accepted) {
                     received.add(accepted.getInputStream().transferTo(nullOutputStream()));
                   } catch (IOException reset) {
-                    // Then it was none of those that count.
+                    // A connection that was reset is not counted.
                   }
                 });
       } catch (IOException closed) {

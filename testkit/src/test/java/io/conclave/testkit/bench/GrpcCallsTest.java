@@ -114,7 +114,7 @@ class GrpcCallsTest {
     assertThrows(MalformedResponse.class, () -> calls.feed(ByteBuffer.wrap(text)));
   }
 
-  /** Else a transaction that writes nothing would be measured. */
+  /** Otherwise the benchmark would measure a transaction that writes nothing. */
   @Test
   void transactionsPutTheKeyThatTheyCompare() throws Exception {
     ByteBuffer framed = new V3Messages(101, 8).all(Workload.V3_TXN).getLast();

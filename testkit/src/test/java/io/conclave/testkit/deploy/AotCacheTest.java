@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The caches that the build makes for the launchers. */
 @Tag("slow")
 final class AotCacheTest {
-  /** Then the JVM ends with 1 instead of going on without a cache that does not fit. */
+  /** Makes the JVM exit with code 1 if the cache does not fit, instead of continuing without it. */
   private static final String NEEDED = "-XX:AOTMode=on";
 
   @TempDir private Path directory;

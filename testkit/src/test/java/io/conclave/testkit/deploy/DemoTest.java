@@ -26,12 +26,12 @@ final class DemoTest {
           "move-from-etcd", Path.of("/usr/bin/etcd"),
           "from-v2-to-v3", Path.of("/usr/bin/patroni"));
 
-  /** As deploy/members.sh counts them: 100 for each member, of five. */
+  /** The ports that deploy/members.sh uses for five members, which are 100 apart. */
   private static final int PORTS = 402;
 
   @TempDir private Path home;
 
-  /** Without them the launcher would start a build within this one. */
+  /** Without the packaged jars, the launcher would start a build within this build. */
   @BeforeEach
   void launchersHaveWhatTheyStart() {
     assumeTrue(

@@ -96,7 +96,7 @@ class DurabilityTest {
     }
   }
 
-  /** Otherwise the kills have not met the dropping of segments, and show less than they should. */
+  /** Asserts that segments were deleted. Otherwise the kills have not covered that phase. */
   private void assertLogWasCut() {
     if (System.getProperty("conclave.command", "").isEmpty()) {
       Path first = member.dataDirectory().resolve("member/journal/0000000001");

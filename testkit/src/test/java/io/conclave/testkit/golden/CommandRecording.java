@@ -62,12 +62,14 @@ record CommandRecording(
           && expected.find("rc").filter(rc -> rc.text().equals("" + status)).isPresent();
     }
 
-    /** Longer than recorded: a busy machine is no difference. */
+    /**
+     * Returns a longer timeout than the recorded one, so that a busy machine causes no difference.
+     */
     Duration patience() {
       return has("timeoutMs") ? Duration.ofMillis(10 * number("timeoutMs", 0)) : PATIENCE;
     }
 
-    /** As it is typed, for messages. */
+    /** Returns the command as it is typed, for messages. */
     String describe() {
       return has("program")
           ? text("program") + " " + String.join(" ", arguments())

@@ -59,7 +59,7 @@ class CommandReplayTest {
           "ctl-timeout",
           "ctl-user");
 
-  /** Where a second more or less makes a difference, such as a TTL of one. */
+  /** The attempts for a recording in which a second matters, such as one with a TTL of 1. */
   private static final int ATTEMPTS_IN_TIME = 3;
 
   private static final Pattern MEMBER =

@@ -102,7 +102,7 @@ public final class InProcessServer implements ServerUnderTest {
     time.ifPresent(manual -> manual.advance(length));
   }
 
-  /** Shows in the requests that fail then. */
+  /** Does nothing, because a stopped member shows up as failing requests. */
   @Override
   public void requireAlive() {}
 

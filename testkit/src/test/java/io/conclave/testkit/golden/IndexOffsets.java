@@ -55,7 +55,7 @@ final class IndexOffsets {
     return offset;
   }
 
-  /** How a recording writes an index; nothing for 0, which is no index. */
+  /** Returns the recording's notation of an index; empty for 0, which is no index. */
   Optional<String> placeholder(long index) {
     return index == 0 ? Optional.empty() : Optional.of("<idx:%+d>".formatted(offsetOf(index)));
   }

@@ -83,7 +83,7 @@ final class Browser implements AutoCloseable {
             .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Where Debian and others have it. */
+  /** Finds Chromium on the {@code PATH}, under the names that Debian and others use. */
   static Optional<Path> program() {
     return Stream.of(System.getenv("PATH").split(":"))
         .flatMap(

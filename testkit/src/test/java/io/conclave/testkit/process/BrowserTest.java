@@ -216,7 +216,7 @@ final class BrowserTest {
     assertEquals("untouched", value());
   }
 
-  /** Neither a form nor a script. */
+  /** Neither a form nor a script of that page can write. */
   @Test
   void aPageOfAnotherOriginCanNotWrite() throws Exception {
     put("mine", "untouched");

@@ -146,8 +146,8 @@ final class CommandLineTest {
   }
 
   /**
-   * No member can remove a key while all stand still: the command ends before it could be, with all
-   * that it has started.
+   * While all members are paused, none can expire the key. The command and its children must stop
+   * before the lock could expire.
    */
   @Test
   void aCommandEndsBeforeItsLockCanBeLost() throws Exception {
@@ -181,7 +181,7 @@ final class CommandLineTest {
     cluster.awaitReady(cluster.members());
   }
 
-  /** Their keys have expired, and others will come. */
+  /** The directory's keys have expired, and new ones will be created in it. */
   @Test
   void anEmptyDirectoryIsNotImportedAsAKey() throws Exception {
     Path file = home.resolve("snapshot");

@@ -67,7 +67,7 @@ final class EmbeddedMemberTest {
     assertEquals(201, exchange(a, WireRequest.form("PUT", "/v2/keys/k", "value=1")));
   }
 
-  /** By the flags of etcd 0.1. */
+  /** Uses the flags of etcd 0.1. */
   @Test
   void oneThatJoinedCanBeginAnew() throws Exception {
     start(first("a", a));
@@ -104,7 +104,7 @@ final class EmbeddedMemberTest {
         ports.peerUrl().getAuthority());
   }
 
-  /** Pekko would take such a host as little as {@code etcd_1}, and the system knows this one. */
+  /** Pekko rejects this host name as it does {@code etcd_1}, but the system can resolve it. */
   private static String advertised(FreePorts ports) {
     return ports.peerUrl().toString().replace("127.0.0.1", "127.1");
   }

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of etcd 3 as people have them, at three members that serve both APIs. */
+/** Tests real etcd 3 clients against three members that serve both APIs. */
 @Tag("slow")
 class EtcdThreeClientsTest {
   private static final Path SCRIPT = Path.of("src/test/resources/scripts/both-apis");
@@ -189,7 +189,7 @@ class EtcdThreeClientsTest {
     }
   }
 
-  /** It prints the kind of event, the key and the value, each on a line. */
+  /** etcdctl prints the kind of event, the key and the value, each on a line. */
   @Test
   void etcdctlWatchesFromARevisionOn() throws Exception {
     assumeTrue(isInstalled("etcdctl"), "etcdctl is missing");
@@ -227,7 +227,7 @@ class EtcdThreeClientsTest {
     return builder.start();
   }
 
-  /** Each of them has a stream of its own. */
+  /** Each watch has its own stream. */
   @Test
   @Tag("campaign")
   void jetcdHasManyWatches() throws Exception {

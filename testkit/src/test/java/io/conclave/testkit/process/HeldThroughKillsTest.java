@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HeldThroughKillsTest {
   private static final Path ETCDCTL = Path.of("/usr/bin/etcdctl");
 
-  /** All kills together take longer, so nothing is left without renewals. */
+  /** The TTL. All kills together take longer, so no lease survives without renewals. */
   private static final String SECONDS = "20";
 
   @TempDir private Path home;

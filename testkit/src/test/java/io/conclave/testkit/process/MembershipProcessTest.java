@@ -91,7 +91,7 @@ class MembershipProcessTest {
                 .equals("{\"message\":\"During election\"}"));
   }
 
-  /** It comes back under a new id, as a learner first. */
+  /** The member returns with a new ID, first as a learner. */
   @Test
   @Tag("campaign")
   void allTellTheSameAndWhoWasRemovedCanBeAddedAgain() throws Exception {

@@ -138,7 +138,7 @@ class MemoryLimitTest {
     }
   }
 
-  /** Each holds another value that nothing else holds any more. */
+  /** Each watch retains a different value that nothing else references any more. */
   @Test
   void manyWatchesThatNobodyReadsEndBeforeTheyFillTheHeap() throws Exception {
     start("-Xmx512m");

@@ -85,7 +85,7 @@ final class ProxyTest {
     }
   }
 
-  /** Their calls go to one member, their connection too. */
+  /** The proxy forwards the whole gRPC connection to one member. */
   @Test
   void clientsOfEtcd3ReadWriteAndWatch() throws Exception {
     ByteSequence key = ByteSequence.from("/by-grpc", UTF_8);
@@ -183,7 +183,7 @@ final class ProxyTest {
     }
   }
 
-  /** The members know nothing of them. */
+  /** The members are not configured with these origins. */
   @Test
   void pagesThatItAllowsWriteThroughIt() throws Exception {
     MemberProcess dashboards = prepare("dashboards");

@@ -76,7 +76,7 @@ final class TlsProcessTest {
     }
   }
 
-  /** They end in time, and others are served meanwhile. */
+  /** The handshakes time out, and other clients are served meanwhile. */
   @Test
   void handshakesThatNeverEndDisturbNobody() throws Exception {
     Certificates certificates = Certificates.generate(home.resolve("certificates"));
@@ -141,7 +141,7 @@ final class TlsProcessTest {
     }
   }
 
-  /** Also the port behind that for peers, which any process of the machine can reach. */
+  /** This includes Artery's port behind the peer port, which any local process can reach. */
   @Test
   void noPortOfASecuredMemberTakesPlainText() throws Exception {
     Certificates certificates = Certificates.generate(home.resolve("certificates"));

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** A core with a journal in memory, under the hand of a scenario or a test. */
+/** A core with an in-memory journal, driven by a scenario or a test. */
 final class CoreMember {
   private static final int TICK_MILLIS = 10;
 

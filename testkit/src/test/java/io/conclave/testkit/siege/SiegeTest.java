@@ -42,7 +42,7 @@ class SiegeTest {
     assertEquals(List.of(), findings, "seed " + seed);
   }
 
-  /** So that a busy machine fails no build. */
+  /** Discounting that time keeps a busy machine from failing the build. */
   @Test
   void timeInWhichOthersHadTheMachineIsNotTheMembers() {
     FairTime begun = new FairTime(0, 1_000, 700);
