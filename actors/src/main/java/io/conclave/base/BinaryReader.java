@@ -33,7 +33,7 @@ public final class BinaryReader {
   public boolean readBoolean() {
     int value = readByte();
     if (value > 1) {
-      throw new MalformedData("byte " + (at - 1) + " is no truth value: " + value);
+      throw new MalformedData("byte " + (at - 1) + " is not a boolean: " + value);
     }
     return value == 1;
   }
@@ -76,7 +76,7 @@ public final class BinaryReader {
   public int readCount(int bytesEachMin) {
     long count = readVarint();
     if (count < 0 || count > remaining() / bytesEachMin) {
-      throw new MalformedData("impossible count before byte " + at);
+      throw new MalformedData("invalid count before byte " + at);
     }
     return (int) count;
   }
@@ -123,13 +123,13 @@ public final class BinaryReader {
   /** Checks that the whole input has been read. */
   public void requireEnd() {
     if (remaining() != 0) {
-      throw new MalformedData(remaining() + " bytes too many");
+      throw new MalformedData(remaining() + " unexpected bytes follow the end of the data");
     }
   }
 
   private void demand(int more) {
     if (remaining() < more) {
-      throw new MalformedData("ends after " + array.length + " bytes, too early");
+      throw new MalformedData("the data is truncated after " + array.length + " bytes");
     }
   }
 }

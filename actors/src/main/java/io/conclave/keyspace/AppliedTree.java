@@ -97,7 +97,11 @@ public final class AppliedTree {
 
   /** Replaces the tree and position with those of an installed snapshot, which must be newer. */
   public void replace(KeySpace installed, LogPosition at) {
-    require(at.index() > position.index(), "%s replaced by a snapshot at %s", position, at);
+    require(
+        at.index() > position.index(),
+        "the tree at %s can't be replaced by a snapshot at %s",
+        position,
+        at);
     tree = installed;
     position = at;
   }

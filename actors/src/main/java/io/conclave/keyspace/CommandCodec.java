@@ -179,7 +179,7 @@ public final class CommandCodec {
               .writeBytes(name)
               .writeBytes(hash.slice(Math.max(0, hash.length() - HASH_END_BYTES), hash.length()));
       case Caller.InvalidCredentials() ->
-          throw new IllegalArgumentException("a stranger may do nothing");
+          throw new IllegalArgumentException("a caller with invalid credentials can't be encoded");
     }
     return out.writeBytes(command).finish();
   }
@@ -192,7 +192,7 @@ public final class CommandCodec {
             : has(flags, OWNER) ? new Caller.Owner() : new Caller.Guest();
     Command command = decode(in.readBytes());
     if (command instanceof Command.WithCaller) {
-      throw new MalformedData("a command asked for twice");
+      throw new MalformedData("a command has more than one caller");
     }
     return new Command.WithCaller(caller, has(flags, SLASH), has(flags, CALLER_RECURSIVE), command);
   }
@@ -220,7 +220,7 @@ public final class CommandCodec {
    */
   public static Optional<String> refusal(Bytes command, KeySpace tree) {
     if (command.length() > Sizes.COMMAND_MAX) { // no other member would accept it
-      return Optional.of("it takes more than %d bytes".formatted(Sizes.COMMAND_MAX));
+      return Optional.of("the command is larger than %d bytes".formatted(Sizes.COMMAND_MAX));
     }
     int version = versionOf(command);
     return version <= tree.commandVersion()
@@ -348,7 +348,7 @@ public final class CommandCodec {
     Bytes written = in.readBytes();
     KeyPath key = KeyPath.of(written);
     if (!key.bytes().equals(written)) {
-      throw new MalformedData("a key that is not clean");
+      throw new MalformedData("a key is not a normalized path");
     }
     return key;
   }

@@ -48,7 +48,10 @@ final class OperationCodec {
   static void write(BinaryWriter out, KeyOperation operation) {
     switch (operation) {
       case Range range -> {
-        require(range.revision() == 0, "a command that reads revision %d", range.revision());
+        require(
+            range.revision() == 0,
+            "a command must not read the past revision %d",
+            range.revision());
         write(out.writeByte(RANGE), range.keys());
         out.writeVarint(range.limit())
             .writeByte(range.order().ordinal())
@@ -136,7 +139,7 @@ final class OperationCodec {
       }
       case TXN -> {
         if (depthMax == 0) {
-          throw new MalformedData("a transaction that is nested too deep");
+          throw new MalformedData("a transaction is nested too deeply");
         }
         yield new Txn(
             in.readList(6, OperationCodec::readCompare),
@@ -163,7 +166,7 @@ final class OperationCodec {
   private static Bytes readKey(BinaryReader in) {
     Bytes key = in.readBytes();
     if (key.isEmpty()) {
-      throw new MalformedData("a key without a name");
+      throw new MalformedData("a key is empty");
     }
     return key;
   }
@@ -171,7 +174,7 @@ final class OperationCodec {
   private static <T> T readEnum(BinaryReader in, T[] all) {
     int number = in.readByte();
     if (number >= all.length) {
-      throw new MalformedData("unknown number " + number);
+      throw new MalformedData("unknown enum ordinal " + number);
     }
     return all[number];
   }

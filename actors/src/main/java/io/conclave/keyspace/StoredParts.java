@@ -244,14 +244,14 @@ final class StoredParts {
   private static int readInt(BinaryReader in) {
     long number = in.readVarint();
     if (number < 0 || number > Integer.MAX_VALUE) {
-      throw new MalformedData("a number out of range: " + Long.toUnsignedString(number));
+      throw new MalformedData("a number is out of range: " + Long.toUnsignedString(number));
     }
     return (int) number;
   }
 
   private static int code(Action action) {
     return switch (action) {
-      case GET -> throw new IllegalStateException("a read is no event");
+      case GET -> throw new IllegalStateException("a read can't be stored as an event");
       case SET -> 1;
       case CREATE -> 2;
       case UPDATE -> 3;

@@ -204,7 +204,7 @@ public final class TreeCodec {
 
     private void close() {
       int length = records.length();
-      require(length <= BLOCK_BYTES_MAX, "block of %d bytes", length);
+      require(length <= BLOCK_BYTES_MAX, "a block of %d bytes is too large", length);
       chunks.accept(Bytes.adopt(ByteBuffer.allocate(LENGTH_BYTES).putInt(length).array()));
       records.finishParts().forEach(chunks);
       records = next();
@@ -239,7 +239,7 @@ public final class TreeCodec {
       int at = 0;
       while (at < from.length) {
         if (ended) {
-          throw new MalformedData("bytes behind the end of a tree");
+          throw new MalformedData("unexpected bytes follow the end of the tree");
         }
         int wanted = blockLength == 0 ? LENGTH_BYTES : blockLength;
         int part = Math.min(wanted - filled, from.length - at);
@@ -256,7 +256,7 @@ public final class TreeCodec {
     /** Returns the key space, or throws {@link MalformedData} if the stream ended too early. */
     public KeySpace finish() {
       if (!ended) {
-        throw new MalformedData("a tree without its end");
+        throw new MalformedData("the end record of the tree is missing");
       }
       try {
         return restore.finish();
@@ -280,7 +280,8 @@ public final class TreeCodec {
       if (blockLength == 0) {
         blockLength = complete.asBuffer().getInt();
         if (blockLength < 1 || blockLength > BLOCK_BYTES_MAX) {
-          throw new MalformedData("a block of " + Integer.toUnsignedString(blockLength) + " bytes");
+          throw new MalformedData(
+              "invalid block length of " + Integer.toUnsignedString(blockLength) + " bytes");
         }
       } else {
         blockLength = 0;
@@ -296,7 +297,7 @@ public final class TreeCodec {
       while (in.remaining() > 0 && !ended) {
         int kind = in.readByte();
         if ((kind == HEADER) == (restore != null)) {
-          throw new MalformedData("a header that is missing or out of place");
+          throw new MalformedData("the header of the tree is missing or misplaced");
         }
         switch (kind) {
           case HEADER -> readHeader(in);
@@ -336,7 +337,7 @@ public final class TreeCodec {
         throw new LaterVersion("snapshots", version, VERSION);
       }
       if (version < FIRST_VERSION) {
-        throw new MalformedData("a tree of format " + version);
+        throw new MalformedData("unknown tree format " + version);
       }
       StoredHeader header = StoredParts.readHeader(in, version > FIRST_VERSION);
       CommandCodec.requireReadable(header.cluster().commandVersion());
@@ -357,7 +358,7 @@ public final class TreeCodec {
 
     private void readEnd(BinaryReader in) {
       if (in.readVarint() != nodes || in.readVarint() != events) {
-        throw new MalformedData("a tree with parts missing");
+        throw new MalformedData("parts of the tree are missing");
       }
       ended = true;
     }

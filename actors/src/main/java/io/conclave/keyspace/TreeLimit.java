@@ -33,7 +33,7 @@ public record TreeLimit(long bytesMax) {
       return Optional.empty();
     }
     return Optional.of(
-        ("out of memory for keys: they take %d MiB and may take %d MiB, this write would add %d"
+        ("out of memory for keys: they use %d MiB, the limit is %d MiB, and this write would add %d"
                 + " bytes; delete keys, or raise -Xmx in deploy/jvm.options or JAVA_OPTS")
             .formatted(bytes / MIB, bytesMax / MIB, growth));
   }

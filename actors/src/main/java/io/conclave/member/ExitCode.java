@@ -1,6 +1,8 @@
 package io.conclave.member;
 
-/** Why a member's process has to exit. The numbers are part of the documented interface. */
+/**
+ * The reason for which a member's process exits. The numbers are part of the documented interface.
+ */
 public enum ExitCode {
   /** The member was removed from its cluster. */
   REMOVED(0),

@@ -265,7 +265,10 @@ public final class MemberAccess {
     private final AtomicLong proposalBytes = new AtomicLong();
     private final AtomicInteger reads = new AtomicInteger();
 
-    /** Why this session refuses all requests; empty for the session of a started member. */
+    /**
+     * The reason for which this session refuses all requests; empty for the session of a started
+     * member.
+     */
     private final Optional<Failure> refusal;
 
     private volatile boolean ended;

@@ -13,8 +13,8 @@ public sealed interface MemberReply<T> {
   /**
    * The request succeeded, and the published tree includes everything up to {@code position}.
    *
-   * @param position of the request's entry, or of the last one that the tree has applied; for
-   *     X-Raft-Index and X-Raft-Term
+   * @param position the position of the request's entry, or of the last one that the tree has
+   *     applied; for X-Raft-Index and X-Raft-Term
    */
   record Done<T>(T result, LogPosition position) implements MemberReply<T> {}
 

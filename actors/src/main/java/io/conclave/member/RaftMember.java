@@ -209,7 +209,7 @@ final class RaftMember implements MemberPort {
       LOG.atWarn()
           .addKeyValue("peer", envelope.origin().member())
           .addKeyValue("reason", malformed.getMessage())
-          .log("dropped a large message");
+          .log("dropped a malformed large message from a peer");
       return false;
     }
   }
@@ -230,7 +230,7 @@ final class RaftMember implements MemberPort {
         loop.snapshotFailed();
       }
       case Journal.Recovered _ ->
-          throw new IllegalStateException("the journal has started again without its member");
+          throw new IllegalStateException("the journal restarted while its member was running");
     }
   }
 
@@ -278,7 +278,7 @@ final class RaftMember implements MemberPort {
               } catch (IOException failed) {
                 log(LOG.atWarn(), arrived.position())
                     .setCause(failed)
-                    .log("a received snapshot can't be deleted");
+                    .log("could not delete a received snapshot");
               }
             });
   }
@@ -294,7 +294,9 @@ final class RaftMember implements MemberPort {
     try {
       return environment.journals().snapshots().offer(saved);
     } catch (IOException failed) {
-      log(LOG.atWarn(), saved.position()).setCause(failed).log("a snapshot can't be offered");
+      log(LOG.atWarn(), saved.position())
+          .setCause(failed)
+          .log("could not read a snapshot to offer it to a follower");
       return Optional.empty();
     }
   }

@@ -34,7 +34,7 @@ public record RaftSettings(
    */
   public static final String FILES_DISPATCHER = "conclave.raft.files-dispatcher";
 
-  /** How often silent peers are greeted. */
+  /** Interval between two greetings to a silent peer. */
   private static final Duration PEERS_INTERVAL = Duration.ofSeconds(1);
 
   private static final String SECTION = "conclave.raft";

@@ -175,7 +175,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
         run(next);
       }
       case Journal.Reply unexpected -> {
-        log(LOG.atError()).addKeyValue("reply", unexpected).log("not expected from the journal");
+        log(LOG.atError())
+            .addKeyValue("reply", unexpected)
+            .log("received an unexpected reply from the journal");
         fail();
       }
     }
@@ -207,7 +209,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
       run(setup.peers().boots().next(), step);
     } catch (IOException | UncheckedIOException notRecorded) {
       onBootNotRecorded(
-          "The start can't be noted in the data directory: " + notRecorded.getMessage());
+          "The start counter can't be written to the data directory: " + notRecorded.getMessage());
     }
   }
 
@@ -242,7 +244,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     } else {
       exitOnce(
           ExitCode.IDENTITY_REFUSED,
-          "Member %s refuses this one: %s.".formatted(refusal.by(), refusal.text()));
+          "Member %s refuses this member: %s.".formatted(refusal.by(), refusal.text()));
     }
   }
 
@@ -314,7 +316,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     if (ended instanceof ChildFailed failure) {
       event = event.setCause(failure.cause());
     }
-    event.log("a part of the Raft subtree has ended, all of it stops");
+    event.log("a Raft actor has terminated; stopping the other Raft actors");
   }
 
   private void startAgain() {
@@ -325,7 +327,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     if (failures > restarts.max()) {
       exitOnce(
           ExitCode.RESTARTS_EXHAUSTED,
-          "The member failed " + failures + " times in a row; the log tells why.");
+          "The member failed " + failures + " times in a row; see the earlier errors in the log.");
       return;
     }
     setup.access().disconnect(new Failure.NotYet(MemberAccess.STARTING));
@@ -358,9 +360,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
                   ExitCode.DAMAGED_DATA,
                   "The log can't be applied: "
                       + what.getMessage()
-                      + ". Use the version of the program that wrote it; if this is it, restore the"
-                      + " whole data directory, or remove the member from its cluster and add it"
-                      + " again with an empty one."));
+                      + ". Use the version of Conclave that wrote it. If you already do, restore"
+                      + " the whole data directory, or remove the member from its cluster and add"
+                      + " it again with an empty one."));
       case null, default -> Optional.empty();
     };
   }

@@ -206,7 +206,9 @@ final class ReachabilityMonitor {
     if (voters.isEmpty()) {
       LOG.atWarn()
           .addKeyValue("seconds", secondsSince(leaderlessSince))
-          .log("no leader has been in touch since this member was added: see the others' logs");
+          .log(
+              "no leader has contacted this member since it was added: see the logs of the other"
+                  + " members");
       return;
     }
     loggedNoQuorum = true;

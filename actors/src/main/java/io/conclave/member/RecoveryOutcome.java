@@ -54,7 +54,8 @@ sealed interface RecoveryOutcome {
       return new Refuse(
           ExitCode.IDENTITY_REFUSED,
           "The data directory holds the log of a cluster with other initial members than"
-              + " --initial-cluster says; use another directory or the flags it was begun with.");
+              + " --initial-cluster lists; use another directory, or the flags that created this"
+              + " one.");
     }
     KeySpace tree =
         recovered
@@ -78,7 +79,7 @@ sealed interface RecoveryOutcome {
     if (!membership.members().containsKey(self)) {
       return new Refuse(
           ExitCode.START_REFUSED,
-          "--force-new-cluster: this member is not one of its cluster any more; take a backup of"
+          "--force-new-cluster: this member was removed from its cluster; take a backup of"
               + " its data directory and restore that.");
     }
     List<Membership.Change> changes = new ArrayList<>();
@@ -126,7 +127,7 @@ sealed interface RecoveryOutcome {
         .atWarn()
         .addKeyValue("member", known.name(self))
         .addKeyValue("dropped", known.names(others))
-        .log("forced a new cluster of this member alone");
+        .log("forced a new cluster with this member as its only member");
   }
 
   private static RecoveryOutcome ofEmptyJournal(MemberSetup setup) {

@@ -54,7 +54,7 @@ public final class ReplicationStats {
     return Collections.unmodifiableNavigableMap(followers);
   }
 
-  /** How often a leader became known, this member included; the first counts too. */
+  /** Returns the number of leader changes that this member has seen, including the first leader. */
   public long leadersSeen() {
     return leadersSeen.sum();
   }

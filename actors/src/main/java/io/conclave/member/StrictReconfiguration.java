@@ -31,7 +31,7 @@ public final class StrictReconfiguration {
     if (started == 1 && after == 2) {
       return Optional.empty();
     }
-    return problem("with the new one", after, started);
+    return problem("with the new member", after, started);
   }
 
   /**

@@ -33,18 +33,26 @@ public final class Metrics implements Extension {
 
   // The versions of /version.
   public final Value serverVersion =
-      gauge("etcd_server_version", "1 for the etcd version of this member.", "server_version");
+      gauge(
+          "etcd_server_version",
+          "Always 1; the label is the etcd version of this member.",
+          "server_version");
   public final Value clusterVersion =
-      gauge("etcd_cluster_version", "1 for the etcd version of the cluster.", "cluster_version");
+      gauge(
+          "etcd_cluster_version",
+          "Always 1; the label is the etcd version of the cluster.",
+          "cluster_version");
 
   // The keys API, watches excepted.
   public final Counter httpReceived =
       counter(
-          "etcd_http_received_total", "Requests to the keys API that were understood.", "method");
+          "etcd_http_received_total",
+          "Requests to the keys API that were parsed successfully.",
+          "method");
   public final Counter httpFailed =
       counter(
           "etcd_http_failed_total",
-          "Requests to the keys API answered by an error.",
+          "Requests to the keys API that got an error response.",
           "method",
           "code");
   public final Histogram httpSuccessful =
@@ -52,26 +60,32 @@ public final class Metrics implements Extension {
           0.0005,
           13,
           "etcd_http_successful_duration_second",
-          "Time from a request to its successful answer.",
+          "Time from a request to its successful response.",
           "method");
 
   // Memory used by HTTP requests and responses.
   public final Value headBytes =
-      gauge("etcd_http_head_bytes", "Bytes of large heads of clients' requests.");
+      gauge("etcd_http_head_bytes", "Bytes reserved for large request headers.");
   public final Value bodyBytes =
-      gauge("etcd_http_body_bytes", "Bytes of bodies that are being read.");
+      gauge("etcd_http_body_bytes", "Bytes reserved for request bodies that are being read.");
   public final Value bodiesRefused =
-      total("etcd_http_bodies_refused_total", "Bodies that found no room.");
+      total(
+          "etcd_http_bodies_refused_total",
+          "Request bodies refused because their memory budget was full.");
   public final Value responseBytes =
-      gauge("etcd_http_answer_bytes", "Bytes of large answers on their way.");
+      gauge("etcd_http_answer_bytes", "Bytes reserved for large responses that are being sent.");
   public final Value responsesRefused =
-      total("etcd_http_answers_refused_total", "Answers that found no room.");
+      total(
+          "etcd_http_answers_refused_total",
+          "Responses refused because their memory budget was full.");
 
   // Checks of passwords that are not cached.
   public final Value passwordsWaiting =
-      gauge("etcd_auth_passwords_waiting", "Passwords that wait to be checked.");
+      gauge("etcd_auth_passwords_waiting", "Password checks that are queued.");
   public final Value passwordsRefused =
-      total("etcd_auth_passwords_refused_total", "Passwords that found no room to wait.");
+      total(
+          "etcd_auth_passwords_refused_total",
+          "Password checks refused because their queue was full.");
 
   // Requests of this member's clients to the key space.
   public final Counter storeReads =
@@ -80,7 +94,7 @@ public final class Metrics implements Extension {
           "Reads of keys on this member, failed ones included.",
           "action");
   public final Value watchRequests =
-      total("etcd_store_watch_requests_total", "Watches that clients asked this member for.");
+      total("etcd_store_watch_requests_total", "Watch requests that this member received.");
 
   // Watches.
   public final Value watchers = gauge("etcd_store_watchers", "Open watches.");
@@ -100,17 +114,19 @@ public final class Metrics implements Extension {
   public final Counter proposalsFailed =
       counter("etcd_server_proposal_failed_total", "Proposals refused or not applied in time.");
   public final Value proposalsPending =
-      gauge("etcd_server_pending_proposal_total", "Proposals that wait for their outcome.");
+      gauge("etcd_server_pending_proposal_total", "Pending proposals.");
   public final Value proposalBytesPending =
-      gauge("etcd_server_pending_proposal_bytes", "Bytes of the proposals that wait.");
+      gauge("etcd_server_pending_proposal_bytes", "Bytes of pending proposals.");
   public final Value readsPending =
-      gauge("etcd_server_pending_reads", "Linearizable reads that wait.");
+      gauge("etcd_server_pending_reads", "Pending linearizable reads.");
 
   // Raft. The indexes are called totals in etcd 3, and are gauges there, too.
   public final Value hasLeader = gauge("etcd_server_has_leader", "1 if a leader is known.");
-  public final Value isLeader = gauge("etcd_server_is_leader", "1 if this member leads.");
+  public final Value isLeader = gauge("etcd_server_is_leader", "1 if this member is the leader.");
   public final Value leadersSeen =
-      total("etcd_server_leader_changes_seen_total", "How often a leader became known.");
+      total(
+          "etcd_server_leader_changes_seen_total",
+          "Leader changes that this member has seen, including the first leader.");
   public final Value term = gauge("etcd_raft_term", "Raft's current term.");
   public final Value committed =
       gauge(
@@ -123,22 +139,22 @@ public final class Metrics implements Extension {
   public final Value storeWrites =
       total(
           "etcd_store_writes_total",
-          "Writes since the cluster began, refused ones included.",
+          "Writes since the cluster was created, including refused ones.",
           "action");
   public final Value storeExpires =
-      total("etcd_store_expires_total", "Expired keys since the cluster began.");
+      total("etcd_store_expires_total", "Keys that have expired since the cluster was created.");
   public final Value storeIndex = gauge("etcd_store_index", "The store index.");
   public final Value treeBytes =
-      gauge("etcd_store_tree_bytes", "Heap that the keys take, estimated.");
+      gauge("etcd_store_tree_bytes", "Estimated bytes of heap that the keys use.");
   public final Value treeLimitBytes =
-      gauge("etcd_store_tree_limit_bytes", "Heap that the keys may take.");
+      gauge("etcd_store_tree_limit_bytes", "Limit on the bytes of heap that the keys use.");
   public final Value historyBytes =
       gauge("etcd_store_history_bytes", "Bytes that the event history holds.");
 
   // The disk.
   public final Histogram journalAppends =
       durations(
-          "etcd_wal_fsync_durations_seconds", "Time of one write to the journal with its sync.");
+          "etcd_wal_fsync_durations_seconds", "Duration of one journal write, including its sync.");
   public final Value journalIndex =
       gauge("etcd_wal_last_index_saved", "Index of the journal's newest entry.");
   public final Counter journalBytes =
@@ -146,55 +162,69 @@ public final class Metrics implements Extension {
   public final Histogram snapshots =
       durations(
           "etcd_snapshot_save_total_durations_seconds",
-          "Time of writing, syncing and reading back a snapshot.");
+          "Duration of writing, syncing and verifying a snapshot.");
   public final Histogram snapshotMarshalling =
       durations(
           "etcd_snapshot_save_marshalling_durations_seconds",
-          "Time of it that the tree took to become bytes.");
+          "Time spent serializing the tree for a snapshot.");
 
   public final Value diskFreeBytes =
-      gauge("etcd_disk_free_bytes", "Bytes that the member may still write, its reserve included.");
+      gauge(
+          "etcd_disk_free_bytes",
+          "Free disk bytes available to this member, including the reserve.");
   public final Value diskReserveBytes =
-      gauge("etcd_disk_reserve_bytes", "Below so many free bytes writes are refused.");
+      gauge(
+          "etcd_disk_reserve_bytes",
+          "Disk reserve in bytes; writes are refused when less is free.");
 
   // The other members. Only the leader knows how far behind they are.
   public final Value peerLag =
-      gauge("etcd_peer_lag_entries", "Committed entries that a member lacks.", "peer");
+      gauge(
+          "etcd_peer_lag_entries",
+          "Committed entries that the peer has not replicated yet.",
+          "peer");
   public final Value peerActive =
       gauge(
           "etcd_peer_active",
-          "1 if this member has heard of the other one within the last seconds.",
+          "1 if this member has received a message from the peer in the last few seconds.",
           "peer");
 
   // Membership and the peer port.
   public final Value clusterMembers =
       gauge(
           "etcd_cluster_members",
-          "Members as this one knows them; missing ones never started.",
+          "Cluster members by state, as seen by this member; missing members have never started.",
           "state");
   public final Value peerConnections =
-      gauge("etcd_peer_port_connections", "Connections open on the peer URLs, of both protocols.");
+      gauge("etcd_peer_port_connections", "Open connections on the peer URLs, for all protocols.");
   public final Value arteryConnections =
-      gauge("etcd_peer_port_artery_connections", "Connections of members among them.");
+      gauge(
+          "etcd_peer_port_artery_connections",
+          "Open connections on the peer URLs that carry messages between members.");
   public final Value unfinishedFrameBytes =
-      gauge("etcd_peer_port_unfinished_bytes", "Bytes of their messages that are not whole yet.");
+      gauge(
+          "etcd_peer_port_unfinished_bytes",
+          "Bytes of partly received messages from other members.");
   public final Value peersRefused =
       total("etcd_peer_port_refused_total", "Connections reset on the peer URLs.", "reason");
 
   // TLS.
   public final Value certificateExpiry =
       gauge(
-          "etcd_tls_certificate_expiry_seconds", "Time until a certificate of ours ends.", "side");
+          "etcd_tls_certificate_expiry_seconds",
+          "Seconds until this member's certificate expires.",
+          "side");
   public final Value tlsRefused =
       total(
           "etcd_tls_refused_total",
-          "Connections to https URLs without TLS or without trust.",
+          "Connections to https URLs refused for lack of TLS or of a trusted certificate.",
           "side");
 
   // The process.
   public final Value fileDescriptors =
       gauge("etcd_server_file_descriptors_used_total", "Open file descriptors.");
-  public final Value build = gauge("conclave_build_info", "What runs; always 1.", "version");
+  public final Value build =
+      gauge("conclave_build_info", "Always 1; the label is the version of Conclave.", "version");
 
   private Metrics() {
     JvmMetrics.builder().register(registry);

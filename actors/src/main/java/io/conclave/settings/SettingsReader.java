@@ -61,7 +61,8 @@ public final class SettingsReader {
       check(percent >= 1 && percent <= 100, key, "must be 1% to 100%, is " + written);
       return percent;
     } catch (NumberFormatException noNumber) {
-      throw new ConfigException.BadValue(config.origin(), key, "no percentage: " + written);
+      throw new ConfigException.BadValue(
+          config.origin(), key, "the value is not a percentage: " + written);
     }
   }
 

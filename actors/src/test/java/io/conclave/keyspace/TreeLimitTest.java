@@ -34,7 +34,7 @@ final class TreeLimitTest {
     String cause = refusal(set("/other", 1 << 20)).orElseThrow();
     assertTrue(
         cause.startsWith(
-            "out of memory for keys: they take 9 MiB and may take 10 MiB, this write would add"
+            "out of memory for keys: they use 9 MiB, the limit is 10 MiB, and this write would add"
                 + " 209"),
         cause);
     assertTrue(

@@ -62,7 +62,7 @@ final class StrictReconfigurationTest {
     assertEquals(
         Optional.of(
             NOT_ENOUGH
-                + "with the new one the cluster has 3 members, whose quorum is 2, and 1"
+                + "with the new member the cluster has 3 members, whose quorum is 2, and 1"
                 + " started"),
         StrictReconfiguration.problemOfAdding(cluster(2, 1)));
     assertEquals(

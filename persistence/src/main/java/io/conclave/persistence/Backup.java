@@ -195,7 +195,7 @@ public record Backup(
   private static void refuseExisting(Path copy) throws IOException {
     Path target = copy.resolve("member");
     if (Files.exists(target)) {
-      throw new IOException(target + " exists already");
+      throw new IOException(target + " already exists");
     }
   }
 

@@ -59,7 +59,11 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
           require(snapshot instanceof SnapshotHandle, "can't save a %s", snapshot.getClass());
           SnapshotHandle handle = (SnapshotHandle) snapshot;
           long cut = handle.owner().cut();
-          require(cut == metadata.sequenceNr(), "%d saved as %d", cut, metadata.sequenceNr());
+          require(
+              cut == metadata.sequenceNr(),
+              "snapshot %d can't be saved under sequence number %d",
+              cut,
+              metadata.sequenceNr());
           long begunNanos = System.nanoTime();
           directory.save(new SnapshotHandle(handle.meta(), handle.owner(), timed(handle.tree())));
           metrics.snapshots.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));

@@ -32,7 +32,7 @@ final class DiskWatch {
             .missingDirectory()
             .ifPresentOrElse(DiskWatch::logDeletedDirectory, this::logFullDisk);
       } else {
-        LOG.info("the disk has room again: writes are accepted");
+        LOG.info("the disk has free space again: writes are accepted");
       }
     }
     return !isLow;
@@ -42,13 +42,13 @@ final class DiskWatch {
     LOG.atError()
         .addKeyValue("directory", directory)
         .log(
-            "the data directory was deleted while in use: writes are refused, and what this member"
-                + " still serves is lost when it stops");
+            "the data directory was deleted while in use: writes are refused, and the data that"
+                + " this member still serves is lost when it stops");
   }
 
   private void logFullDisk() {
     LOG.atWarn()
         .addKeyValue("reserve", reserve.reserveBytes())
-        .log("the disk is nearly full: writes are refused until there is room");
+        .log("the disk is nearly full: writes are refused until space is freed");
   }
 }

@@ -42,7 +42,7 @@ final class JournalFileCheck {
     long highest = 0;
     for (Path directory : directories(journal)) {
       if (unfinished != null) {
-        throw damage(unfinished + " has lost its header");
+        throw damage(unfinished + " has no header");
       }
       highest = Long.parseLong(directory.getFileName().toString());
       Optional<Segment> segment = SegmentReader.read(directory, visitor);
@@ -113,7 +113,7 @@ final class JournalFileCheck {
     if (newer.header().previous() != older.number() || newer.lastBefore() != older.last()) {
       throw damage(
           newer.directory()
-              + " begins behind event "
+              + " begins after event "
               + newer.lastBefore()
               + " of segment "
               + newer.header().previous()

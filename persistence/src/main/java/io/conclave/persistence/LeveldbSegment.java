@@ -56,7 +56,7 @@ final class LeveldbSegment implements Closeable {
     try {
       Path log =
           Segment.log(directory)
-              .orElseThrow(() -> new IOException("LevelDB made no log in " + directory));
+              .orElseThrow(() -> new IOException("LevelDB created no log file in " + directory));
       var segment = new LeveldbSegment(header, log, database, engine.checksLength());
       segment.write(List.of(header), List.of());
       for (Path file : DurableFiles.list(directory)) {
@@ -128,7 +128,7 @@ final class LeveldbSegment implements Closeable {
   }
 
   private void write(List<Mark> marks, List<Event> events) throws IOException {
-    require(!failed, "segment %d is not written any more", number());
+    require(!failed, "segment %d is closed for writing", number());
     failed = true;
     try (WriteBatch batch = database.createWriteBatch()) {
       long length = BatchFormat.HEADER_BYTES;

@@ -70,7 +70,7 @@ final class LogReader implements Closeable {
       int type = flaw == null ? type(at) : 0;
       boolean begins = type == LogFormat.FULL || type == LogFormat.FIRST;
       if (flaw == null && begins != (at == start)) {
-        flaw = begins ? "a record without its end" : "the end of a record without its beginning";
+        flaw = begins ? "an unfinished record" : "the end of a record without its beginning";
       }
       if (flaw != null) {
         return new Item.Broken(start, flaw);
@@ -143,13 +143,13 @@ final class LogReader implements Closeable {
     int type = type(offset);
     int length = length(offset);
     if (type == 0 && length == 0) {
-      return "zeros in front of other bytes";
+      return "zeros followed by data";
     }
     if (type < LogFormat.FULL || type > LogFormat.LAST) {
       return "an unknown fragment type " + type;
     }
     if (LogFormat.HEADER_BYTES + length > LogFormat.leftInBlock(offset)) {
-      return "a length that leaves the block";
+      return "a record length that exceeds the block";
     }
     if (inBlock(offset) + LogFormat.HEADER_BYTES + length > loadedBytes) {
       return "the file ends inside a record";

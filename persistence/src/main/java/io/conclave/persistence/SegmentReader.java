@@ -60,7 +60,7 @@ final class SegmentReader {
         }
         case LogReader.Item.Broken(long start, String reason) -> {
           if (closed || reader.recordBeginsAfter(start, this::isOurs)) {
-            throw damage(start, reason + ", with more behind it");
+            throw damage(start, reason + ", followed by more records");
           }
           return segment(start, Optional.of(reason));
         }
@@ -81,7 +81,7 @@ final class SegmentReader {
       throw damage(start, "write " + number + " instead of " + nextNumber);
     }
     if (closed) {
-      throw damage(start, "a record behind the closed mark");
+      throw damage(start, "a record after the closed mark");
     }
     boolean wellFormed = BatchFormat.visit(content, (key, value) -> put(start, key, value));
     if (!wellFormed) {
@@ -99,26 +99,26 @@ final class SegmentReader {
         RecordFormat.mark(header == null ? 0 : header.journalId(), key, value)
             .orElseThrow(() -> damage(start, "an unknown mark or one with a wrong checksum"));
     if ((mark instanceof Mark.Header) != (header == null)) {
-      throw damage(start, header == null ? "no header in front" : "a second header");
+      throw damage(start, header == null ? "a record before the header" : "a second header");
     }
     switch (mark) {
       case Mark.Header first -> header = first;
       case Mark.Begin(long before) -> {
-        check(start, last == -1, "a second beginning");
+        check(start, last == -1, "a second begin mark");
         lastBefore = before;
         last = before;
       }
       case Mark.Seal(long sealed) ->
-          check(start, last > lastBefore && sealed == last, "a seal of " + sealed);
+          check(start, last > lastBefore && sealed == last, "a seal for event " + sealed);
       case Mark.Closed(long named) -> {
-        check(start, last > lastBefore && named == last, "a closed mark that names " + named);
+        check(start, last > lastBefore && named == last, "a closed mark for event " + named);
         closed = true;
       }
     }
   }
 
   private void event(long start, long sequenceNr, ByteBuffer value) throws IOException {
-    check(start, header != null && last >= 0, "an event in front of the segment's beginning");
+    check(start, header != null && last >= 0, "an event before the begin mark");
     check(start, sequenceNr == last + 1, "event " + sequenceNr);
     Optional<ByteBuffer> payload = RecordFormat.eventPayload(header.journalId(), sequenceNr, value);
     check(start, payload.isPresent(), "event " + sequenceNr + " with a wrong checksum");

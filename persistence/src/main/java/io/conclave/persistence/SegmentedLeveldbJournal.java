@@ -112,7 +112,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
       Iterable<AtomicWrite> messages) {
     WaitingWrite write;
     try {
-      require(waiting.isEmpty(), "a second write while one waits for room");
+      require(waiting.isEmpty(), "a second write arrived while one is waiting for disk space");
       write = new WaitingWrite(events(messages), new CompletableFuture<>());
     } catch (RuntimeException e) {
       fail(e);
@@ -162,7 +162,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     WaitingWrite write = waiting.get();
     waiting = Optional.empty();
     if (attempt(write)) {
-      LOG.info("the journal goes on");
+      LOG.info("the disk has free space again: the journal has resumed writing");
     } else {
       retryLater(write);
     }
@@ -173,7 +173,11 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
    */
   private void failWaitingWrite() {
     waiting.ifPresent(
-        write -> write.done().completeExceptionally(new IOException("its writer is gone")));
+        write ->
+            write
+                .done()
+                .completeExceptionally(
+                    new IOException("the actor that requested the write has stopped")));
     waiting = Optional.empty();
   }
 
@@ -244,7 +248,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
 
   private void fail(Exception cause) {
     if (unusable == null) {
-      unusable = new IOException("The journal failed before: " + cause.getMessage(), cause);
+      unusable = new IOException("The journal has already failed: " + cause.getMessage(), cause);
     }
   }
 
@@ -289,7 +293,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
       for (PersistentRepr repr : CollectionConverters.asJava(write.payload())) {
         require(
             repr.payload() instanceof byte[],
-            "an event of %s instead of bytes",
+            "an event must be bytes, not %s",
             repr.payload().getClass());
         events.add(new Event(repr.sequenceNr(), (byte[]) repr.payload()));
       }

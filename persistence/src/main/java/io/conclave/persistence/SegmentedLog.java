@@ -229,7 +229,7 @@ final class SegmentedLog implements Closeable {
         inBackground(
             () -> {
               if (reserve.isLow() || !reserve.fits(GROWTH_BYTES)) {
-                throw new IOException("No space to make a segment ahead");
+                throw new IOException("No space to preallocate a journal segment");
               }
               return create(previous + 1, previous);
             });

@@ -70,7 +70,8 @@ final class ServedSnapshots {
     while (buffer.hasRemaining()) {
       long at = SnapshotFile.BEGIN + offset + buffer.position();
       if (held.channel.read(buffer, at) < 0) {
-        throw new DamagedData("Snapshot " + held.file.path() + " has become shorter.");
+        throw new DamagedData(
+            "Snapshot " + held.file.path() + " was truncated while it was being sent.");
       }
     }
     return Bytes.adopt(buffer.array());
@@ -127,7 +128,7 @@ final class ServedSnapshots {
       LOG.atWarn()
           .addKeyValue("file", held.file.path())
           .setCause(failed)
-          .log("a snapshot that was sent can't be closed");
+          .log("could not close the file of a sent snapshot");
     }
   }
 }

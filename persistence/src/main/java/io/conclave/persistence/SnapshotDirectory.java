@@ -80,7 +80,10 @@ final class SnapshotDirectory {
         }
         if (name.installed()) {
           throw new DamagedData(
-              "Snapshot " + name + " came from another member and nothing can stand in for it.", e);
+              "Snapshot "
+                  + name
+                  + " came from another member, so no older snapshot can replace it.",
+              e);
         }
         String reason = e instanceof DamagedData damage ? damage.finding() : e.toString();
         LOG.atWarn()

@@ -53,7 +53,7 @@ final class SnapshotReader {
       SnapshotOffer sent = reader.readTransferablePart(tree);
       return new SnapshotFile(path, sent, reader.readOwner(sent));
     } catch (MalformedData | BufferUnderflowException e) {
-      throw damage(path, "it has parts that can't be read, " + e.getMessage());
+      throw damage(path, "its content is malformed, " + e.getMessage());
     }
   }
 
@@ -71,7 +71,7 @@ final class SnapshotReader {
       SnapshotOffer offer = reader.readTransferablePart(tree);
       return new TransferablePart(path, offer, reader.pieces);
     } catch (MalformedData | BufferUnderflowException e) {
-      throw damage(path, "it has parts that can't be read, " + e.getMessage());
+      throw damage(path, "its content is malformed, " + e.getMessage());
     }
   }
 
@@ -109,7 +109,7 @@ final class SnapshotReader {
         content.getLong() == SnapshotFile.BEGIN
             && content.getLong() == sent.sizeBytes()
             && content.getInt() == sent.crc32c();
-    check(named, "the manifest names another content");
+    check(named, "the manifest does not match the content");
     check(channel.position() == channel.size(), "bytes follow the manifest");
     return owner;
   }
@@ -126,7 +126,7 @@ final class SnapshotReader {
     kind = header.get();
     int length = header.getInt();
     if (length < 0 || length > content.capacity()) {
-      throw new DamagedData("Piece " + pieces + " of a snapshot has an impossible length.");
+      throw new DamagedData("Piece " + pieces + " of a snapshot has an invalid length.");
     }
     fill(content.clear().limit(length));
     transferred.update(content.duplicate());

@@ -137,7 +137,7 @@ final class SnapshotWriter {
   private void piece(byte kind, ByteBuffer content) throws IOException {
     require(
         content.remaining() <= SnapshotFile.CONTENT_BYTES_MAX,
-        "a piece of %d bytes in a snapshot",
+        "a snapshot piece of %d bytes is too large",
         content.remaining());
     ByteBuffer header =
         ByteBuffer.allocate(SnapshotFile.HEADER_BYTES)

@@ -131,7 +131,7 @@ final class TransferredSnapshots implements SnapshotFiles {
       new SnapshotDirectory(directory, 0, reserve).requireSpace(bytes + reserve.reserveBytes());
     } catch (NoSpace full) {
       throw new IOException(
-          "no space for a snapshot from another member, which takes " + bytes + " bytes more",
+          "no space for a snapshot from another member, which needs " + bytes + " more bytes",
           full);
     }
   }
@@ -140,7 +140,10 @@ final class TransferredSnapshots implements SnapshotFiles {
   @Override
   public KeySpace receivedTree(SnapshotMeta meta) {
     ReceivedSnapshot received = completed.get();
-    require(received != null && received.is(meta), "no snapshot %s has come", meta.position());
+    require(
+        received != null && received.is(meta),
+        "snapshot %s has not been received",
+        meta.position());
     return received.tree();
   }
 
@@ -207,7 +210,7 @@ final class TransferredSnapshots implements SnapshotFiles {
     try {
       ReceivedSnapshot read = read(path);
       if (!read.sent().offer().equals(offer)) {
-        throw new DamagedData("It is not what was offered.");
+        throw new DamagedData("The received file does not match the offer.");
       }
       return Optional.of(read);
     } catch (DamagedData | MalformedData unusable) {

@@ -64,7 +64,7 @@ final class WitnessWriter {
         LOG.atWarn()
             .addKeyValue("file", file)
             .addKeyValue("reason", e.getMessage())
-            .log("the witness note can't be written; trying again with each new one");
+            .log("could not write the witness note; retrying at its next update");
       }
     }
   }

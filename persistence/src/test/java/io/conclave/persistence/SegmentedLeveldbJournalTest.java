@@ -157,7 +157,7 @@ final class SegmentedLeveldbJournalTest {
     probe.expectTerminated(writer);
     ActorRef again = writer();
     Throwable refused = probe.expectMsgClass(EventWriter.NotRecovered.class).cause();
-    assertTrue(refused.getMessage().contains("failed before"), refused.getMessage());
+    assertTrue(refused.getMessage().contains("already failed"), refused.getMessage());
     probe.expectTerminated(again);
   }
 

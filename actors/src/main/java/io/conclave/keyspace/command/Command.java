@@ -127,7 +127,7 @@ public sealed interface Command {
   /** Discards the v3 change history before a revision. It takes no store index. */
   record Compact(long revision) implements Command {
     public Compact {
-      require(revision >= 0, "compacted to %d", revision);
+      require(revision >= 0, "invalid compaction revision %d", revision);
     }
   }
 

@@ -18,8 +18,8 @@ public record HistoryLimits(int eventsMax, long bytesMax) {
   private static final int SILENT_EVENT_BYTES = 8;
 
   public HistoryLimits {
-    require(eventsMax >= 1, "a history needs room for one event, not %d", eventsMax);
-    require(bytesMax >= 0, "a history of %d bytes", bytesMax);
+    require(eventsMax >= 1, "the history must hold at least one event, not %d", eventsMax);
+    require(bytesMax >= 0, "invalid history limit of %d bytes", bytesMax);
   }
 
   /** Returns limits on the number of events only. */

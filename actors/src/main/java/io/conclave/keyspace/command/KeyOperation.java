@@ -112,7 +112,7 @@ public sealed interface KeyOperation {
       Bytes key, Bytes value, long lease, boolean keepsValue, boolean keepsLease, boolean previous)
       implements KeyOperation {
     public Put {
-      require(!key.isEmpty(), "a key without a name");
+      require(!key.isEmpty(), "a key is empty");
     }
 
     /** Creates a put that attaches no new lease. */

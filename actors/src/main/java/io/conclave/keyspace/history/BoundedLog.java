@@ -100,7 +100,7 @@ final class BoundedLog<T> {
   /** Returns the value with that number, which must still be in the log. */
   @SuppressWarnings("unchecked") // the arrays hold only appended values
   T at(long number) {
-    require(number >= oldest() && number <= newest, "no value %d is kept", number);
+    require(number >= oldest() && number <= newest, "the log does not hold value %d", number);
     long fromNewest = newest - number;
     if (fromNewest < tail.length) {
       return (T) tail[tail.length - 1 - (int) fromNewest];

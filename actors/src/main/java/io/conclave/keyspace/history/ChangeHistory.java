@@ -67,7 +67,11 @@ public final class ChangeHistory {
   }
 
   public static ChangeHistory restored(long first, long compacted, HistoryLimits limits) {
-    require(first >= 0 && compacted >= 0, "from %d, compacted to %d", first, compacted);
+    require(
+        first >= 0 && compacted >= 0,
+        "invalid history: it starts at %d and is compacted to %d",
+        first,
+        compacted);
     // One very large revision fits into the log beside others, and two of them do not.
     long weightMax = limits.bytesMax() / 2 + 1;
     return new ChangeHistory(

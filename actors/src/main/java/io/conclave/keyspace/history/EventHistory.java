@@ -99,7 +99,7 @@ public final class EventHistory {
     if (visibleOrNull != null) {
       require(
           visibleOrNull.index() == newestIndex() + 1,
-          "event %d follows %d",
+          "event %d can't follow event %d",
           visibleOrNull.index(),
           newestIndex());
     }

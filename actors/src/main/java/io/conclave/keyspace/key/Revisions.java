@@ -14,7 +14,7 @@ public record Revisions(long created, long modified, long version) {
   public Revisions {
     require(
         created >= 0 && created <= modified && version >= 1,
-        "version %d, created at %d, modified at %d",
+        "invalid revisions: version %d, created at %d, modified at %d",
         version,
         created,
         modified);

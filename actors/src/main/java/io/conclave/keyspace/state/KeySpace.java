@@ -229,7 +229,7 @@ public final class KeySpace {
    * @param operation one that {@link KeyOperation#isRead}
    */
   public Outcome read(KeyOperation operation) {
-    require(operation.isRead(), "a read that writes");
+    require(operation.isRead(), "the operation is not read-only");
     long revision = revision();
     if (operation instanceof KeyOperation.Range range) {
       KeyResult found = RangeReader.read(root, range, COPIED_BYTES_MAX);
@@ -347,7 +347,7 @@ public final class KeySpace {
    * @param revisions the revisions to reconstruct, none of them above {@link #index}
    */
   public Optional<Map<Long, KeySpace>> at(NavigableSet<Long> revisions) {
-    require(revisions.last() <= index, "revision %d is not there yet", revisions.last());
+    require(revisions.last() <= index, "revision %d is in the future", revisions.last());
     if (!canReadAt(revisions.first())) {
       return Optional.empty();
     }
@@ -447,7 +447,8 @@ public final class KeySpace {
 
   /** Explains to a client which members keep {@link #commandVersion} below {@code wanted}. */
   public String unsupportedVersionMessage(int wanted) {
-    return "not possible yet: every member has to run a version of Conclave that knows this, but "
+    return "not possible yet: every member has to run a version of Conclave that supports this"
+        + " request, but "
         + String.join(", ", cluster.membersBelow(wanted))
         + "; start, upgrade or remove these members";
   }

@@ -63,7 +63,7 @@ public final class KeySpaceRestore implements StoredChanges {
   /** Follows the {@link #lease} of this id if that has been paused or extended. */
   public void leaseSchedule(long id, long pausedBefore, long checkAt) {
     Lease lease = leases.findOrNull(id);
-    require(lease != null, "a schedule without its lease");
+    require(lease != null, "a lease schedule refers to an unknown lease");
     leases = leases.with(lease.scheduled(pausedBefore, checkAt), this);
   }
 
@@ -105,14 +105,17 @@ public final class KeySpaceRestore implements StoredChanges {
 
   @Override
   public void revision(long revision) {
-    require(changes.isPresent(), "changes without a beginning");
+    require(changes.isPresent(), "a revision precedes the start of the change history");
     changes = changes.map(known -> known.append(new RevisionChanges(revision, parts)));
     parts.clear();
   }
 
   /** Returns the key space. Call it once, after all nodes and events. */
   public KeySpace finish() {
-    require(history.newestIndex() == header.index(), "events end at %d", history.newestIndex());
+    require(
+        history.newestIndex() == header.index(),
+        "the event history ends at %d, not at the store index",
+        history.newestIndex());
     Directory root = nodes.finish();
     return new KeySpace(
         header.index(),

@@ -208,7 +208,7 @@ final class KeyWrites {
         break;
       }
       Node due = tree.findOrNull(key);
-      require(due != null, "a deadline without a node");
+      require(due != null, "the expiry index refers to a missing node");
       bytes += key.length();
       if (due instanceof Directory && due.deadline() > now.clusterTime()) {
         removeKey(key.bytes(), Counter.EXPIRE_COUNT, Action.EXPIRE, index + 1);

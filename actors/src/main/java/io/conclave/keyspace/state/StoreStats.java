@@ -55,7 +55,7 @@ public final class StoreStats {
    * @param counts in the order of {@link Counter}; those that are missing are 0
    */
   public static StoreStats of(long... counts) {
-    require(counts.length <= Counter.COUNT, "%d counters", counts.length);
+    require(counts.length <= Counter.COUNT, "unexpected number of counters: %d", counts.length);
     return new StoreStats(Arrays.copyOf(counts, Counter.COUNT));
   }
 

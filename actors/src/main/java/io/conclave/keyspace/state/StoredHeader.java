@@ -21,7 +21,7 @@ public record StoredHeader(
     require(index >= 0, "negative store index %d", index);
     require(
         historySize >= 0 && historySize <= historyMax && historySize <= index,
-        "%d events of at most %d up to index %d",
+        "invalid history size %d for limit %d and store index %d",
         historySize,
         historyMax,
         index);

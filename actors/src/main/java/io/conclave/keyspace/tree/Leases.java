@@ -114,7 +114,7 @@ public final class Leases implements Iterable<Lease> {
   /** Attaches {@code key}, which must not be attached yet, to an existing lease. */
   public Leases withKey(Bytes key, long lease, Object owner) {
     Lease before = findOrNull(lease);
-    require(before != null, "a key without its lease");
+    require(before != null, "a key refers to an unknown lease");
     return with(before.with(key, owner), owner);
   }
 

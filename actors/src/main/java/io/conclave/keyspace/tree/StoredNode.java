@@ -45,13 +45,13 @@ public record StoredNode(
   }
 
   public StoredNode {
-    require(depth >= 1, "a stored node at depth %d", depth);
+    require(depth >= 1, "invalid depth %d of a stored node", depth);
     require(
         createdIndex >= 0 && createdIndex <= modifiedIndex,
-        "created at %d, modified at %d",
+        "invalid node indexes: created at %d, modified at %d",
         createdIndex,
         modifiedIndex);
-    require(!expires || deadline != Deadline.NEVER, "a deadline that is none");
+    require(!expires || deadline != Deadline.NEVER, "an expiring node has no deadline");
   }
 
   /** Creates a plain v2 node, without a lease or separate revisions. */

@@ -57,7 +57,7 @@ public final class TreeEdit {
         return new V2Error(Code.KEY_NOT_FOUND, path.bytes().slice(0, length), index);
       }
     }
-    throw new IllegalStateException("the node is not missing");
+    throw new IllegalStateException("the node was expected to be missing, but exists");
   }
 
   /**

@@ -26,7 +26,11 @@ public final class TreeRestore {
 
   /** Adds the next node, in depth-first order. */
   public void node(StoredNode stored) {
-    require(stored.depth() <= open.size(), "depth %d after %d", stored.depth(), open.size());
+    require(
+        stored.depth() <= open.size(),
+        "a node at depth %d can't follow depth %d",
+        stored.depth(),
+        open.size());
     while (open.size() > stored.depth()) {
       closeLevel();
     }
@@ -45,7 +49,7 @@ public final class TreeRestore {
             stored.depth() > 1
                 && level.children.isEmpty()
                 && Arrays.equals(level.directory.name(), name),
-            "a key out of place");
+            "a directory's own key is misplaced");
         push(level.directory.withOwn(stored.file()));
       }
     }
@@ -77,7 +81,7 @@ public final class TreeRestore {
 
   private static void requireNoSlash(byte[] name) {
     for (byte b : name) {
-      require(b != '/', "a name with a slash");
+      require(b != '/', "a node name contains a slash");
     }
   }
 }

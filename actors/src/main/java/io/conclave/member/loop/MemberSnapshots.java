@@ -44,7 +44,7 @@ final class MemberSnapshots {
     Optional<SnapshotMeta> described = core.describeSnapshot(index);
     described.ifPresent(
         meta -> {
-          require(saving.isEmpty(), "snapshot %s while another is being saved", meta);
+          require(saving.isEmpty(), "can't save snapshot %s while another is being saved", meta);
           saving = described;
           port.save(new MemberPort.Snapshot(meta, now.tree(), core.firstKept(index)));
         });

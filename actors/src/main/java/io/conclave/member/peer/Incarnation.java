@@ -15,7 +15,7 @@ public record Incarnation(long high, long low) {
    */
   public static Incarnation parse(String hex) {
     if (!hex.matches("[0-9a-f]{32}")) {
-      throw new IllegalArgumentException("no incarnation: " + hex);
+      throw new IllegalArgumentException("invalid incarnation: " + hex);
     }
     return new Incarnation(
         Long.parseUnsignedLong(hex, 0, 16, 16), Long.parseUnsignedLong(hex, 16, 32, 16));

@@ -65,7 +65,7 @@ public final class PeerEnvelopeCodec {
     int version = in.readByte();
     if (version != VERSION) {
       throw new MalformedData(
-          "envelope version " + version + " is not known here; this build reads " + VERSION);
+          "envelope version " + version + " is not supported; this build reads " + VERSION);
     }
     int kind = in.readByte();
     Origin origin =
@@ -185,7 +185,7 @@ public final class PeerEnvelopeCodec {
     long part = in.readNatural();
     long parts = in.readNatural();
     if (part >= parts || parts > Integer.MAX_VALUE) {
-      throw new MalformedData("part " + part + " of " + parts);
+      throw new MalformedData("invalid message part " + part + " of " + parts);
     }
     return new Piece(transmission, (int) part, (int) parts, in.readBytes());
   }

@@ -337,7 +337,9 @@ public final class PeerHandshakes {
         effects.send(theirs.address(), origin.boot(), new Welcome(introduction));
       }
       case Welcome(Introduction theirs) -> trust(origin, theirs.address());
-      default -> throw new IllegalStateException("no introduction: " + envelope);
+      default ->
+          throw new IllegalStateException(
+              "the message is neither a greeting nor a welcome: " + envelope);
     }
   }
 

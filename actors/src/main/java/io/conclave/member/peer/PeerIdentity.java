@@ -79,7 +79,7 @@ public final class PeerIdentity {
     if (differ(bootstrapHash, introduction.bootstrapHash())) {
       return refuse(
           IdentityRefusal.OTHER_FIRST_ENTRY,
-          "member %s began with another --initial-cluster or --restore-from",
+          "member %s was created with another --initial-cluster or --restore-from",
           origin.member());
     }
     if (origin.member().equals(self.member())) {

@@ -49,7 +49,7 @@ public sealed interface PeerMessage {
    */
   record Piece(long transmission, int part, int parts, Bytes bytes) implements PeerMessage {
     public Piece {
-      require(part >= 0 && part < parts, "part %d of %d", part, parts);
+      require(part >= 0 && part < parts, "invalid message part %d of %d", part, parts);
     }
   }
 
@@ -86,7 +86,7 @@ public sealed interface PeerMessage {
    * The response to a {@link LeaseRequest}.
    *
    * @param seconds for each lease its remaining time, {@link #NOT_FOUND} or {@link #UNCONFIRMED}
-   * @param revision of the store
+   * @param revision the revision of the store
    */
   record LeaseResponse(long id, List<Long> seconds, long revision) implements PeerMessage {
     /** The lease does not exist. */

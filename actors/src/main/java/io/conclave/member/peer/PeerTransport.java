@@ -89,7 +89,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
         .addKeyValue("peer", member)
         .addKeyValue("address", PeerAddress.forDisplay(address))
         .addKeyValue("boot", boot.counter())
-        .log("met a peer");
+        .log("completed the handshake with a peer");
     ActorRefResolver resolver = ActorRefResolver.get(system);
     Map<PeerLane, ActorRef<PeerEnvelope>> targets = new EnumMap<>(PeerLane.class);
     for (PeerLane lane : PeerLane.values()) {
@@ -120,7 +120,9 @@ public final class PeerTransport implements PeerHandshakes.Effects {
       if (!failing) {
         LOG.atWarn()
             .addKeyValue("reason", failed)
-            .log("the identities of peers can't be saved: no other is believed until they are");
+            .log(
+                "could not save the identities of peers: new and restarted peers are not accepted"
+                    + " until saving succeeds");
       }
       failing = true;
     }
@@ -129,7 +131,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
 
   @Override
   public void refused(MemberId peer, IdentityRefusal why, String text) {
-    warnOnce(peer, why, "refused a greeting: " + text);
+    warnOnce(peer, why, "refused the handshake of a peer: " + text);
   }
 
   @Override

@@ -18,7 +18,7 @@ public final class PinStore {
   }
 
   /**
-   * @param recovered what the data dir holds when the process starts
+   * @param recovered the pins in the data directory when the process starts
    */
   public PinStore(Pins recovered, Disk disk) {
     this.disk = disk;

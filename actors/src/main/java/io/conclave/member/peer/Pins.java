@@ -32,7 +32,11 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
     public static final Known NOTHING = new Known(0, 0);
 
     public Known {
-      require(durableSeq >= 0 && index >= 0, "negative: %d, %d", durableSeq, index);
+      require(
+          durableSeq >= 0 && index >= 0,
+          "negative journal or log position: %d, %d",
+          durableSeq,
+          index);
     }
 
     Known max(Known other) {
@@ -91,7 +95,8 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
     BinaryReader in = new BinaryReader(bytes);
     int version = in.readByte();
     if (version != VERSION) {
-      throw new MalformedData("pins of version " + version + "; this build reads " + VERSION);
+      throw new MalformedData(
+          "unsupported pins version " + version + "; this build reads " + VERSION);
     }
     NavigableMap<MemberId, Pin> byMember = new TreeMap<>();
     int count = in.readCount(PIN_BYTES_MIN);

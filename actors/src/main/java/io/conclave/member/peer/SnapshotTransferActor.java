@@ -78,7 +78,7 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
       LOG.atError()
           .addKeyValue("peer", envelope.origin().member())
           .setCause(failed)
-          .log("can't store a snapshot from a peer, or read one for it");
+          .log("snapshot transfer failed: could not read or write the snapshot file");
       end();
     }
     return this;
@@ -96,7 +96,7 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
     try {
       transfer.end();
     } catch (IOException failed) {
-      LOG.atWarn().setCause(failed).log("can't close a snapshot from a peer");
+      LOG.atWarn().setCause(failed).log("could not close the file of an incoming snapshot");
     }
   }
 }

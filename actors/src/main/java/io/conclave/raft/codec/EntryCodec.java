@@ -74,7 +74,7 @@ public final class EntryCodec {
           case KIND_APPENDED -> readAppended(in);
           case KIND_HARD_STATE_SAVED -> new JournalEvent.HardStateSaved(readHardState(in));
           case KIND_RESTORED -> new JournalEvent.Restored(readHardState(in), readSnapshotMeta(in));
-          default -> throw new MalformedData("kind " + kind + " is no journal event");
+          default -> throw new MalformedData("kind " + kind + " is not a journal event");
         };
     in.requireEnd();
     return event;
@@ -138,7 +138,7 @@ public final class EntryCodec {
     LogPosition before = readPosition(in);
     int count = in.readCount(ENTRY_BYTES_MIN);
     if (count == 0) {
-      throw new MalformedData("an append without entries");
+      throw new MalformedData("an append event has no entries");
     }
     List<LogEntry> entries = new ArrayList<>(count);
     for (int i = 1; i <= count; i++) {
@@ -171,7 +171,7 @@ public final class EntryCodec {
   static LogEntry readEntry(BinaryReader in, long index) {
     long term = in.readNatural();
     if (term < 1 || index < 1) {
-      throw new MalformedData("no entry can be at " + term + "/" + index);
+      throw new MalformedData("invalid entry position " + term + "/" + index);
     }
     RequestId requestId = readRequestId(in);
     Stamp stamp = readStamp(in);
@@ -256,7 +256,7 @@ public final class EntryCodec {
     int version = in.readByte();
     if (version != VERSION) {
       throw new MalformedData(
-          "format version " + version + " is not known here; this build reads " + VERSION);
+          "format version " + version + " is not supported; this build reads " + VERSION);
     }
     return in.readByte();
   }

@@ -92,7 +92,7 @@ public final class MembershipCodec {
   private static Membership.Member readMember(BinaryReader in) {
     MemberId id = new MemberId(in.readLong());
     if (id.isNone()) {
-      throw new MalformedData("member without an id");
+      throw new MalformedData("a member has no id");
     }
     String name = in.readText();
     boolean learner = in.readBoolean();

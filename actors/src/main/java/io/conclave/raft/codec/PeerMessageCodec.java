@@ -143,7 +143,7 @@ public final class PeerMessageCodec {
     int version = in.readByte();
     if (version != VERSION) {
       throw new MalformedData(
-          "message version " + version + " is not known here; this build reads " + VERSION);
+          "message version " + version + " is not supported; this build reads " + VERSION);
     }
     int kind = in.readByte();
     long term = in.readNatural();

@@ -22,7 +22,7 @@ public sealed interface JournalEvent {
       implements JournalEvent {
     public Appended {
       entries = List.copyOf(entries);
-      Require.require(!entries.isEmpty(), "nothing to append after %s", before);
+      Require.require(!entries.isEmpty(), "the append after %s has no entries", before);
       long index = before.index();
       for (LogEntry entry : entries) {
         Require.require(entry.index() == ++index, "entry %s is not at %d", entry.position(), index);

@@ -90,7 +90,7 @@ public final class JournalFold {
   private void restore(long seq, SnapshotMeta meta) {
     check(
         meta.position().index() > committedByEvents,
-        "event %d begins behind %s, %d are committed",
+        "event %d restores a snapshot at %s, but %d entries are committed",
         seq,
         meta.position(),
         committedByEvents);
@@ -150,10 +150,7 @@ public final class JournalFold {
   public RecoveredState recovered(long notedCommit) {
     long covered = snapshot.map(meta -> meta.position().index()).orElse(0L);
     check(
-        lastIndex >= covered,
-        "the log ends at %d in front of the snapshot at %d",
-        lastIndex,
-        covered);
+        lastIndex >= covered, "the log ends at %d, before the snapshot at %d", lastIndex, covered);
     snapshot.ifPresent(
         meta ->
             check(

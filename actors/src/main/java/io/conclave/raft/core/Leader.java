@@ -111,7 +111,7 @@ final class Leader extends RoleRules {
 
   private IllegalStateException secondLeader(MemberId from, RaftMessage message) {
     return new IllegalStateException(
-        "%s leads term %d too: %s".formatted(from, member.term(), message));
+        "%s is a second leader of term %d: %s".formatted(from, member.term(), message));
   }
 
   private Optional<Progress> recordResponse(MemberId from) {
@@ -125,7 +125,7 @@ final class Leader extends RoleRules {
   private void onAppended(Progress progress, AppendEntriesResponse response) {
     Require.require(
         response.matchIndex() <= member.log.lastIndex(),
-        "acknowledged %d, the log ends at %d",
+        "a follower acknowledged %d, but the log ends at %d",
         response.matchIndex(),
         member.log.lastIndex());
     if (progress.acknowledged(response.number(), response.matchIndex())) {

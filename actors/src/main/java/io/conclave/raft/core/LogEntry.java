@@ -42,7 +42,7 @@ public record LogEntry(
   }
 
   public LogEntry {
-    require(index >= 1 && term >= 1, "no entry can be at %d/%d", term, index);
+    require(index >= 1 && term >= 1, "invalid entry position %d/%d", term, index);
   }
 
   public LogEntry(LogPosition position, RequestId requestId, Stamp stamp, Payload payload) {

@@ -172,7 +172,7 @@ final class MemberState {
 
   /** Moves to {@code newTerm} without a vote in it (§5.1). */
   private void enterTerm(long newTerm) {
-    require(newTerm > term, "term %d after %d", newTerm, term);
+    require(newTerm > term, "term %d can't follow term %d", newTerm, term);
     term = newTerm;
     vote = MemberId.NONE;
     disk.hardStateChanged();

@@ -34,7 +34,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
    */
   public record Member(MemberId id, String name, List<String> peerUrls, boolean learner) {
     public Member {
-      require(!id.isNone(), "member without an id");
+      require(!id.isNone(), "a member has no id");
       peerUrls = peerUrls.stream().sorted().toList();
     }
   }
@@ -196,7 +196,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
 
   private Member existing(MemberId id) {
     Member member = members.get(id);
-    require(member != null, "no member %s", id);
+    require(member != null, "member %s does not exist", id);
     return member;
   }
 }

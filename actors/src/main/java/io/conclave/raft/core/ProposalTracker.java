@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  * @param <R> the handle through which the caller responds to a client
  */
 public final class ProposalTracker<R> {
-  /** Why a proposal got no outcome. */
+  /** The reason for which a proposal got no outcome. */
   public sealed interface Failure {
     /** The error text, in etcd's words where etcd has them (spec v2-keys §19). */
     String cause();

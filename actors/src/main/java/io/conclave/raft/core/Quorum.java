@@ -21,7 +21,7 @@ final class Quorum {
   /**
    * The largest value that a majority of {@code voters} has reached, or 0 if there are none.
    *
-   * @param reached what each voter has reached, not negative
+   * @param reached returns the non-negative value that a voter has reached
    */
   static long reachedByMajority(List<MemberId> voters, ToLongFunction<MemberId> reached) {
     if (voters.isEmpty()) {

@@ -50,7 +50,7 @@ final class RaftLog {
     this.applying = applied;
     require(
         before.index() <= applied && applied <= commit && commit <= persisted,
-        "log from %d to %d, applied %d, commit %d",
+        "inconsistent log: from %d to %d, applied %d, commit %d",
         before.index(),
         persisted,
         applied,
@@ -239,19 +239,24 @@ final class RaftLog {
   }
 
   void commitTo(long index) {
-    require(index <= lastIndex(), "commit %d behind the end %d", index, lastIndex());
+    require(
+        index <= lastIndex(), "commit index %d is beyond the last index %d", index, lastIndex());
     commit = Math.max(commit, index);
   }
 
   /** Records that all entries up to {@code index} were submitted to the journal. */
   void handedTo(long index) {
-    require(index >= handed && index <= lastIndex(), "handed %d of %d", index, lastIndex());
+    require(
+        index >= handed && index <= lastIndex(),
+        "can't submit up to %d to the journal, the log ends at %d",
+        index,
+        lastIndex());
     handed = index;
   }
 
   /** Records that the journal confirmed all entries up to {@code index}. */
   void persistedTo(long index) {
-    require(index <= handed, "confirmed %d, only %d were handed out", index, handed);
+    require(index <= handed, "the journal confirmed %d, but only %d were submitted", index, handed);
     persisted = Math.max(persisted, index);
   }
 
@@ -267,7 +272,7 @@ final class RaftLog {
   }
 
   void appliedTo(long index) {
-    require(index <= applying, "applied %d, only %d were handed out", index, applying);
+    require(index <= applying, "entry %d was applied, but only %d were submitted", index, applying);
     applied = Math.max(applied, index);
   }
 
@@ -276,7 +281,7 @@ final class RaftLog {
     if (index <= before.index()) {
       return;
     }
-    require(index <= applied, "can't forget %d, applied %d", index, applied);
+    require(index <= applied, "can't compact to %d, only %d are applied", index, applied);
     LogPosition newBefore = positionAt(index);
     stampBefore = stampAt(index);
     forget(entries.subList(0, (int) (index - before.index())));
@@ -294,7 +299,7 @@ final class RaftLog {
    * still valid.
    */
   void restore(LogPosition position, Stamp stamp) {
-    require(position.index() > commit, "snapshot %s, but %d committed", position, commit);
+    require(position.index() > commit, "snapshot %s is not after commit %d", position, commit);
     forget(entries);
     before = position;
     stampBefore = stamp;

@@ -20,10 +20,10 @@ public record RaftOptions(
     public static final Timing DEFAULT = new Timing(100, 10);
 
     public Timing {
-      require(heartbeatTicks >= 1, "heartbeat every %d ticks", heartbeatTicks);
+      require(heartbeatTicks >= 1, "invalid heartbeat interval of %d ticks", heartbeatTicks);
       require(
           electionTicks > heartbeatTicks,
-          "election after %d ticks, heartbeat every %d",
+          "election timeout of %d ticks does not fit heartbeat interval of %d",
           electionTicks,
           heartbeatTicks);
     }
@@ -73,11 +73,17 @@ public record RaftOptions(
     }
 
     public Batching {
-      require(persistEntriesMax >= 1 && persistBytesMax >= 1, "empty journal events");
-      require(messageEntriesMax >= 1 && messageBytesMax >= 1, "empty messages");
-      require(peerMessagesMax >= 1 && peerBytesMax >= 1, "nothing may be sent to a peer");
-      require(uncommittedEntriesMax >= 1 && uncommittedBytesMax >= 1, "nothing may be proposed");
-      require(applyEntriesMax >= 1, "nothing may be applied");
+      require(
+          persistEntriesMax >= 1 && persistBytesMax >= 1,
+          "the limits of a journal event must be positive");
+      require(
+          messageEntriesMax >= 1 && messageBytesMax >= 1,
+          "the limits of a message must be positive");
+      require(peerMessagesMax >= 1 && peerBytesMax >= 1, "the in-flight limits must be positive");
+      require(
+          uncommittedEntriesMax >= 1 && uncommittedBytesMax >= 1,
+          "the limits of uncommitted entries must be positive");
+      require(applyEntriesMax >= 1, "the limit of an apply batch must be positive");
     }
   }
 
@@ -102,9 +108,10 @@ public record RaftOptions(
         new Compaction(10_000, 64L << 20, 5000, 16L << 20, 96L << 20);
 
     public Compaction {
-      require(logBytesMax >= 1, "no room for the log");
-      require(snapshotEntries >= 1 && growthBytesMax >= 0, "no room for snapshots");
-      require(catchUpEntries >= 0 && catchUpBytesMax >= 0, "negative catch-up");
+      require(logBytesMax >= 1, "the size limit of the log must be positive");
+      require(snapshotEntries >= 1 && growthBytesMax >= 0, "invalid snapshot thresholds");
+      require(
+          catchUpEntries >= 0 && catchUpBytesMax >= 0, "the catch-up limits must not be negative");
     }
   }
 }

@@ -51,7 +51,7 @@ final class ReadIndexQueue {
    * @param commit the current commit index, which becomes the read index of the round
    */
   void begin(boolean withReads, long commit) {
-    require(!isUnderWay(), "round %d is under way", newest);
+    require(!isUnderWay(), "ReadIndex round %d is still in progress", newest);
     newest++;
     index = commit;
     underWay = Map.of();

@@ -32,7 +32,7 @@ final class Reconfiguration {
     this.replication = replication;
   }
 
-  /** Why {@code change} can't be made now, or empty. */
+  /** Returns the reason to refuse {@code change} now, or empty if it is allowed. */
   Optional<Refusal> refusal(Change change) {
     if (!mayChange()) {
       return Optional.of(Refusal.CHANGE_IN_PROGRESS);

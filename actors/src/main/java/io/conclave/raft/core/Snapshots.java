@@ -195,7 +195,8 @@ final class Snapshots {
    * finished. A candidate that installs it becomes a follower again. A leader always drops it.
    */
   void received(SnapshotMeta meta, long sizeBytes) {
-    Require.require(installing.isEmpty(), "%s came while %s waits", meta, installing);
+    Require.require(
+        installing.isEmpty(), "snapshot %s arrived while %s is being installed", meta, installing);
     LogPosition position = meta.position();
     boolean leads = member.rules().role() == Role.LEADER;
     if (!leads && member.log.matches(position)) {

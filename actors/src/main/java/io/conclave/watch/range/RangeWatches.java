@@ -117,7 +117,7 @@ public final class RangeWatches {
       Set<RangeWatch> watches, long from, long to, Set<WatchStream> woken) {
     for (RangeWatch watch : watches) {
       if (watch.fallBehind(from, to)) {
-        watch.stream().isBehind(watch);
+        watch.stream().markBehind(watch);
         woken.add(watch.stream());
       }
     }

@@ -67,7 +67,8 @@ public final class WatchStream {
    * Creates a watch, or queues a refusal. The newest tree must have been passed to {@link
    * RangeWatches#advance} first.
    *
-   * @param spec what to watch, with the id that the client chose, or 0 to assign a free one
+   * @param spec the keys and options of the watch, with the id that the client chose, or 0 to
+   *     assign a free one
    * @param from the first revision that the client wants to receive; 0 for the next one
    */
   public void create(WatchSpec spec, long from) {
@@ -159,7 +160,8 @@ public final class WatchStream {
     }
   }
 
-  void isBehind(RangeWatch watch) {
+  /** Records that {@code watch} has changes to send. */
+  void markBehind(RangeWatch watch) {
     behind.add(watch);
   }
 

@@ -147,7 +147,8 @@ final class MemberChangesTest {
     Answer third = post("http://b:3");
     assertEquals(500, third.status());
     assertEquals(
-        wrong + "with the new one the cluster has 3 members, whose quorum is 2, and 1 started\"}",
+        wrong
+            + "with the new member the cluster has 3 members, whose quorum is 2, and 1 started\"}",
         third.body());
     Answer unknown = ask("DELETE", "/v2/members/1234", "");
     assertEquals(500, unknown.status());

@@ -34,7 +34,7 @@ class FullDiskClusterTest {
 
   private static final String NEARLY_FULL = "the disk is nearly full";
   private static final String WAITS = "the disk is full: the journal waits for room";
-  private static final String NOT_SAVED = "the identities of peers can't be saved";
+  private static final String NOT_SAVED = "could not save the identities of peers";
 
   @TempDir private Path home;
   private ProcessCluster cluster;
@@ -108,7 +108,10 @@ class FullDiskClusterTest {
   }
 
   private static boolean hasMetSecondBoot(String log) {
-    return log.lines().anyMatch(line -> line.contains("met a peer") && line.contains("boot=2"));
+    return log.lines()
+        .anyMatch(
+            line ->
+                line.contains("completed the handshake with a peer") && line.contains("boot=2"));
   }
 
   private MemberProcess leader() throws Exception {
