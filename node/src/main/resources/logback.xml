@@ -21,7 +21,7 @@
   <!-- What Pekko has to tell of starts, stops and peers, our own parts tell in fewer words. -->
   <logger name="org.apache.pekko" level="WARN"/>
 
-  <!-- Nothing depends on Pekko Cluster; which member is silent, raft tells. -->
+  <!-- Raft reports silent members, so the warnings of Pekko Cluster would repeat that. -->
   <logger name="org.apache.pekko.cluster" level="ERROR"/>
   <logger name="org.apache.pekko.remote.PhiAccrualFailureDetector" level="ERROR"/>
 

@@ -1,12 +1,20 @@
 package io.conclave.cluster;
 
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
+import io.conclave.member.peer.ArteryConnections;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -18,20 +26,23 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.cluster.ClusterEvent.ClusterDomainEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
+import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
 import org.apache.pekko.cluster.ClusterEvent.ReachabilityEvent;
 import org.apache.pekko.cluster.ClusterEvent.UnreachableMember;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Down;
 import org.apache.pekko.cluster.typed.JoinSeedNodes;
 import org.apache.pekko.cluster.typed.Subscribe;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that makes Pekko Cluster follow Raft. It joins the Pekko cluster once Raft has a
- * leader, and reports unreachable members to Raft. It never removes a member, and nothing waits for
- * it (architecture, "Peers").
+ * The actor that makes Pekko Cluster follow Raft. It joins the Pekko cluster once Raft has a leader
+ * ({@link SeedPlan}), then starts the {@link StatusExchange} and downs nodes ({@link DowningPlan}).
+ * It also reports unreachable members to Raft. Raft never waits for it (architecture, "Status").
  */
 public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLink.class);
@@ -39,7 +50,13 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
 
   private static final String ROLE_PREFIX = "member-";
 
+  /** The role of nodes that exchange their status. Older versions lack it and get no gossip. */
+  private static final String STATUS_ROLE = "status";
+
+  private static final String EXCHANGE = "status";
+
   private final Cluster cluster;
+  private final Map<UniqueAddress, Long> unreachableSinceNanos = new HashMap<>();
   private final Setup setup;
   private List<String> seeds = List.of();
 
@@ -52,12 +69,16 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
 
   private record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
+  private record LiftQuarantine(Address node) implements Command {}
+
   /**
    * @param raft the published state of the local Raft member
    * @param address host and port of this process
    * @param unreachable called with a peer that became unreachable, as a hint to probe it
+   * @param statuses receives the status of the other members
    */
-  public record Setup(Publications raft, String address, Consumer<MemberId> unreachable) {}
+  public record Setup(
+      Publications raft, String address, Consumer<MemberId> unreachable, StatusBoard statuses) {}
 
   private ClusterLink(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
     super(context);
@@ -80,25 +101,88 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
         .onFailure(SupervisorStrategy.restart());
   }
 
-  /** Returns the Pekko Cluster role that identifies a process as {@code member}. */
-  public static String role(MemberId member) {
-    return ROLE_PREFIX + member;
+  /** Returns the Pekko Cluster roles of a process that runs {@code member}. */
+  public static List<String> roles(MemberId member) {
+    return List.of(ROLE_PREFIX + member, STATUS_ROLE);
   }
 
   @Override
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
-      case Clock.TICK -> join();
+      case Clock.TICK -> onTick();
+      case LiftQuarantine(Address node) ->
+          ArteryConnections.liftQuarantine(getContext().getSystem().classicSystem(), node);
       case ClusterEventReceived(ClusterDomainEvent event) -> onClusterEvent(event);
     }
     return this;
   }
 
-  /** A process that has joined ignores later joins, so the plan only matters until then. */
-  private void join() {
-    if (cluster.isTerminated() || !cluster.selfMember().status().equals(MemberStatus.removed())) {
+  private void onTick() {
+    if (cluster.isTerminated()) {
       return;
     }
+    if (cluster.selfMember().status().equals(MemberStatus.removed())) {
+      join();
+      return;
+    }
+    List<Member> nodes = new ArrayList<>();
+    cluster.state().getMembers().forEach(nodes::add);
+    // A single member never needs Distributed Data, and no member needs it during its start.
+    if (nodes.size() > 1 && getContext().getChild(EXCHANGE).isEmpty()) {
+      getContext().spawn(StatusExchange.create(setup.statuses()), EXCHANGE);
+    }
+    setup
+        .statuses()
+        .setOlderVersions(
+            nodes.stream()
+                .filter(node -> !node.hasRole(STATUS_ROLE))
+                .flatMap(node -> id(node).stream())
+                .collect(Collectors.toSet()));
+    down(nodes);
+  }
+
+  private void down(List<Member> nodes) {
+    Set<UniqueAddress> unreachable =
+        cluster.state().getUnreachable().stream()
+            .map(Member::uniqueAddress)
+            .collect(Collectors.toSet());
+    long now = System.nanoTime();
+    unreachableSinceNanos.keySet().retainAll(unreachable);
+    unreachable.forEach(node -> unreachableSinceNanos.putIfAbsent(node, now - 1));
+    if (unreachable.isEmpty()) {
+      return;
+    }
+    MemberView view = setup.raft().view().get();
+    var plan =
+        new DowningPlan(
+            view.self(),
+            view.leader(),
+            setup.raft().tree().get().members().stream()
+                .map(ClusterMember::id)
+                .collect(Collectors.toSet()),
+            setup.raft().reachable().get(),
+            nodes.stream().map(node -> describe(node, now)).toList());
+    for (DowningPlan.Node node : plan.nodesToDown()) {
+      LOG.atInfo()
+          .addKeyValue("id", node.member())
+          .addKeyValue("address", PeerAddress.forDisplay(node.address()))
+          .log(
+              "removing an unreachable process from Pekko Cluster; Raft's membership is unchanged");
+      cluster.manager().tell(new Down(address(node.address())));
+    }
+  }
+
+  private DowningPlan.Node describe(Member node, long nowNanos) {
+    return new DowningPlan.Node(
+        node.address().getHost().orElseThrow() + ":" + node.address().getPort().orElseThrow(),
+        id(node).orElse(MemberId.NONE),
+        node.status().equals(MemberStatus.down()),
+        Duration.ofNanos(
+            nowNanos - unreachableSinceNanos.getOrDefault(node.uniqueAddress(), nowNanos)));
+  }
+
+  /** A process that has joined ignores later joins, so the plan only matters until then. */
+  private void join() {
     List<String> plan = SeedPlan.of(setup.raft()).seeds(setup.address());
     if (!plan.isEmpty() && !plan.equals(seeds)) {
       seeds = plan;
@@ -108,12 +192,19 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
 
   private void onClusterEvent(ClusterDomainEvent event) {
     if (event instanceof UnreachableMember silent) {
-      logEvent(silent.member(), "Pekko Cluster reaches a member no more");
+      logEvent(silent.member(), "Pekko Cluster cannot reach a member");
       id(silent.member()).ifPresent(setup.unreachable());
     } else if (event instanceof ReachabilityEvent back) {
       logEvent(back.member(), "Pekko Cluster reaches a member again");
     } else if (event instanceof MemberEvent change) {
-      logEvent(change.member(), "Pekko Cluster changed");
+      logEvent(change.member(), "the status of a node in Pekko Cluster changed");
+      if (change instanceof MemberRemoved removed
+          && removed.previousStatus().equals(MemberStatus.down())) {
+        // Pekko now quarantines the process. If it still runs, Raft needs its handshakes.
+        getContext()
+            .scheduleOnce(
+                INTERVAL, getContext().getSelf(), new LiftQuarantine(removed.member().address()));
+      }
     }
   }
 

@@ -7,14 +7,18 @@ import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -28,6 +32,7 @@ import org.apache.pekko.actor.Extension;
  */
 public final class Metrics implements Extension {
   private static final Id ID = new Id();
+  private static final String RESIDENT_MEMORY = "process_resident_memory_bytes";
 
   final PrometheusRegistry registry = new PrometheusRegistry();
 
@@ -250,6 +255,17 @@ public final class Metrics implements Extension {
     return text.toString(StandardCharsets.UTF_8);
   }
 
+  /** Returns the resident memory of the process; empty if the operating system does not tell. */
+  public OptionalLong residentBytes() {
+    for (MetricSnapshot metric : registry.scrape(RESIDENT_MEMORY::equals)) {
+      if (metric instanceof GaugeSnapshot gauge
+          && gauge.getMetadata().getPrometheusName().equals(RESIDENT_MEMORY)) {
+        return gauge.getDataPoints().stream().mapToLong(point -> (long) point.getValue()).findAny();
+      }
+    }
+    return OptionalLong.empty();
+  }
+
   private Value gauge(String name, String help, String... labels) {
     Value value = new Value();
     GaugeWithCallback.builder()
@@ -318,6 +334,13 @@ public final class Metrics implements Extension {
     /** Sets a supplier of all values by label, for a set of labels that changes. */
     public void readAll(Supplier<Map<String, Long>> byLabel) {
       changing = byLabel;
+    }
+
+    /** Returns the current values, one for each label. */
+    public LongStream current() {
+      LongStream.Builder all = LongStream.builder();
+      collect((value, _) -> all.add((long) value));
+      return all.build();
     }
 
     private void collect(Listener callback) {

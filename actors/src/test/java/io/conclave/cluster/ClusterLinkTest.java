@@ -17,7 +17,9 @@ import io.conclave.raft.core.Stamp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorSystem;
@@ -44,7 +46,7 @@ final class ClusterLinkTest {
   void start() {
     List<Membership.Member> members = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
-      Process process = new Process(new MemberId(id));
+      Process process = new Process(new MemberId(id), FreePort.take(), "first");
       processes.add(process);
       members.add(
           new Membership.Member(
@@ -61,14 +63,35 @@ final class ClusterLinkTest {
   }
 
   @Test
-  void membersFollowTheLeaderAndMissWhoLeaves() throws Exception {
+  void membersFollowTheLeaderAndExchangeTheirStatus() throws Exception {
     processes.forEach(process -> process.link(NOBODY));
     processes.forEach(process -> process.learnLeader(new MemberId(2)));
     for (Process process : processes) {
       process.awaitReachable(1, 2, 3);
     }
+    processes.getFirst().awaitStatus(3, "first");
     processes.removeLast().stop();
     processes.getFirst().awaitReachable(1, 2);
+  }
+
+  /** The restarted member leads, so it cannot down the missing one itself. */
+  @Test
+  @Tag("campaign")
+  void aRestartedLeaderIsAdmittedWhileAnotherMemberIsGone() throws Exception {
+    processes.forEach(process -> process.link(new MemberId(2)));
+    for (Process process : processes) {
+      process.awaitStatus(process.id.value() % 3 + 1, "first");
+    }
+    processes.removeLast().crash();
+    Process old = processes.removeLast();
+    old.crash();
+    Process survivor = processes.getFirst();
+    survivor.raft.reachable().set(ids(1, 2));
+    Process restarted = new Process(old.id, old.port, "second");
+    processes.add(restarted);
+    restarted.link(old.id);
+    survivor.awaitStatus(2, "second");
+    restarted.awaitStatus(1, "first");
   }
 
   private static NavigableSet<MemberId> ids(long... ids) {
@@ -82,11 +105,15 @@ final class ClusterLinkTest {
   /** What a member would run beside its Raft. */
   private final class Process {
     private final MemberId id;
-    private final int port = FreePort.take();
+    private final int port;
+    private final String version;
     private final ActorSystem system;
     private Publications raft;
+    private StatusBoard statuses;
 
-    private Process(MemberId id) {
+    private Process(MemberId id, int port, String version) {
+      this.port = port;
+      this.version = version;
       this.id = id;
       this.system = ActorSystem.create("conclave", config());
     }
@@ -95,9 +122,12 @@ final class ClusterLinkTest {
       return ConfigFactory.parseString(
               """
               pekko.remote.artery.canonical.port = %d
-              pekko.cluster.roles = ["%s"]
+              pekko.cluster.retry-unsuccessful-join-after = 3 s
+              pekko.cluster.distributed-data.gossip-interval = 200 ms
+              pekko.cluster.run-coordinated-shutdown-when-down = off
+              pekko.cluster.roles = %s
               """
-                  .formatted(port, ClusterLink.role(id)))
+                  .formatted(port, ClusterLink.roles(id)))
           .withFallback(ConfigFactory.parseResources(getClass(), "/peer-system.conf"))
           .withFallback(ConfigFactory.load())
           .resolve();
@@ -107,10 +137,14 @@ final class ClusterLinkTest {
       KeySpaceBatch begun = KeySpace.initial(10).batch();
       begun.applyBootstrap(membership, Stamp.ZERO);
       raft = Publications.ofStarting(id, 9, begun.seal());
+      raft.reachable().set(ids(1, 2, 3));
+      var own = new MemberStatus(MemberStatus.Role.FOLLOWER, version, Map.of(), Map.of());
+      statuses = new StatusBoard(raft, () -> own, true, System::nanoTime);
       learnLeader(leader);
       Adapter.spawn(
           system,
-          ClusterLink.create(new ClusterLink.Setup(raft, "127.0.0.1:" + port, silent -> {})),
+          ClusterLink.create(
+              new ClusterLink.Setup(raft, "127.0.0.1:" + port, silent -> {}, statuses)),
           "cluster");
     }
 
@@ -134,12 +168,31 @@ final class ClusterLinkTest {
               });
     }
 
+    private void awaitStatus(long member, String expectedVersion) {
+      TestProbe.create(Adapter.toTyped(system))
+          .awaitAssert(
+              PATIENCE,
+              Duration.ofMillis(50),
+              () -> {
+                assertEquals(
+                    Optional.of(expectedVersion),
+                    statuses.of(new MemberId(member)).map(known -> known.status().version()));
+                return null;
+              });
+    }
+
+    /** Stops the actor system without leaving the Pekko cluster. */
+    private void crash() throws Exception {
+      Cluster.get(system).shutdown();
+      stop();
+    }
+
     private NavigableSet<MemberId> reachable() {
       ClusterEvent.CurrentClusterState state = Cluster.get(system).state();
       NavigableSet<MemberId> reachable = new TreeSet<>();
       for (Membership.Member member : membership.members().values()) {
         for (Member seen : state.getMembers()) {
-          if (seen.hasRole(ClusterLink.role(member.id()))
+          if (seen.hasRole(ClusterLink.roles(member.id()).getFirst())
               && !state.getUnreachable().contains(seen)) {
             reachable.add(member.id());
           }

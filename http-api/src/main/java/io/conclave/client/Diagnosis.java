@@ -1,31 +1,40 @@
 package io.conclave.client;
 
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.cluster.StatusGap;
+import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * An assessment of a cluster's health for operators: a one-sentence summary, and one sentence of
- * advice for each problem. Both {@code conclavectl doctor} and {@code /ui} display it.
+ * An assessment of a cluster's health for operators: a one-sentence summary, and advice for each
+ * problem. {@code conclavectl doctor}, {@code top} and {@code /ui} display it.
  *
  * @param state the state of the cluster as a whole
  * @param headline a sentence on how many members are reachable, and how many more may fail
  * @param findings the problems with their remedies, the most urgent first
+ * @param notes the running members that could not be checked fully, which is no problem in itself
  */
-public record Diagnosis(State state, String headline, List<String> findings) {
+public record Diagnosis(State state, String headline, List<String> findings, List<String> notes) {
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(30);
-  private static final double SYNC_SECONDS_MAX = 0.05;
+  private static final long SYNC_MICROS_MAX = 50_000;
 
   /** Minimum number of syncs for judging a disk. The first after a start are slow on any disk. */
-  private static final double SYNCS_MIN = 200;
+  private static final long SYNCS_MIN = 200;
 
   private static final double FULL = 0.8;
-  private static final double LAG_MAX = 1000;
+  private static final long LAG_MAX = 1000;
 
   /** The overall health of a cluster. */
   public enum State {
@@ -37,28 +46,18 @@ public record Diagnosis(State state, String headline, List<String> findings) {
     DOWN
   }
 
-  /**
-   * Diagnoses a cluster.
-   *
-   * @param members a report for every member of the cluster
-   * @param reachable the ids of the members known to be running, even if they do not respond here
-   */
-  public static Diagnosis of(List<MemberReport> members, Set<String> reachable) {
+  /** Diagnoses a cluster from a report for each of its members. */
+  public static Diagnosis of(List<MemberReport> members) {
     var findings = new ArrayList<String>();
     List<MemberReport> voters = members.stream().filter(MemberReport::isStarted).toList();
-    long running = voters.stream().filter(member -> reachable.contains(member.id())).count();
+    long running = voters.stream().filter(MemberReport::runs).count();
     long mayFail = running - (voters.size() / 2 + 1);
-    boolean hasLeader =
-        members.stream().noneMatch(MemberReport::responded)
-            || members.stream().anyMatch(MemberReport::knowsLeader);
-    for (MemberReport member : voters) {
-      if (!reachable.contains(member.id())) {
-        findings.add(
-            "%s is down%s: start it, or mend its machine or network."
-                .formatted(member.title(), because(member)));
-      }
+    voters.stream().filter(member -> !member.runs()).map(Diagnosis::down).forEach(findings::add);
+    if (mayFail < 0) {
+      findings.add(
+          "if these members are lost for good, follow \"Quorum lost for good\" in docs/backup.md.");
     }
-    members.forEach(member -> checkMember(member, reachable.contains(member.id()), findings));
+    members.forEach(member -> checkMember(member, findings));
     compare(members, findings);
     if (voters.size() % 2 == 0 && running == voters.size() && voters.size() == members.size()) {
       int fewer = voters.size() - 1;
@@ -66,109 +65,146 @@ public record Diagnosis(State state, String headline, List<String> findings) {
           "%d members tolerate %s, as %d would: an odd number is better."
               .formatted(voters.size(), failures((voters.size() - 1) / 2), fewer));
     }
+    List<String> notes =
+        voters.stream()
+            .filter(MemberReport::runs)
+            .flatMap(member -> member.gap().map(gap -> note(member, gap)).stream())
+            .distinct()
+            .toList();
     String count = "%d of %d members reachable".formatted(running, voters.size());
     if (mayFail < 0) {
       String text = "No quorum: %s, %d needed. Writes fail.".formatted(count, running - mayFail);
-      return new Diagnosis(State.DOWN, text, findings);
+      return new Diagnosis(State.DOWN, text, findings, notes);
     }
-    if (!hasLeader) {
-      return new Diagnosis(State.DOWN, "No leader: %s. Writes fail.".formatted(count), findings);
+    if (lacksLeader(members)) {
+      String text = "No leader: %s. Writes fail.".formatted(count);
+      return new Diagnosis(State.DOWN, text, findings, notes);
     }
     if (mayFail == 0 && voters.size() > 1) {
       String text = "At risk: %s. No further member may fail.".formatted(count);
-      return new Diagnosis(State.AT_RISK, text, findings);
+      return new Diagnosis(State.AT_RISK, text, findings, notes);
     }
     String text =
         voters.size() == 1
             ? "Healthy: a single member, which may not fail."
             : "Healthy: %s, %d may fail.".formatted(count, mayFail);
-    return new Diagnosis(State.HEALTHY, text, findings);
+    return new Diagnosis(State.HEALTHY, text, findings, notes);
+  }
+
+  private static boolean lacksLeader(List<MemberReport> members) {
+    List<Role> roles =
+        members.stream().flatMap(one -> one.current().stream()).map(MemberStatus::role).toList();
+    return !roles.isEmpty() && roles.stream().allMatch(Role.NO_LEADER::equals);
   }
 
   private static String failures(int count) {
     return count == 0 ? "no failure" : count == 1 ? "1 failure" : count + " failures";
   }
 
-  private static void checkMember(MemberReport member, boolean runs, List<String> findings) {
+  private static String down(MemberReport member) {
+    return "%s is down%s: start it, or repair its machine or network.%s"
+        .formatted(member.title(), because(member), lastStatus(member));
+  }
+
+  private static String lastStatus(MemberReport member) {
+    return member
+        .status()
+        .map(known -> " Its last status is %d s old.".formatted(known.age().toSeconds()))
+        .orElse("");
+  }
+
+  private static String note(MemberReport member, StatusGap gap) {
+    return switch (gap) {
+      case OLDER_VERSION ->
+          "%s runs an older version that publishes no status, so it is not checked in detail."
+              .formatted(member.title());
+      case CLUSTER_OFF ->
+          "conclave.cluster is off, so this member receives no status from the others."
+              + " 'conclavectl doctor' asks them directly.";
+      case NOT_RECEIVED ->
+          ("%s runs, but no current status of it has arrived through Pekko Cluster. That is normal"
+                  + " for a short time after a start.%s")
+              .formatted(member.title(), lastStatus(member));
+    };
+  }
+
+  private static void checkMember(MemberReport member, List<String> findings) {
     String name = member.title();
     if (!member.isStarted()) {
       findings.add(
-          ("%s was added but never started: start it with --initial-cluster-state existing, or take"
-                  + " it back with 'member remove %s'.")
+          ("%s was added but never started: start it with --initial-cluster-state existing, or"
+                  + " remove it with 'member remove %s'.")
               .formatted(name, member.id()));
       return;
     }
-    if (runs && !member.problems().isEmpty()) {
+    if (member.runs() && !member.contact().problems().isEmpty()) {
       findings.add(
-          ("%s runs, but can't be asked from here%s: it is slow, or its --advertise-client-urls or"
-                  + " the network are wrong. Starting it again does not help.")
+          ("%s does not respond at a client URL%s, but it was running a moment ago: check its"
+                  + " process and load, its --advertise-client-urls, and the network.")
               .formatted(name, because(member)));
     }
-    if (member.responded()) {
-      checkMetrics(member, findings);
-    }
-  }
-
-  private static String because(MemberReport member) {
-    return member.problems().isEmpty() ? "" : " (" + String.join("; ", member.problems()) + ")";
-  }
-
-  private static void checkMetrics(MemberReport member, List<String> findings) {
-    String name = member.title();
-    if (!member.knowsLeader()) {
-      findings.add(
-          "%s knows no leader: see that it reaches a quorum of the members at their peer URLs."
-              .formatted(name));
-    }
     member
+        .contact()
         .clockAhead()
         .filter(ahead -> ahead.abs().compareTo(CLOCK_OFF_MAX) > 0)
         .ifPresent(
             ahead ->
                 findings.add(
-                    "the clock of %s is %d s %s this machine's: let both follow NTP."
+                    "the clock of %s is %d s %s this machine's: synchronize both with NTP."
                         .formatted(
                             name,
                             ahead.abs().toSeconds(),
                             ahead.isNegative() ? "behind" : "ahead of")));
-    double syncs = member.metric("etcd_wal_fsync_durations_seconds_count").orElse(0);
-    double seconds = member.metric("etcd_wal_fsync_durations_seconds_sum").orElse(0) / syncs;
-    if (syncs >= SYNCS_MIN && seconds > SYNC_SECONDS_MAX) {
+    member.current().ifPresent(status -> checkStatus(name, status, findings));
+  }
+
+  private static String because(MemberReport member) {
+    List<String> problems = member.contact().problems();
+    return problems.isEmpty() ? "" : " (" + String.join("; ", problems) + ")";
+  }
+
+  private static void checkStatus(String name, MemberStatus status, List<String> findings) {
+    if (status.role() == Role.NO_LEADER) {
       findings.add(
-          ("the disk of %s takes %.0f ms for a write on average: give the data directory a faster"
-                  + " disk, or one of its own.")
-              .formatted(name, 1000 * seconds));
-    }
-    double limit = member.metric("etcd_store_tree_limit_bytes").orElse(0);
-    double keys = member.metric("etcd_store_tree_bytes").orElse(0);
-    if (limit > 0 && keys > FULL * limit) {
-      findings.add(
-          "the keys fill %.0f %% of what %s can hold: remove some, or give it a larger heap."
-              .formatted(100 * keys / limit, name));
-    }
-    if (member.metric("etcd_disk_free_bytes").orElse(1)
-        < member.metric("etcd_disk_reserve_bytes").orElse(0)) {
-      findings.add(
-          "the disk of %s is full, and it refuses writes: make room, it goes on by itself."
+          "%s knows no leader: check that it can reach a quorum of the members at their peer URLs."
               .formatted(name));
     }
-    member
-        .certificateLeft()
-        .filter(left -> left.compareTo(CERTIFICATE_LEFT_MIN) < 0)
-        .ifPresent(
-            left ->
-                findings.add(
-                    left.isNegative()
-                        ? "a certificate of %s has expired: put a new one in its place."
-                            .formatted(name)
-                        : "a certificate of %s ends in %d days: put a new one in its place."
-                            .formatted(name, left.toDays())));
+    long syncs = status.get(Figure.SYNCS).orElse(0);
+    long syncMicros = status.get(Figure.SYNC_MICROS).orElse(0) / Math.max(1, syncs);
+    if (syncs >= SYNCS_MIN && syncMicros > SYNC_MICROS_MAX) {
+      findings.add(
+          ("the disk of %s takes %d ms for a write on average: give the data directory a faster"
+                  + " disk, or one of its own.")
+              .formatted(name, syncMicros / 1000));
+    }
+    long limit = status.get(Figure.KEY_BYTES_MAX).orElse(0);
+    long keys = status.get(Figure.KEY_BYTES).orElse(0);
+    if (limit > 0 && keys > FULL * limit) {
+      findings.add(
+          "the keys use %.0f %% of their memory limit on %s: delete some, or give it a larger heap."
+              .formatted(100.0 * keys / limit, name));
+    }
+    if (status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
+        < status.get(Figure.DISK_RESERVE).orElse(0)) {
+      findings.add(
+          "the disk of %s is full, so it refuses writes: free some space; no restart is needed."
+              .formatted(name));
+    }
+    long seconds = status.get(Figure.CERTIFICATE_SECONDS).orElse(Long.MAX_VALUE);
+    if (seconds < 0) {
+      findings.add("a certificate of %s has expired: replace it.".formatted(name));
+    } else if (seconds < CERTIFICATE_LEFT_MIN.toSeconds()) {
+      findings.add(
+          "a certificate of %s expires in %d days: replace it."
+              .formatted(name, Duration.ofSeconds(seconds).toDays()));
+    }
   }
 
   private static void compare(List<MemberReport> members, List<String> findings) {
     Set<String> versions =
         members.stream()
-            .map(MemberReport::version)
+            .flatMap(member -> member.current().stream())
+            .map(MemberStatus::version)
             .filter(version -> !version.isEmpty())
             .collect(Collectors.toCollection(TreeSet::new));
     if (versions.size() > 1) {
@@ -177,19 +213,44 @@ public record Diagnosis(State state, String headline, List<String> findings) {
               .formatted(String.join(", ", versions)));
     }
     for (MemberReport member : members) {
-      double lag = lag(member, members);
+      long lag = lag(member, members).orElse(0);
       if (lag > LAG_MAX) {
         findings.add(
-            "%s is %.0f changes behind: see whether its processor, disk or network is too slow."
+            "%s is %d changes behind: check whether its processor, disk or network is too slow."
                 .formatted(member.title(), lag));
       }
     }
   }
 
-  /** Returns how many entries {@code member} is behind the most advanced member; 0 if unknown. */
-  public static double lag(MemberReport member, List<MemberReport> members) {
-    double newest = members.stream().mapToDouble(one -> one.applied().orElse(0)).max().orElse(0);
-    return newest - member.applied().orElse(newest);
+  /**
+   * Returns how many entries a member is behind: those that the leader has not replicated to it,
+   * plus those that it has not applied. The indexes of different members are compared only while
+   * there is no leader, because their statuses were measured at different times.
+   */
+  public static OptionalLong lag(MemberReport member, List<MemberReport> members) {
+    OptionalLong applied = member.current(Figure.APPLIED_INDEX);
+    if (applied.isEmpty()) {
+      return applied;
+    }
+    if (lacksLeader(members)) {
+      long newest =
+          members.stream()
+              .flatMapToLong(one -> one.current(Figure.APPLIED_INDEX).stream())
+              .max()
+              .orElseThrow();
+      return OptionalLong.of(newest - applied.getAsLong());
+    }
+    Optional<MemberStatus> leader =
+        members.stream()
+            .flatMap(one -> one.current().stream())
+            .filter(status -> status.role() == Role.LEADER)
+            .max(Comparator.comparingLong(status -> status.get(Figure.TERM).orElse(0)));
+    if (leader.isEmpty()) {
+      return OptionalLong.empty();
+    }
+    long unapplied = member.current(Figure.COMMIT_INDEX).orElse(0) - applied.getAsLong();
+    long unreplicated = leader.get().peerLag().getOrDefault(MemberId.parse(member.id()), 0L);
+    return OptionalLong.of(Math.max(0, unapplied) + unreplicated);
   }
 
   /** Returns the state as it is written in JSON, such as {@code at risk}. */

@@ -1,108 +1,53 @@
 package io.conclave.client;
 
-import io.conclave.client.ClusterClient.Response;
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.StatusGap;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
-import java.util.Set;
+import java.util.OptionalLong;
 
 /**
- * The status of one member at one moment, as input to {@link Diagnosis}: the values from its {@code
- * /metrics}, or the reasons why it cannot be queried.
+ * Everything that is known about one member, as input to {@link Diagnosis}.
  *
  * @param name the member's name; empty if it has never started
- * @param problems one error message for each URL that failed
- * @param url the first URL that responded; empty if none did
- * @param figures the values from {@code /metrics} by name, summed over all labels; for certificate
- *     expiry, the minimum
- * @param activePeers the ids of the peers that the member reports as active
- * @param version the member's version; empty if it reports none
- * @param clockAhead how far its clock is ahead of this machine's, to about a second; empty if
- *     unknown
- * @param atNanos the {@link System#nanoTime} at which the report was made
+ * @param runs whether the member responded, or another member is in contact with it
+ * @param status the newest known status, which may be old
+ * @param gap the reason if the status is missing, incomplete or out of date
  */
 public record MemberReport(
     String id,
     String name,
-    List<String> problems,
-    String url,
-    Map<String, Double> figures,
-    Set<String> activePeers,
-    String version,
-    Optional<Duration> clockAhead,
-    long atNanos) {
-  private static final String BUILD = "conclave_build_info";
-  private static final String PEER_ACTIVE = "etcd_peer_active";
-  private static final String EXPIRY = "etcd_tls_certificate_expiry_seconds";
+    boolean runs,
+    Optional<KnownStatus> status,
+    Optional<StatusGap> gap,
+    Contact contact) {
 
   /**
-   * Creates the report of a member that responded.
+   * The result of a request to the member's client URLs.
    *
-   * @param metrics its response to {@code GET /metrics}
-   * @param problems the errors of the URLs that were tried before {@code url}
+   * @param url the first URL that responded; empty if none did
+   * @param problems one error message for each URL that failed
+   * @param clockAhead how far the member's clock is ahead of this machine's, to about a second
    */
-  public static MemberReport of(
-      String id, String name, List<String> problems, String url, Response metrics) {
-    return of(id, name, problems, url, metrics.body().utf8(), clockAhead(metrics));
-  }
+  public record Contact(String url, List<String> problems, Optional<Duration> clockAhead) {
+    /** No request was sent. */
+    public static final Contact NONE = new Contact("", List.of(), Optional.empty());
 
-  /** Creates the report of the local member from the text of its metrics. */
-  public static MemberReport of(String id, String name, String metrics) {
-    return of(id, name, List.of(), "here", metrics, Optional.empty());
-  }
-
-  private static MemberReport of(
-      String id,
-      String name,
-      List<String> problems,
-      String url,
-      String metrics,
-      Optional<Duration> clockAhead) {
-    Map<String, Double> figures = new HashMap<>();
-    Set<String> activePeers = new HashSet<>();
-    String version = "";
-    for (String line : metrics.split("\n")) {
-      int end = line.indexOf('{') < 0 ? line.indexOf(' ') : line.indexOf('{');
-      if (end <= 0 || line.startsWith("#")) {
-        continue;
-      }
-      String metric = line.substring(0, end);
-      try {
-        double value = Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1));
-        figures.merge(metric, value, metric.equals(EXPIRY) ? Math::min : Double::sum);
-        if (metric.equals(BUILD)) {
-          version = label(line, "version");
-        } else if (metric.equals(PEER_ACTIVE) && value == 1) {
-          activePeers.add(label(line, "peer"));
-        }
-      } catch (NumberFormatException other) {
-        // Skip a line whose value is not a number in Java's format.
-      }
+    public boolean responded() {
+      return !url.isEmpty();
     }
-    return new MemberReport(
-        id, name, problems, url, figures, activePeers, version, clockAhead, System.nanoTime());
-  }
 
-  /** Creates the report of a member that did not respond, or was not queried. */
-  public static MemberReport unreachable(String id, String name, List<String> problems) {
-    return new MemberReport(
-        id, name, problems, "", Map.of(), Set.of(), "", Optional.empty(), System.nanoTime());
+    /** Whether requests were sent, and all of them failed. */
+    public boolean failed() {
+      return !responded() && !problems.isEmpty();
+    }
   }
 
   public boolean isStarted() {
     return !name.isEmpty();
-  }
-
-  public boolean responded() {
-    return !url.isEmpty();
   }
 
   /** Returns the name to display: the member's name, or its id if it has never started. */
@@ -110,46 +55,23 @@ public record MemberReport(
     return isStarted() ? name : id;
   }
 
-  public OptionalDouble metric(String metric) {
-    Double value = figures.get(metric);
-    return value == null ? OptionalDouble.empty() : OptionalDouble.of(value);
+  /** Returns the status if the member runs and the status is young enough to judge it by. */
+  public Optional<MemberStatus> current() {
+    return status.filter(known -> runs && known.isCurrent()).map(KnownStatus::status);
   }
 
-  /** Returns the index of the newest entry that the member has applied. */
-  public OptionalDouble applied() {
-    return metric("etcd_server_proposals_applied_total");
+  /** Returns a figure of the {@link #current} status. */
+  public OptionalLong current(Figure figure) {
+    return current().map(known -> known.get(figure)).orElse(OptionalLong.empty());
   }
 
-  public boolean leads() {
-    return metric("etcd_server_is_leader").orElse(0) == 1;
+  /** Returns a figure of the newest status, however old that is. */
+  public OptionalLong lastKnown(Figure figure) {
+    return status.map(known -> known.status().get(figure)).orElse(OptionalLong.empty());
   }
 
-  public boolean knowsLeader() {
-    return metric("etcd_server_has_leader").orElse(0) == 1;
-  }
-
-  /** Returns the time until the first of the member's certificates expires; empty without TLS. */
-  Optional<Duration> certificateLeft() {
-    OptionalDouble seconds = metric(EXPIRY);
-    return seconds.isEmpty()
-        ? Optional.empty()
-        : Optional.of(Duration.ofSeconds((long) seconds.getAsDouble()));
-  }
-
-  private static String label(String line, String name) {
-    int start = line.indexOf(name + "=\"");
-    int from = start + name.length() + 2;
-    int end = start < 0 ? -1 : line.indexOf('"', from);
-    return end < 0 ? "" : line.substring(from, end);
-  }
-
-  private static Optional<Duration> clockAhead(Response response) {
-    try {
-      String date = response.headers().getOrDefault("date", "");
-      Instant there = ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
-      return Optional.of(Duration.between(Instant.now(), there));
-    } catch (DateTimeParseException none) {
-      return Optional.empty();
-    }
+  /** Returns the last known version; empty if there is none. */
+  public String version() {
+    return status.map(known -> known.status().version()).orElse("");
   }
 }

@@ -4,35 +4,43 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.Diagnosis.State;
+import io.conclave.client.MemberReport.Contact;
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.cluster.StatusGap;
+import io.conclave.raft.core.MemberId;
+import java.time.Duration;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What an operator is told first, and what to do. */
+/** The headline and the advice for operators. */
 final class DiagnosisTest {
-  private static final String WELL =
-      "etcd_server_has_leader 1\netcd_server_proposals_applied_total 100\n";
-  private static final List<String> REFUSED = List.of("http://c: Connection refused");
+  private static final Contact REFUSED =
+      new Contact("", List.of("http://c: Connection refused"), Optional.empty());
 
   @Test
   void allOfThreeAreWell() {
     assertEquals(
-        new Diagnosis(State.HEALTHY, "Healthy: 3 of 3 members reachable, 1 may fail.", List.of()),
-        diagnose(well(3)));
+        new Diagnosis(
+            State.HEALTHY, "Healthy: 3 of 3 members reachable, 1 may fail.", List.of(), List.of()),
+        Diagnosis.of(well(3)));
   }
 
   @Test
   void oneOfThreeIsDown() {
-    Diagnosis diagnosis = diagnose(with(well(2), MemberReport.unreachable("c", "infra3", REFUSED)));
+    Diagnosis diagnosis = Diagnosis.of(with(well(2), withoutStatus("c", "infra3", false, REFUSED)));
     assertEquals(State.AT_RISK, diagnosis.state());
     assertEquals(
         "At risk: 2 of 3 members reachable. No further member may fail.", diagnosis.headline());
     assertEquals(
         List.of(
-            "infra3 is down (http://c: Connection refused): start it, or mend its machine or"
+            "infra3 is down (http://c: Connection refused): start it, or repair its machine or"
                 + " network."),
         diagnosis.findings());
   }
@@ -40,20 +48,20 @@ final class DiagnosisTest {
   @Test
   void twoOfThreeAreDown() {
     Diagnosis diagnosis =
-        diagnose(
+        Diagnosis.of(
             List.of(
-                MemberReport.of("a", "infra1", "etcd_server_has_leader 0\n"),
-                MemberReport.unreachable("b", "infra2", List.of()),
-                MemberReport.unreachable("c", "infra3", List.of())));
+                running(1, status(Role.NO_LEADER, 100, 100, Map.of()), 0),
+                withoutStatus("b", "infra2", false, Contact.NONE),
+                withoutStatus("c", "infra3", false, Contact.NONE)));
     assertEquals(State.DOWN, diagnosis.state());
     assertEquals(
         "No quorum: 1 of 3 members reachable, 2 needed. Writes fail.", diagnosis.headline());
   }
 
-  /** It has no vote, and nobody loses anything by its silence. */
+  /** Such a member has no vote. */
   @Test
   void aMemberThatNeverStartedDoesNotCount() {
-    Diagnosis diagnosis = diagnose(with(well(3), MemberReport.unreachable("d", "", List.of())));
+    Diagnosis diagnosis = Diagnosis.of(with(well(3), withoutStatus("d", "", false, Contact.NONE)));
     assertEquals("Healthy: 3 of 3 members reachable, 1 may fail.", diagnosis.headline());
     assertEquals(1, diagnosis.findings().size());
     assertTrue(diagnosis.findings().getFirst().startsWith("d was added but never started"));
@@ -63,36 +71,64 @@ final class DiagnosisTest {
   void fourAreNoBetterThanThree() {
     assertEquals(
         List.of("4 members tolerate 1 failure, as 3 would: an odd number is better."),
-        diagnose(well(4)).findings());
+        Diagnosis.of(well(4)).findings());
   }
 
-  /** The others hear of it. */
   @Test
-  void aSlowMemberIsNotDown() {
-    List<MemberReport> members =
-        with(
-            List.of(
-                MemberReport.of("a", "infra1", WELL + "etcd_peer_active{peer=\"c\"} 1\n"),
-                MemberReport.of("b", "infra2", WELL)),
-            MemberReport.unreachable("c", "infra3", List.of("http://c: no answer in time")));
-    assertEquals(Set.of("c"), members.getFirst().activePeers());
-    Diagnosis diagnosis = Diagnosis.of(members, Set.of("a", "b", "c"));
+  void aMemberThatItsPeersReachIsNotDown() {
+    Diagnosis diagnosis = Diagnosis.of(with(well(2), withoutStatus("c", "infra3", true, REFUSED)));
     assertEquals(State.HEALTHY, diagnosis.state());
-    assertTrue(diagnosis.findings().getFirst().startsWith("infra3 runs, but can't be asked"));
+    assertTrue(diagnosis.findings().getFirst().startsWith("infra3 does not respond at a client"));
   }
 
-  private static Diagnosis diagnose(List<MemberReport> members) {
-    return Diagnosis.of(
-        members,
-        members.stream()
-            .filter(MemberReport::responded)
-            .map(MemberReport::id)
-            .collect(Collectors.toSet()));
+  @Test
+  void aMemberOfAnOlderVersionGetsANoteAndNoFinding() {
+    Diagnosis diagnosis =
+        Diagnosis.of(with(well(2), withoutStatus("c", "infra3", true, Contact.NONE)));
+    assertEquals(State.HEALTHY, diagnosis.state());
+    assertEquals(List.of(), diagnosis.findings());
+    assertTrue(diagnosis.notes().getFirst().startsWith("infra3 runs an older version"));
+  }
+
+  @Test
+  void anOldStatusIsNotJudged() {
+    MemberStatus lost = status(Role.NO_LEADER, 100, 100, Map.of());
+    assertEquals(1, Diagnosis.of(with(well(2), running(3, lost, 1))).findings().size());
+    assertEquals(List.of(), Diagnosis.of(with(well(2), running(3, lost, 60))).findings());
+  }
+
+  @Test
+  void theAgeOfAStatusDoesNotCountAsLag() {
+    List<MemberReport> members =
+        List.of(
+            running(1, status(Role.LEADER, 90_000, 90_000, Map.of(new MemberId(3), 5000L)), 0),
+            running(2, status(Role.FOLLOWER, 50_000, 50_000, Map.of()), 2),
+            running(3, status(Role.FOLLOWER, 50_000, 49_990, Map.of()), 2));
+    assertEquals(
+        List.of(0L, 0L, 5010L),
+        members.stream().map(one -> Diagnosis.lag(one, members).orElseThrow()).toList());
+  }
+
+  private static MemberStatus status(
+      Role role, long commit, long applied, Map<MemberId, Long> lag) {
+    return new MemberStatus(
+        role, "1", Map.of(Figure.COMMIT_INDEX, commit, Figure.APPLIED_INDEX, applied), lag);
+  }
+
+  private static MemberReport running(int id, MemberStatus status, int ageSeconds) {
+    var known = new KnownStatus(status, Duration.ofSeconds(ageSeconds));
+    return new MemberReport(
+        "" + id, "infra" + id, true, Optional.of(known), Optional.empty(), Contact.NONE);
+  }
+
+  private static MemberReport withoutStatus(String id, String name, boolean runs, Contact contact) {
+    return new MemberReport(
+        id, name, runs, Optional.empty(), Optional.of(StatusGap.OLDER_VERSION), contact);
   }
 
   private static List<MemberReport> well(int count) {
-    return IntStream.range(0, count)
-        .mapToObj(i -> MemberReport.of(String.valueOf((char) ('a' + i)), "infra" + (i + 1), WELL))
+    return IntStream.rangeClosed(1, count)
+        .mapToObj(id -> running(id, status(Role.FOLLOWER, 100, 100, Map.of()), 0))
         .toList();
   }
 

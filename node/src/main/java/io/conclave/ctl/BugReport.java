@@ -32,6 +32,7 @@ final class BugReport {
           "/v2/stats/self",
           "/v2/stats/leader",
           "/v2/stats/store",
+          Reports.PATH,
           "/metrics");
 
   private final Arguments arguments;
@@ -51,9 +52,9 @@ final class BugReport {
       add(zip, "here.txt", localInfo());
       add(zip, "doctor.txt", doctor());
       for (MemberReport member : Reports.ofAll(cluster)) {
-        add(zip, member.id() + "/problems.txt", String.join("\n", member.problems()));
-        for (String path : member.responded() ? PATHS : List.<String>of()) {
-          add(zip, member.id() + path + ".txt", fetch(cluster, member.url(), path));
+        add(zip, member.id() + "/problems.txt", String.join("\n", member.contact().problems()));
+        for (String path : member.contact().responded() ? PATHS : List.<String>of()) {
+          add(zip, member.id() + path + ".txt", fetch(cluster, member.contact().url(), path));
         }
       }
     } catch (IOException failed) {
@@ -63,8 +64,9 @@ final class BugReport {
         .out()
         .println(
             file
-                + " holds no keys, values or passwords, but names and addresses of members: look"
-                + " into it before you send it. The log of a member that misbehaves helps, too.");
+                + " contains no keys, values or passwords, but it has the names and addresses of"
+                + " the members: review it before you send it. Also send the log of any member that"
+                + " has a problem.");
   }
 
   private static String localInfo() {

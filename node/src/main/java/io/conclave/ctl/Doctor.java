@@ -6,6 +6,7 @@ import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
 import io.conclave.ctl.Cluster.ErrorFormat;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -15,6 +16,11 @@ import java.util.Set;
 
 /** Implements {@code doctor}: queries all members of a cluster and prints its {@link Diagnosis}. */
 final class Doctor {
+  /** A member counts a peer as silent after five seconds; the rest is a margin. */
+  private static final Duration PEERS_NOTICE_WITHIN = Duration.ofSeconds(8);
+
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
+
   private final Console console;
   private final Cluster cluster;
 
@@ -32,12 +38,15 @@ final class Doctor {
   void run() throws Failure {
     List<String> findings = endpoints();
     List<MemberReport> members = members(findings);
+    List<String> notes = List.of();
     if (!members.isEmpty()) {
-      Diagnosis diagnosis = Diagnosis.of(members, running(members));
+      Diagnosis diagnosis = Diagnosis.of(members);
       console.out().println(diagnosis.headline());
       findings.addAll(0, diagnosis.findings());
+      notes = diagnosis.notes();
     }
     findings.forEach(console.out()::println);
+    notes.forEach(note -> console.out().println("note: " + note));
     if (!findings.isEmpty()) {
       throw new Failure(Failure.UNHEALTHY, "");
     }
@@ -55,11 +64,11 @@ final class Doctor {
         Response version = cluster.sendTo(url, Request.get("/version"));
         responded.add(host);
         if (!version.body().utf8().contains("\"etcdserver\"")) {
-          findings.add(url + " is not a member of a cluster: leave it out of --endpoints.");
+          findings.add(url + " is not a member of a cluster: remove it from --endpoints.");
         }
       } catch (IOException silent) {
         String why = silent.getMessage().replace(url + ": ", "");
-        unreachable.put(host, "the endpoint %s does not answer (%s).".formatted(url, why));
+        unreachable.put(host, "the endpoint %s does not respond (%s).".formatted(url, why));
       }
     }
     unreachable.keySet().removeAll(responded);
@@ -76,7 +85,7 @@ final class Doctor {
    */
   private List<MemberReport> members(List<String> findings) throws Failure {
     try {
-      return Reports.ofAll(cluster);
+      return settledReports();
     } catch (Failure silent) {
       if (findings.isEmpty()) {
         throw silent;
@@ -85,16 +94,19 @@ final class Doctor {
     }
   }
 
-  /** Returns the ids of the members that respond, or are in contact with one that does. */
-  static Set<String> running(List<MemberReport> members) {
-    Set<String> running = new HashSet<>();
-    members.stream()
-        .filter(MemberReport::responded)
-        .forEach(
-            member -> {
-              running.add(member.id());
-              running.addAll(member.activePeers());
-            });
-    return running;
+  /**
+   * Returns the members' reports. The peers of a member that has just stopped still count it as
+   * reachable, so this asks again until they must have noticed.
+   */
+  private List<MemberReport> settledReports() throws Failure {
+    long deadline = System.nanoTime() + PEERS_NOTICE_WITHIN.toNanos();
+    while (true) {
+      boolean isLast = System.nanoTime() - deadline >= 0;
+      List<MemberReport> members = Reports.ofAll(cluster);
+      if (isLast || members.stream().noneMatch(one -> one.runs() && one.contact().failed())) {
+        return members;
+      }
+      Console.pause(RETRY_INTERVAL);
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.conclave.ctl;
 
 import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
+import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.ctl.Cluster.ErrorFormat;
 import java.io.IOException;
 import java.time.Duration;
@@ -9,8 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.OptionalDouble;
-import java.util.Set;
+import java.util.OptionalLong;
 
 /**
  * Implements {@code top}: shows the members' activity every two seconds. On a terminal, each update
@@ -19,7 +19,7 @@ import java.util.Set;
 final class Top {
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
   private static final int WIDTH = 80;
-  private static final String FORMAT = "%-14s %-9s %5s %7s %7s %7s %6s %6s %6s%n";
+  private static final String FORMAT = "%-12s %-9s %5s %6s %7s %7s %6s %6s %6s %4s%n";
   private static final String CLEAR = "\033[H\033[J";
   private static final String BOLD = "\033[1m";
   private static final String RED = "\033[31m";
@@ -55,7 +55,7 @@ final class Top {
   }
 
   /**
-   * Samples and prints the members' metrics repeatedly.
+   * Samples and prints the members' status repeatedly.
    *
    * @param count the number of updates; 0 for no limit
    */
@@ -87,24 +87,29 @@ final class Top {
   }
 
   private void show(List<MemberReport> members) {
-    Diagnosis diagnosis = Diagnosis.of(members, Doctor.running(members));
-    OptionalDouble term =
-        members.stream().flatMapToDouble(member -> member.metric("etcd_raft_term").stream()).max();
+    Diagnosis diagnosis = Diagnosis.of(members);
+    OptionalLong term =
+        members.stream().flatMapToLong(member -> member.current(Figure.TERM).stream()).max();
     String state = diagnosis.headline() + (term.isEmpty() ? "" : " Term " + whole(term) + ".");
     boolean isWell = diagnosis.state() == Diagnosis.State.HEALTHY;
     console.out().print(terminal ? CLEAR : "");
     line(state, isWell ? BOLD : RED);
     line(
         FORMAT.formatted(
-            "MEMBER", "ROLE", "LAG", "REQ/S", "WRITE/S", "WRITE", "SYNC", "DISK", "MEMORY"),
+            "MEMBER", "ROLE", "LAG", "REQ/S", "WRITE/S", "WRITE", "SYNC", "DISK", "MEMORY", "AGE"),
         BOLD);
     for (MemberReport member : members) {
-      line(line(member, members), member.responded() ? "" : RED);
+      line(line(member, members), member.contact().responded() ? "" : RED);
     }
     for (String finding : diagnosis.findings()) {
       line(finding, "");
     }
-    line(terminal ? "WRITE, SYNC: average time. DISK: free. q ends this" : "", "");
+    diagnosis.notes().forEach(note -> line("note: " + note, ""));
+    line(
+        terminal
+            ? "WRITE, SYNC: average time. DISK: free. AGE: of the status. Press q to quit."
+            : "",
+        "");
     console.out().flush();
     previous = byId(members);
   }
@@ -119,65 +124,73 @@ final class Top {
   }
 
   private String line(MemberReport member, List<MemberReport> members) {
-    boolean isKnown = member.applied().isPresent();
     String title = member.title();
     return FORMAT.formatted(
-        title.length() > 14 ? title.substring(0, 13) + "…" : title,
-        role(member, Doctor.running(members)),
-        isKnown ? whole(OptionalDouble.of(Diagnosis.lag(member, members))) : "-",
-        rate(member, "etcd_http_received_total"),
-        rate(member, "etcd_store_writes_total"),
-        average(member, "etcd_server_proposal_durations_seconds"),
-        average(member, "etcd_wal_fsync_durations_seconds"),
-        size(member.metric("etcd_disk_free_bytes")),
-        size(member.metric("process_resident_memory_bytes")));
+        title.length() > 12 ? title.substring(0, 11) + "…" : title,
+        role(member),
+        whole(Diagnosis.lag(member, members)),
+        rate(member, Figure.REQUESTS),
+        rate(member, Figure.WRITES),
+        average(member, Figure.PROPOSAL_MICROS, Figure.PROPOSALS),
+        average(member, Figure.SYNC_MICROS, Figure.SYNCS),
+        size(member.lastKnown(Figure.DISK_FREE)),
+        size(member.lastKnown(Figure.MEMORY)),
+        member.status().map(known -> age(known.age())).orElse("-"));
   }
 
-  private static String role(MemberReport member, Set<String> running) {
-    if (!member.responded()) {
-      return !member.isStarted() ? "unstarted" : running.contains(member.id()) ? "slow" : "down";
+  private static String role(MemberReport member) {
+    if (!member.runs()) {
+      return member.isStarted() ? "down" : "unstarted";
     }
-    return member.leads() ? "leader" : member.knowsLeader() ? "follower" : "no leader";
+    return member.current().map(status -> status.role().text()).orElse("running");
   }
 
-  /** Returns the increase of a metric since the previous sample; empty if it is unknown. */
-  private OptionalDouble growth(MemberReport now, String metric) {
+  /** Returns the increase of a figure since the previous sample; empty if it is unknown. */
+  private OptionalLong growth(MemberReport now, Figure figure) {
     MemberReport last = previous.get(now.id());
-    if (last == null || last.metric(metric).isEmpty() || now.metric(metric).isEmpty()) {
-      return OptionalDouble.empty();
+    if (last == null || last.current(figure).isEmpty() || now.current(figure).isEmpty()) {
+      return OptionalLong.empty();
     }
-    double more = now.metric(metric).getAsDouble() - last.metric(metric).getAsDouble();
-    return OptionalDouble.of(Math.max(0, more));
+    long more = now.current(figure).getAsLong() - last.current(figure).getAsLong();
+    return OptionalLong.of(Math.max(0, more));
   }
 
-  private String rate(MemberReport now, String metric) {
-    OptionalDouble more = growth(now, metric);
-    if (more.isEmpty()) {
-      return "-";
-    }
-    double seconds = (now.atNanos() - previous.get(now.id()).atNanos()) / 1e9;
-    return whole(OptionalDouble.of(more.getAsDouble() / seconds));
+  private String rate(MemberReport now, Figure count) {
+    OptionalLong more = growth(now, count);
+    long millis = growth(now, Figure.UPTIME_MILLIS).orElse(0);
+    return more.isEmpty() || millis == 0
+        ? "-"
+        : Long.toString(Math.round(1000.0 * more.getAsLong() / millis));
   }
 
-  /** Formats the average of a duration metric since the previous sample. */
-  private String average(MemberReport now, String metric) {
-    double count = growth(now, metric + "_count").orElse(0);
-    double seconds = growth(now, metric + "_sum").orElse(0);
-    return count == 0 ? "-" : String.format(Locale.ROOT, "%.1fms", 1000 * seconds / count);
+  /** Formats the average of a duration since the previous sample. */
+  private String average(MemberReport now, Figure micros, Figure count) {
+    long events = growth(now, count).orElse(0);
+    double millis = growth(now, micros).orElse(0) / 1000.0;
+    return events == 0 ? "-" : String.format(Locale.ROOT, "%.1fms", millis / events);
   }
 
-  private static String size(OptionalDouble bytes) {
+  private static String size(OptionalLong bytes) {
     if (bytes.isEmpty()) {
       return "-";
     }
-    double megabytes = bytes.getAsDouble() / (1 << 20);
+    double megabytes = (double) bytes.getAsLong() / (1 << 20);
     return megabytes < 10_000
         ? String.format(Locale.ROOT, "%.0fM", megabytes)
         : String.format(Locale.ROOT, "%.0fG", megabytes / 1024);
   }
 
-  private static String whole(OptionalDouble value) {
-    return value.isEmpty() ? "-" : String.format(Locale.ROOT, "%.0f", value.getAsDouble());
+  private static String age(Duration age) {
+    if (age.toSeconds() < 120) {
+      return age.toSeconds() + "s";
+    }
+    return age.toMinutes() < 120
+        ? age.toMinutes() + "m"
+        : age.toHours() < 48 ? age.toHours() + "h" : age.toDays() + "d";
+  }
+
+  private static String whole(OptionalLong value) {
+    return value.isEmpty() ? "-" : Long.toString(value.getAsLong());
   }
 
   private static Map<String, MemberReport> byId(List<MemberReport> members) {

@@ -96,7 +96,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
 
   private enum Event implements Command {
     CHECK_READY,
-    NOTE_PEER_URLS,
+    SAVE_PEER_URLS,
     HANDED_OVER,
     HTTP_STOPPED,
     RAFT_STOPPED
@@ -152,13 +152,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     member.peerTls().ifPresent(tls -> tls.setPlainTextPeers(this::isPlain));
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
-    this.apis =
-        new Apis(
-            system,
-            http,
-            actors.gateways(),
-            url -> MemberActors.peer(url, member.settings()),
-            System::nanoTime);
+    this.apis = new Apis(system, http, actors.gateways(), actors.statuses(), System::nanoTime);
     PeerRoutes peerRoutes = new PeerRoutes(actors.gateways(), apis::metrics);
     context.pipeToSelf(
         Listeners.open(
@@ -186,7 +180,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       case Bound(Listeners bound) -> onBound(bound);
       case NotBound(Throwable cause) -> onNotBound(cause);
       case Event.CHECK_READY -> onCheckReady();
-      case Event.NOTE_PEER_URLS -> onNotePeerUrls();
+      case Event.SAVE_PEER_URLS -> onSavePeerUrls();
       case Stop(ActorRef<Done> replyTo) -> onStop(replyTo);
       case GetPublications(ActorRef<Publications> replyTo) -> {
         replyTo.tell(published);
@@ -222,7 +216,9 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
                     .addKeyValue("member", before.id())
                     .addKeyValue("before", before.name())
                     .addKeyValue("now", name)
-                    .log("this member comes back under another name, which counts from now on"));
+                    .log(
+                        "this member has restarted under another name, which replaces the old"
+                            + " one"));
   }
 
   private static PeerUrls knownPeerUrls(DataDirectory directory) {
@@ -284,7 +280,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       stopHttp();
     } else if (stopping.isEmpty()) {
       timers.startTimerWithFixedDelay(Event.CHECK_READY, READY_CHECK);
-      timers.startTimerWithFixedDelay(Event.NOTE_PEER_URLS, PEER_URLS_CHECK);
+      timers.startTimerWithFixedDelay(Event.SAVE_PEER_URLS, PEER_URLS_CHECK);
     }
     return this;
   }
@@ -323,7 +319,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * are saved only once this member is in the membership: until then a joining member is replaying
    * old entries.
    */
-  private Behavior<Command> onNotePeerUrls() {
+  private Behavior<Command> onSavePeerUrls() {
     savePeerUrls();
     // the previous check may outlast the timer interval
     if (saving.isDone() && relocation.isDue()) {
@@ -357,7 +353,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       }
       savedMembers = members;
     } catch (IOException e) {
-      LOG.warn("the members' peer URLs can't be noted in the data directory", e);
+      LOG.warn("cannot save the members' peer URLs in the data directory", e);
     }
   }
 

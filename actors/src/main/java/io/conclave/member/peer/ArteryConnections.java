@@ -2,6 +2,7 @@ package io.conclave.member.peer;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
@@ -17,7 +18,7 @@ import org.apache.pekko.remote.artery.AssociationState;
  * quarantine while both processes run. Pekko has no public API to change either, so this class uses
  * its internals; {@code PeerTransportTest} checks that it works.
  */
-final class ArteryConnections {
+public final class ArteryConnections {
   /**
    * Artery's internal method that closes the connections to a peer. The next message opens new
    * ones.
@@ -32,12 +33,25 @@ final class ArteryConnections {
    */
   static void renew(ActorSystem system, String address) {
     Address peer = AddressFromURIString.parse(PeerAddress.path(address, ""));
+    association(system, peer).ifPresent(ArteryConnections::renew);
+  }
+
+  /** Renews the connections to {@code peer} only if it is quarantined. */
+  public static void liftQuarantine(ActorSystem system, Address peer) {
+    association(system, peer)
+        .filter(association -> association.associationState().isQuarantined())
+        .ifPresent(ArteryConnections::renew);
+  }
+
+  private static Optional<Association> association(ActorSystem system, Address peer) {
     var remote = (RemoteActorRefProvider) ((ExtendedActorSystem) system).provider();
     var artery = (ArteryTransport) remote.transport();
-    if (!artery.remoteAddresses().contains(peer)) {
-      return;
-    }
-    Association association = artery.association(peer);
+    return artery.remoteAddresses().contains(peer)
+        ? Optional.of(artery.association(peer))
+        : Optional.empty();
+  }
+
+  private static void renew(Association association) {
     AssociationState state = association.associationState();
     while (state.isQuarantined() && !association.swapState(state, AssociationState.apply())) {
       state = association.associationState();

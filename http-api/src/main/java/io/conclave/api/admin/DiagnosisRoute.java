@@ -1,53 +1,49 @@
 package io.conclave.api.admin;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.api.MemberGateways;
-import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
-import io.conclave.net.http.JsonBytes;
-import io.conclave.net.http.MemberUrl;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.OptionalDouble;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Serves {@code GET /v2/stats/cluster}: the {@link Diagnosis} of the cluster and its members, as
- * this member sees them. It fetches the metrics of the reachable members at most once a second.
+ * Serves {@code GET /v2/stats/cluster}: the {@link Diagnosis} of the cluster, and the status of
+ * each member from the {@link StatusBoard}. It sends no request to another member.
  */
 public final class DiagnosisRoute {
-  private static final long VALID_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final Executor FETCH_EXECUTOR = task -> Thread.ofVirtual().start(task);
+  private static final long VALID_NANOS = Duration.ofMillis(250).toNanos();
 
   private final MemberGateways gateways;
-  private final Peers peers;
-  private final MetricsRoutes metrics;
+  private final StatusBoard statuses;
 
   private CompletableFuture<ByteString> newest = new CompletableFuture<>();
   private long validUntil = System.nanoTime();
 
-  public DiagnosisRoute(MemberGateways gateways, Peers peers, MetricsRoutes metrics) {
+  public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses) {
     this.gateways = gateways;
-    this.peers = peers;
-    this.metrics = metrics;
+    this.statuses = statuses;
   }
 
   public CompletionStage<HttpResponse> handle(HttpRequest request) {
@@ -55,128 +51,105 @@ public final class DiagnosisRoute {
         request, () -> diagnosis().thenApply(json -> Responses.of(200, Responses.JSON, json)));
   }
 
-  /** Returns the diagnosis as JSON. Requests within the same second share one result. */
+  /** Returns the diagnosis as JSON. Requests in quick succession share one result. */
   private synchronized CompletionStage<ByteString> diagnosis() {
-    long now = System.nanoTime();
-    if (now - validUntil >= 0) {
-      validUntil = now + VALID_NANOS;
-      NavigableSet<MemberId> reachable = gateways.published().reachable().get();
-      List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
-      for (ClusterMember member : gateways.published().tree().get().members()) {
-        reports.add(report(member, reachable));
-      }
+    if (System.nanoTime() - validUntil >= 0) {
+      // Measuring the local status makes system calls, which must not block an event loop.
       newest =
-          CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-              .thenApply(
-                  _ -> json(reports.stream().map(CompletableFuture::join).toList(), reachable));
+          CompletableFuture.supplyAsync(
+              () -> JsonDocument.of(this::writeCluster), Thread::startVirtualThread);
+      validUntil = System.nanoTime() + VALID_NANOS;
     }
     return newest;
   }
 
-  private CompletableFuture<MemberReport> report(
-      ClusterMember member, NavigableSet<MemberId> reachable) {
-    String id = member.id().toString();
-    if (member.id().equals(gateways.published().view().get().self())) {
-      return metrics
-          .scrape()
-          .thenApply(text -> MemberReport.of(id, gateways.name(), text.utf8String()))
-          .toCompletableFuture();
-    }
-    return reachable.contains(member.id())
-        ? CompletableFuture.supplyAsync(() -> fetchReport(member), FETCH_EXECUTOR)
-        : CompletableFuture.completedFuture(MemberReport.unreachable(id, member.name(), List.of()));
-  }
-
-  /**
-   * Fetches a member's metrics from its peer URLs. The report is empty if the member runs an older
-   * version, or is too slow this time.
-   */
-  private MemberReport fetchReport(ClusterMember member) {
-    String id = member.id().toString();
-    for (MemberUrl url : MemberUrl.parse(member.peerUrls())) {
-      try {
-        Response response = peers.at(url).send(ClusterClient.Request.get("/metrics"));
-        if (response.status() == 200) {
-          return MemberReport.of(id, member.name(), List.of(), url.toString(), response);
-        }
-      } catch (IOException silent) {
-        // Try the next URL.
-      }
-    }
-    return MemberReport.unreachable(id, member.name(), List.of());
-  }
-
-  private ByteString json(List<MemberReport> members, Set<MemberId> reachable) {
-    Set<String> running = reachable.stream().map(MemberId::toString).collect(Collectors.toSet());
-    Diagnosis diagnosis = Diagnosis.of(members, running);
+  private void writeCluster(JsonGenerator json) throws IOException {
     MemberView view = gateways.published().view().get();
     KeySpace tree = gateways.published().tree().get();
-    JsonBytes json = new JsonBytes(2048);
-    json.raw("{\"state\":").string(diagnosis.stateName());
-    json.raw(",\"headline\":").string(diagnosis.headline());
-    json.raw(",\"findings\":[");
-    texts(diagnosis.findings(), json);
-    json.raw("],\"self\":").string(view.self().toString());
-    json.raw(",\"term\":").number(view.term());
+    Set<MemberId> reachable = gateways.published().reachable().get();
+    List<ClusterMember> members = tree.members();
+    List<MemberReport> reports =
+        members.stream()
+            .map(one -> report(one, one.id().equals(view.self()), reachable.contains(one.id())))
+            .toList();
+    Diagnosis diagnosis = Diagnosis.of(reports);
+    json.writeStringField("state", diagnosis.stateName());
+    json.writeStringField("headline", diagnosis.headline());
+    JsonDocument.writeStrings(json, "findings", diagnosis.findings());
+    JsonDocument.writeStrings(json, "notes", diagnosis.notes());
+    json.writeStringField("self", view.self().toString());
+    json.writeNumberField("term", view.term());
     // Reported here because listings omit hidden keys, and a GET of a missing key counts as a
     // failed read.
-    json.raw(",\"hiddenLocks\":").raw(String.valueOf(hasHiddenLocks(tree)));
-    json.raw(",\"members\":[");
-    String comma = "";
-    for (MemberReport member : members) {
-      json.raw(comma);
-      member(member, members, running, json);
-      comma = ",";
+    json.writeBooleanField(
+        "hiddenLocks", tree.get(KeyPath.of("/_locks"), false, true, 0) instanceof Lookup.Found);
+    json.writeArrayFieldStart("members");
+    for (int i = 0; i < members.size(); i++) {
+      json.writeStartObject();
+      writeMember(json, reports.get(i), reports, view.leader());
+      JsonDocument.writeStrings(json, "clientURLs", members.get(i).clientUrls());
+      json.writeEndObject();
     }
-    return json.raw("]}").toByteString();
+    json.writeEndArray();
   }
 
-  private static boolean hasHiddenLocks(KeySpace tree) {
-    return tree.get(KeyPath.of("/_locks"), false, true, 0) instanceof Lookup.Found;
+  private MemberReport report(ClusterMember member, boolean isSelf, boolean isReachable) {
+    Optional<KnownStatus> status = statuses.of(member.id());
+    return new MemberReport(
+        member.id().toString(),
+        isSelf ? gateways.name() : member.name(),
+        isSelf || isReachable,
+        status,
+        status.filter(KnownStatus::isCurrent).isPresent()
+            ? Optional.empty()
+            : Optional.of(statuses.gap(member.id())),
+        MemberReport.Contact.NONE);
   }
 
-  private void member(
-      MemberReport member, List<MemberReport> members, Set<String> running, JsonBytes json) {
-    MemberView view = gateways.published().view().get();
-    boolean leads = member.id().equals(view.leader().toString());
-    String role =
-        !member.isStarted()
-            ? "never started"
-            : !running.contains(member.id()) ? "silent" : leads ? "leader" : "follower";
-    json.raw("{\"id\":").string(member.id()).raw(",\"name\":").string(member.name());
-    json.raw(",\"role\":").string(role).raw(",\"version\":").string(member.version());
-    if (member.applied().isPresent()) {
-      json.raw(",\"behind\":").number((long) Diagnosis.lag(member, members));
+  private static void writeMember(
+      JsonGenerator json, MemberReport member, List<MemberReport> all, MemberId leader)
+      throws IOException {
+    json.writeStringField("id", member.id());
+    json.writeStringField("name", member.name());
+    json.writeStringField("role", role(member, leader));
+    json.writeStringField("version", member.version());
+    writeIfKnown(json, "behind", Diagnosis.lag(member, all));
+    writeIfKnown(json, "diskFree", member.lastKnown(Figure.DISK_FREE));
+    writeIfKnown(json, "memory", member.lastKnown(Figure.MEMORY));
+    if (member.status().isPresent()) {
+      json.writeObjectFieldStart("status");
+      writeStatus(json, member.status().get());
+      json.writeEndObject();
     }
-    number("diskFree", member.metric("etcd_disk_free_bytes"), json);
-    number("memory", member.metric("process_resident_memory_bytes"), json);
-    json.raw(",\"clientURLs\":[");
-    gateways.published().tree().get().members().stream()
-        .filter(one -> one.id().toString().equals(member.id()))
-        .forEach(one -> texts(one.clientUrls(), json));
-    json.raw("]}");
   }
 
-  private static void number(String name, OptionalDouble value, JsonBytes json) {
+  private static String role(MemberReport member, MemberId leader) {
+    if (!member.isStarted()) {
+      return "never started";
+    }
+    return !member.runs()
+        ? "silent"
+        : member.id().equals(leader.toString()) ? "leader" : "follower";
+  }
+
+  private static void writeStatus(JsonGenerator json, KnownStatus known) throws IOException {
+    MemberStatus status = known.status();
+    json.writeNumberField("ageMillis", known.age().toMillis());
+    json.writeStringField("role", status.role().text());
+    for (Figure figure : Figure.values()) {
+      writeIfKnown(json, figure.key(), status.get(figure));
+    }
+    json.writeObjectFieldStart("peerLag");
+    for (Map.Entry<MemberId, Long> lag : status.peerLag().entrySet()) {
+      json.writeNumberField(lag.getKey().toString(), lag.getValue());
+    }
+    json.writeEndObject();
+  }
+
+  private static void writeIfKnown(JsonGenerator json, String name, OptionalLong value)
+      throws IOException {
     if (value.isPresent()) {
-      json.raw(",\"").raw(name).raw("\":").number((long) value.getAsDouble());
+      json.writeNumberField(name, value.getAsLong());
     }
-  }
-
-  private static void texts(List<String> texts, JsonBytes json) {
-    String comma = "";
-    for (String text : texts) {
-      json.raw(comma).string(text);
-      comma = ",";
-    }
-  }
-
-  /** Creates clients for the peer URLs of other members, using this member's certificate. */
-  @FunctionalInterface
-  public interface Peers {
-    /**
-     * @throws IOException if this member has no usable certificate
-     */
-    ClusterClient at(MemberUrl url) throws IOException;
   }
 }

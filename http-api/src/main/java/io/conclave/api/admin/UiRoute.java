@@ -8,7 +8,6 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
 import io.conclave.base.Bytes;
-import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
@@ -113,15 +112,14 @@ public final class UiRoute implements RequestHandler {
    * @param patterns the key patterns that the user may read
    */
   private static HttpResponse user(boolean enabled, String name, List<Bytes> patterns) {
-    JsonBytes json = new JsonBytes(256);
-    json.raw("{\"enabled\":").raw(String.valueOf(enabled)).raw(",\"user\":").string(name);
-    json.raw(",\"read\":[");
-    String comma = "";
-    for (Bytes pattern : patterns) {
-      json.raw(comma).string(pattern.utf8());
-      comma = ",";
-    }
-    return Responses.of(200, Responses.JSON, json.raw("]}").toByteString());
+    ByteString body =
+        JsonDocument.of(
+            json -> {
+              json.writeBooleanField("enabled", enabled);
+              json.writeStringField("user", name);
+              JsonDocument.writeStrings(json, "read", patterns.stream().map(Bytes::utf8).toList());
+            });
+    return Responses.of(200, Responses.JSON, body);
   }
 
   private static String text() {

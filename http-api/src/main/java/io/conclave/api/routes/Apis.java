@@ -8,7 +8,6 @@ import io.conclave.api.ReadCounters;
 import io.conclave.api.SlowRequests;
 import io.conclave.api.admin.BackupRoute;
 import io.conclave.api.admin.DiagnosisRoute;
-import io.conclave.api.admin.DiagnosisRoute.Peers;
 import io.conclave.api.admin.LogLevelRoute;
 import io.conclave.api.admin.MetricsRoutes;
 import io.conclave.api.admin.MonitoringRoutes;
@@ -36,6 +35,7 @@ import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.ReplyHeader;
 import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.WatchCalls;
+import io.conclave.cluster.StatusBoard;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
@@ -104,7 +104,7 @@ public final class Apis implements RequestHandler {
       ActorSystem<?> system,
       HttpSettings settings,
       MemberGateways gateways,
-      Peers peers,
+      StatusBoard statuses,
       LongSupplier nanoTime) {
     EtcdHeaders headers = new EtcdHeaders(gateways.published().view().get().clusterId());
     this.counters = new ReadCounters(() -> gateways.published().tree().get().auth().hasBegun());
@@ -141,7 +141,7 @@ public final class Apis implements RequestHandler {
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
     this.ui = new UiRoute(settings.ui(), gateways, access);
-    this.diagnosis = new DiagnosisRoute(gateways, peers, this.metrics);
+    this.diagnosis = new DiagnosisRoute(gateways, statuses);
     this.slow = new SlowRequests(gateways, settings.slowRequest());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();

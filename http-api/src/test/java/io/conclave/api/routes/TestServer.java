@@ -4,8 +4,8 @@ import static io.conclave.base.Require.require;
 
 import com.typesafe.config.ConfigFactory;
 import io.conclave.api.MemberGateways;
-import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Settings;
+import io.conclave.cluster.StatusBoard;
+import io.conclave.cluster.StatusSampler;
 import io.conclave.keyspace.KeySpaceSettings;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.state.KeySpace;
@@ -13,6 +13,7 @@ import io.conclave.member.ApplyingMember;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
+import io.conclave.metrics.Metrics;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.OtherProtocol;
@@ -95,7 +96,11 @@ public final class TestServer implements AutoCloseable {
             kit.system(),
             settings,
             gateways,
-            url -> new ClusterClient(List.of(url), Settings.plain(Duration.ofSeconds(1), 1 << 20)),
+            new StatusBoard(
+                published,
+                new StatusSampler(published, Metrics.of(kit.system()), "test"),
+                false,
+                nanoTime),
             nanoTime);
     client = start(settings, clientPort, routes, routes.grpc());
     monitoring = start(settings, 0, routes.monitoring(), Optional.empty());

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.conclave.log.LogInterval;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Marker;
@@ -20,7 +21,17 @@ public final class Repetitions extends TurboFilter {
   private static final String LISTENER = "org.apache.pekko.io.TcpListener";
   private static final String ACCEPT = "Accept error";
   private static final String ARTERY = "org.apache.pekko.remote.artery.";
-  private static final String CONNECTS_AGAIN = "failed. Restarting it.";
+  private static final String PEKKO = "org.apache.pekko.";
+
+  /** Parts of Pekko's warnings about events that are intended, or that are logged elsewhere. */
+  private static final List<String> EXPECTED =
+      List.of(
+          "failed. Restarting it.",
+          // ClusterLink logs the removal, and lifts the quarantine that this warning reports.
+          "Cluster member removed, previous status [Down]",
+          // GossipGuard replaces one of Pekko's serializers on purpose.
+          "Using serializer [io.conclave.cluster.GossipGuard]");
+
   private static final Duration ARTERY_LOG_INTERVAL = Duration.ofMinutes(1);
 
   private final LogInterval accepting = new LogInterval(Duration.ofSeconds(10));
@@ -40,11 +51,14 @@ public final class Repetitions extends TurboFilter {
       return FilterReply.NEUTRAL; // only a check whether the level is enabled
     }
     String name = logger.getName();
-    if (level == Level.WARN && name.startsWith(ARTERY)) {
+    if (level == Level.WARN && name.startsWith(PEKKO)) {
       boolean isWhole = arguments == null || arguments.length == 0 || !format.equals("{}");
-      if ((isWhole ? format : String.valueOf(arguments[0])).contains(CONNECTS_AGAIN)) {
+      String text = isWhole ? format : String.valueOf(arguments[0]);
+      if (EXPECTED.stream().anyMatch(text::contains)) {
         return FilterReply.DENY;
       }
+    }
+    if (level == Level.WARN && name.startsWith(ARTERY)) {
       return artery.computeIfAbsent(name, first -> new LogInterval(ARTERY_LOG_INTERVAL)).isDue()
           ? FilterReply.NEUTRAL
           : FilterReply.DENY;

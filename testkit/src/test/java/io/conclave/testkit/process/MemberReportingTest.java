@@ -88,10 +88,7 @@ final class MemberReportingTest {
         member.requireAlive();
       }
       assertTrue(
-          member
-              .log()
-              .contains(
-                  " W | node: this member comes back under another name, which counts from now on"),
+          member.log().contains(" W | node: this member has restarted under another name"),
           member::logTail);
     }
   }

@@ -1,0 +1,91 @@
+package io.conclave.cluster;
+
+import io.conclave.raft.core.MemberId;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * The status of one member at one moment, as that member reports it.
+ *
+ * @param version the version of Conclave that the member runs
+ * @param figures the member's measurements; one that is unknown is absent
+ * @param peerLag if the member leads, the number of log entries that each member lacks
+ */
+public record MemberStatus(
+    Role role, String version, Map<Figure, Long> figures, Map<MemberId, Long> peerLag) {
+  public MemberStatus {
+    figures = Map.copyOf(figures);
+    peerLag = Map.copyOf(peerLag);
+  }
+
+  /** The member's role in Raft, as operators see it. */
+  public enum Role {
+    LEADER("leader"),
+    FOLLOWER("follower"),
+    NO_LEADER("no leader");
+
+    private final String text;
+
+    Role(String text) {
+      this.text = text;
+    }
+
+    /** Returns the role as it is displayed, and as it is written in messages and JSON. */
+    public String text() {
+      return text;
+    }
+
+    /** Returns the role with this text; {@link #FOLLOWER} for a role of a later version. */
+    public static Role of(String text) {
+      return Arrays.stream(values())
+          .filter(role -> role.text.equals(text))
+          .findFirst()
+          .orElse(FOLLOWER);
+    }
+  }
+
+  /** A measurement in a status. Counts and their durations only grow while the process runs. */
+  public enum Figure {
+    /** The time of the sample on the member's monotonic clock. Rates are computed from it. */
+    UPTIME_MILLIS("uptimeMillis"),
+    TERM("term"),
+    COMMIT_INDEX("commitIndex"),
+    APPLIED_INDEX("appliedIndex"),
+    DISK_FREE("diskFree"),
+    DISK_RESERVE("diskReserve"),
+    MEMORY("memory"),
+    KEY_BYTES("keyBytes"),
+    KEY_BYTES_MAX("keyBytesMax"),
+    REQUESTS("requests"),
+    WRITES("writes"),
+    PROPOSALS("proposals"),
+    PROPOSAL_MICROS("proposalMicros"),
+    SYNCS("syncs"),
+    SYNC_MICROS("syncMicros"),
+    /** The time until the first of the member's certificates expires; absent without TLS. */
+    CERTIFICATE_SECONDS("certificateSeconds");
+
+    private final String key;
+
+    Figure(String key) {
+      this.key = key;
+    }
+
+    /** Returns the name in messages and JSON, which must never change. */
+    public String key() {
+      return key;
+    }
+
+    /** Returns the figure with this key; empty for a figure of a later version. */
+    public static Optional<Figure> of(String key) {
+      return Arrays.stream(values()).filter(figure -> figure.key.equals(key)).findFirst();
+    }
+  }
+
+  public OptionalLong get(Figure figure) {
+    Long value = figures.get(figure);
+    return value == null ? OptionalLong.empty() : OptionalLong.of(value);
+  }
+}

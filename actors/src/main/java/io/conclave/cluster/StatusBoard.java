@@ -1,0 +1,98 @@
+package io.conclave.cluster;
+
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.Publications;
+import io.conclave.raft.core.MemberId;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Holds the newest status of each member for readers in this process. It needs neither a quorum nor
+ * a running actor, and keeps the last status of a silent member until Raft removes that member.
+ *
+ * <p>The age of a status counts from its arrival, so the clocks of the members need not agree. One
+ * actor writes; any thread may read.
+ */
+public final class StatusBoard {
+  private final Publications raft;
+  private final Supplier<MemberStatus> own;
+  private final LongSupplier nanoTime;
+  private final Map<MemberId, Long> seenStamps = new ConcurrentHashMap<>();
+  private final Map<MemberId, Arrival> arrivals = new ConcurrentHashMap<>();
+  private final boolean clusterIsOn;
+  private volatile Set<MemberId> olderVersions = Set.of();
+
+  private record Arrival(MemberStatus status, long atNanos) {}
+
+  /**
+   * @param own measures the status of the local member
+   * @param clusterIsOn whether this process takes part in Pekko Cluster
+   */
+  public StatusBoard(
+      Publications raft, Supplier<MemberStatus> own, boolean clusterIsOn, LongSupplier nanoTime) {
+    this.raft = raft;
+    this.own = own;
+    this.clusterIsOn = clusterIsOn;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Returns the newest status of a member. That of the local member is measured now. */
+  public Optional<KnownStatus> of(MemberId member) {
+    if (member.equals(self())) {
+      return Optional.of(new KnownStatus(own.get(), Duration.ZERO));
+    }
+    return Optional.ofNullable(arrivals.get(member))
+        .map(
+            arrival ->
+                new KnownStatus(
+                    arrival.status(), Duration.ofNanos(nanoTime.getAsLong() - arrival.atNanos())));
+  }
+
+  /** Returns the reason, in case the status of {@code member} is missing or out of date. */
+  public StatusGap gap(MemberId member) {
+    if (!clusterIsOn) {
+      return StatusGap.CLUSTER_OFF;
+    }
+    return olderVersions.contains(member) ? StatusGap.OLDER_VERSION : StatusGap.NOT_RECEIVED;
+  }
+
+  MemberId self() {
+    return raft.view().get().self();
+  }
+
+  MemberStatus measureOwn() {
+    return own.get();
+  }
+
+  /** Records which nodes of Pekko Cluster lack the role of status publishers. */
+  void setOlderVersions(Set<MemberId> members) {
+    olderVersions = members;
+  }
+
+  /**
+   * Takes over the new entries of the members in Raft's configuration. An entry counts as new only
+   * if it replaces an earlier one while Raft reaches its member. Any other entry may have been in
+   * the table for minutes.
+   */
+  void update(StatusTable table) {
+    var members = raft.tree().get().members().stream().map(ClusterMember::id).toList();
+    seenStamps.keySet().retainAll(members);
+    arrivals.keySet().retainAll(members);
+    for (MemberId member : members) {
+      StatusTable.Entry entry = table.entries().get(member);
+      if (entry == null || member.equals(self())) {
+        continue;
+      }
+      Long before = seenStamps.put(member, entry.stamp());
+      if (before != null && before != entry.stamp() && raft.reachable().get().contains(member)) {
+        StatusCodec.decode(entry.status())
+            .ifPresent(status -> arrivals.put(member, new Arrival(status, nanoTime.getAsLong())));
+      }
+    }
+  }
+}

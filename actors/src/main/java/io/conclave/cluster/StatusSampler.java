@@ -1,0 +1,78 @@
+package io.conclave.cluster;
+
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.member.MemberView;
+import io.conclave.member.Publications;
+import io.conclave.metrics.Metrics;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.PeerProgress;
+import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
+/** Measures the status of the local member. Thread-safe. */
+public final class StatusSampler implements Supplier<MemberStatus> {
+  private final Publications raft;
+  private final Metrics metrics;
+  private final String version;
+  private final long startNanos = System.nanoTime();
+
+  public StatusSampler(Publications raft, Metrics metrics, String version) {
+    this.raft = raft;
+    this.metrics = metrics;
+    this.version = version;
+  }
+
+  @Override
+  public MemberStatus get() {
+    MemberView view = raft.view().get();
+    Map<Figure, Long> figures = new EnumMap<>(Figure.class);
+    BiConsumer<Figure, OptionalLong> ifKnown =
+        (figure, value) -> value.ifPresent(known -> figures.put(figure, known));
+    figures.put(Figure.UPTIME_MILLIS, (System.nanoTime() - startNanos) / 1_000_000);
+    figures.put(Figure.TERM, view.term());
+    figures.put(Figure.COMMIT_INDEX, view.commitIndex());
+    figures.put(Figure.APPLIED_INDEX, view.appliedIndex());
+    ifKnown.accept(Figure.DISK_FREE, metrics.diskFreeBytes.current().min());
+    ifKnown.accept(Figure.DISK_RESERVE, metrics.diskReserveBytes.current().min());
+    ifKnown.accept(Figure.MEMORY, metrics.residentBytes());
+    ifKnown.accept(Figure.KEY_BYTES, metrics.treeBytes.current().min());
+    ifKnown.accept(Figure.KEY_BYTES_MAX, metrics.treeLimitBytes.current().min());
+    ifKnown.accept(Figure.CERTIFICATE_SECONDS, metrics.certificateExpiry.current().min());
+    figures.put(Figure.WRITES, metrics.storeWrites.current().sum());
+    figures.put(
+        Figure.REQUESTS,
+        (long)
+            metrics.httpReceived.collect().getDataPoints().stream()
+                .mapToDouble(CounterDataPointSnapshot::getValue)
+                .sum());
+    addDurations(metrics.proposals, Figure.PROPOSALS, Figure.PROPOSAL_MICROS, figures);
+    addDurations(metrics.journalAppends, Figure.SYNCS, Figure.SYNC_MICROS, figures);
+    Role role = view.isLeader() ? Role.LEADER : view.hasLeader() ? Role.FOLLOWER : Role.NO_LEADER;
+    return new MemberStatus(role, version, figures, peerLag(raft.progress().get()));
+  }
+
+  private static void addDurations(
+      Histogram durations, Figure count, Figure micros, Map<Figure, Long> figures) {
+    for (HistogramDataPointSnapshot point : durations.collect().getDataPoints()) {
+      figures.merge(count, point.getCount(), Long::sum);
+      figures.merge(micros, (long) (point.getSum() * 1e6), Long::sum);
+    }
+  }
+
+  /** Compares the match indexes with each other, because only they are from the same moment. */
+  private static Map<MemberId, Long> peerLag(List<PeerProgress> progress) {
+    long newest = progress.stream().mapToLong(PeerProgress::matchIndex).max().orElse(0);
+    Map<MemberId, Long> lag = new HashMap<>();
+    progress.forEach(peer -> lag.put(peer.peer(), newest - peer.matchIndex()));
+    return lag;
+  }
+}
