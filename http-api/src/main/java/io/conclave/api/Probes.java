@@ -90,21 +90,14 @@ public final class Probes implements RequestHandler {
     return new Probes(gateways, hasSpaceAlarm, true);
   }
 
-  public static boolean serves(String path) {
-    return path.equals(HEALTH) || isLiveOrReady(path);
-  }
-
-  static boolean isLiveOrReady(String path) {
+  /** Whether the path is {@code /livez}, {@code /readyz}, or one of their single checks. */
+  public static boolean isLiveOrReady(String path) {
     return path.equals(LIVE) || path.equals(READY) || SUB_PATHS.containsKey(path);
   }
 
-  /** The path must be one that this class {@linkplain #serves serves}. */
+  /** Handles a GET of {@code /health}, or of a path for which {@link #isLiveOrReady} holds. */
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    return Responses.onlyGet(request, () -> probe(target));
-  }
-
-  private CompletionStage<HttpResponse> probe(RequestTarget target) {
     String path = target.pathText();
     // The names and values that mean something here never need escaping.
     List<String> query = Arrays.asList(target.rawQuery().split("&"));

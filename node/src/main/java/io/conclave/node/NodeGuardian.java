@@ -1,8 +1,7 @@
 package io.conclave.node;
 
-import io.conclave.api.RecoveryGate;
 import io.conclave.api.routes.Apis;
-import io.conclave.api.routes.PeerRoutes;
+import io.conclave.api.routes.Endpoints;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.ExitHandler;
 import io.conclave.member.Founding;
@@ -16,7 +15,6 @@ import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.net.http.RequestHandler;
 import io.conclave.net.transport.MemberLoops;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Relocation;
@@ -36,6 +34,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -48,6 +47,7 @@ import org.apache.pekko.actor.typed.javadsl.AbstractMatchingBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.http.javadsl.server.Route;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -119,6 +119,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * @param listening called once, on a thread that may block, when the journal has been read and
    *     clients can connect, whether or not there is a quorum
    * @param move stops this guardian and restarts the member at another address; returns at once
+   * @param route receives the factory of the route that an embedding application can mount
    */
   record Member(
       NodeSettings settings,
@@ -129,7 +130,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       Clocks clocks,
       Exit exit,
       Runnable listening,
-      Consumer<ArteryAddress> move) {}
+      Consumer<ArteryAddress> move,
+      Consumer<Supplier<Route>> route) {}
 
   private NodeGuardian(
       ActorContext<Command> context,
@@ -153,16 +155,17 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
     this.apis = new Apis(system, http, actors.gateways(), actors.statuses(), System::nanoTime);
-    PeerRoutes peerRoutes = new PeerRoutes(actors.gateways(), apis::metrics);
+    var endpoints = new Endpoints(system, http, actors.gateways(), apis);
+    member.route().accept(endpoints::mountable);
     context.pipeToSelf(
         Listeners.open(
             system,
             member,
             http,
             new Listeners.Handlers(
-                afterRecovery(apis),
-                afterRecovery(peerRoutes),
-                apis.monitoring(),
+                endpoints.clients(),
+                endpoints.peers(),
+                endpoints.monitoring(),
                 apis.grpc(),
                 messages),
             new PeerPortEvents(actors.gateways().member())),
@@ -259,14 +262,6 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
                   .addKeyValue("reason", why)
                   .log("other members will refuse the certificate of this one"));
     }
-  }
-
-  private RequestHandler afterRecovery(RequestHandler routes) {
-    return new RecoveryGate(
-        routes,
-        published.caughtUp(),
-        actors.gateways().requestTimeout(),
-        getContext().getSystem().executionContext());
   }
 
   private Behavior<Command> onBound(Listeners bound) {
@@ -387,7 +382,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * the listeners are still being opened, this is called again when that has succeeded or failed.
    */
   private void stopHttp() {
-    apis.endWatches();
+    apis.stop();
     published.caughtUp().completeExceptionally(new CancellationException("stopping"));
     published.founded().completeExceptionally(new CancellationException("stopping"));
     if (refused) {

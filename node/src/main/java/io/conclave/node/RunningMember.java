@@ -51,6 +51,7 @@ import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.remote.RemoteTransportException;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 import org.slf4j.Logger;
@@ -82,6 +83,7 @@ public final class RunningMember implements AutoCloseable {
   private final NodeGuardian.Exit exit;
   private final Runnable listening;
   private final CompletableFuture<Done> ended = new CompletableFuture<>();
+  private final MemberRoute route = new MemberRoute();
   private volatile ActorSystem<NodeGuardian.Command> system;
   private volatile Duration stopGrace;
   private volatile ArteryAddress address;
@@ -307,7 +309,8 @@ public final class RunningMember implements AutoCloseable {
             clocks,
             exit,
             listening,
-            to -> Thread.ofPlatform().name("move").start(() -> move(to)));
+            to -> Thread.ofPlatform().name("move").start(() -> move(to)),
+            route::replace);
     for (int attempt = 1; ; attempt++) {
       int port = freeLoopbackPort(own -> ListenCheck.isListenedOn(settings, own));
       Config config = NodeConfig.of(settings, directory, at, port, peerTls.isPresent());
@@ -421,6 +424,16 @@ public final class RunningMember implements AutoCloseable {
     return ended;
   }
 
+  /**
+   * Returns the v1 and v2 APIs of this member, watches included, as a route that a Pekko
+   * application can mount in its own HTTP server, also below a path prefix. The route rejects all
+   * other paths. It can be mounted at once: requests wait until the member has recovered its data,
+   * and get a 503 response after it has stopped.
+   */
+  public Route route() {
+    return route.route();
+  }
+
   /** The tree and the cluster time of this member, for tests that wait for an expiry. */
   CompletionStage<Publications> publications(Duration timeout) {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
@@ -443,6 +456,7 @@ public final class RunningMember implements AutoCloseable {
   }
 
   private void end() {
+    route.end();
     peerTls.ifPresent(PeerTls::close);
     release(directory);
     if (!closing) {

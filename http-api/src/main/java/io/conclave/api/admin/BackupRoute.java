@@ -71,13 +71,10 @@ public final class BackupRoute {
   }
 
   public CompletionStage<HttpResponse> handle(HttpRequest request, Access allowed) {
-    return Responses.onlyGet(
-        request,
-        () ->
-            gateways
-                .member()
-                .read(gateways.deadlineNanos())
-                .thenCompose(newest -> access.recheck(request, allowed, () -> take(newest))));
+    return gateways
+        .member()
+        .read(gateways.deadlineNanos())
+        .thenCompose(newest -> access.recheck(request, allowed, () -> take(newest)));
   }
 
   /**

@@ -24,7 +24,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.util.ByteString;
 
@@ -46,9 +45,8 @@ public final class DiagnosisRoute {
     this.statuses = statuses;
   }
 
-  public CompletionStage<HttpResponse> handle(HttpRequest request) {
-    return Responses.onlyGet(
-        request, () -> diagnosis().thenApply(json -> Responses.of(200, Responses.JSON, json)));
+  public CompletionStage<HttpResponse> respond() {
+    return diagnosis().thenApply(json -> Responses.of(200, Responses.JSON, json));
   }
 
   /** Returns the diagnosis as JSON. Requests in quick succession share one result. */

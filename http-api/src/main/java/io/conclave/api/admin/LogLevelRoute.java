@@ -37,14 +37,9 @@ public final class LogLevelRoute {
   }
 
   public CompletionStage<HttpResponse> handle(HttpRequest request) {
-    boolean put = request.method().value().equals("PUT");
     return bodies
         .read(request, BODY_BYTES_MAX)
-        .thenApply(
-            body ->
-                !put
-                    ? Responses.methodNotAllowed("PUT")
-                    : body.map(this::set).orElseGet(MessageErrors::tooManyRequests));
+        .thenApply(body -> body.map(this::set).orElseGet(MessageErrors::tooManyRequests));
   }
 
   private HttpResponse set(RequestBody body) {

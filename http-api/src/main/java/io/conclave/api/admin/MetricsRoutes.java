@@ -26,7 +26,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpCharsets;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.util.ByteString;
@@ -149,11 +148,7 @@ public final class MetricsRoutes {
     pending.completeAsync(() -> ByteString.fromString(metrics.toString()), Runnable::run);
   }
 
-  public CompletionStage<HttpResponse> vars(HttpRequest request) {
-    return Responses.onlyGet(request, () -> Responses.now(vars()));
-  }
-
-  private HttpResponse vars() {
+  public HttpResponse vars() {
     MemberView view = gateways.published().view().get();
     JsonBytes json = new JsonBytes(1024);
     json.raw("{\n\"cmdline\": ");

@@ -5,9 +5,7 @@ import io.conclave.api.MemberGateways;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.Responses;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Serves {@code /version} and {@code /v2/machines} (spec v2-cluster §7, §10). */
@@ -20,19 +18,7 @@ public final class StatusRoutes {
     this.version = version;
   }
 
-  public CompletionStage<HttpResponse> version(HttpRequest request) {
-    return Responses.onlyGet(request, () -> Responses.now(version()));
-  }
-
-  public CompletionStage<HttpResponse> machines(HttpRequest request) {
-    return Responses.now(
-        switch (request.method().value()) {
-          case "GET", "HEAD" -> machines();
-          default -> Responses.methodNotAllowed("GET,HEAD");
-        });
-  }
-
-  private HttpResponse version() {
+  public HttpResponse version() {
     String cluster = version.cluster(tree());
     JsonBytes json = new JsonBytes(64);
     json.raw("{\"etcdserver\":").string(version.server());
@@ -40,7 +26,7 @@ public final class StatusRoutes {
     return Responses.of(200, Responses.JSON, json.toByteString());
   }
 
-  private HttpResponse machines() {
+  public HttpResponse machines() {
     String urls =
         tree().members().stream()
             .flatMap(member -> member.clientUrls().stream())

@@ -9,8 +9,6 @@ import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
 import io.conclave.base.Bytes;
 import io.conclave.net.http.MessageErrors;
-import io.conclave.net.http.RequestHandler;
-import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,23 +29,16 @@ import org.apache.pekko.util.ByteString;
  * policy allows only the page's own script, so that no stored value can inject one. {@code GET
  * /ui/user} reports to the page which user is logged in, and which keys that user may read.
  */
-public final class UiRoute implements RequestHandler {
-  public static final String USER = "/ui/user";
-
+public final class UiRoute {
   private static final String SCRIPT = "<script>";
 
   private static final Bytes EVERYTHING = Bytes.utf8("/*");
 
-  private final boolean on;
   private final MemberGateways gateways;
   private final AccessControl access;
   private final HttpResponse page;
 
-  /**
-   * @param on false to respond with 404, as if the page did not exist
-   */
-  public UiRoute(boolean on, MemberGateways gateways, AccessControl access) {
-    this.on = on;
+  public UiRoute(MemberGateways gateways, AccessControl access) {
     this.gateways = gateways;
     this.access = access;
     String text = text();
@@ -67,16 +58,12 @@ public final class UiRoute implements RequestHandler {
                 RawHeader.create("Cache-Control", "no-cache")));
   }
 
-  @Override
-  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    if (!on) {
-      return Responses.now(Responses.notFound());
-    }
-    return Responses.onlyGet(
-        request, () -> target.pathText().equals(USER) ? user(request) : Responses.now(page));
+  public HttpResponse page() {
+    return page;
   }
 
-  private CompletionStage<HttpResponse> user(HttpRequest request) {
+  /** Reports the user of the request, and the keys that this user may read. */
+  public CompletionStage<HttpResponse> user(HttpRequest request) {
     AuthState auth = gateways.published().tree().get().auth();
     if (!auth.isEnabled()) {
       return Responses.now(user(false, "", List.of(EVERYTHING)));

@@ -5,12 +5,10 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.Probes;
 import io.conclave.api.ReadCounters;
-import io.conclave.api.SlowRequests;
 import io.conclave.api.admin.BackupRoute;
 import io.conclave.api.admin.DiagnosisRoute;
 import io.conclave.api.admin.LogLevelRoute;
 import io.conclave.api.admin.MetricsRoutes;
-import io.conclave.api.admin.MonitoringRoutes;
 import io.conclave.api.admin.StatusRoutes;
 import io.conclave.api.admin.UiRoute;
 import io.conclave.api.auth.AccessControl;
@@ -39,63 +37,54 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
-import io.conclave.net.http.CleanPaths;
-import io.conclave.net.http.Cors;
 import io.conclave.net.http.HeldConnections;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.RequestBodies;
-import io.conclave.net.http.RequestHandler;
-import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.Responses;
 import io.conclave.net.transport.MemberLoops;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
- * The root handler of the client port. It constructs all routes and v3 services, and dispatches
- * each request by its path (spec v2-cluster §1).
+ * Constructs the handlers of all APIs of a member, and the budgets and access control that they
+ * share. It also runs their periodic cleanup and stops them. {@link Routes} maps URLs to the
+ * handlers.
  */
-public final class Apis implements RequestHandler {
-  /** Maximum length of a path outside the keys APIs. Some responses repeat the path. */
-  private static final int PATH_BYTES_MAX = 4 << 10;
-
+public final class Apis {
   private static final Duration SWEEP = Duration.ofSeconds(1);
 
-  private final RequestHandler handler;
-  private final RequestBodies bodies;
-  private final ResponseBudget responseBudget;
-  private final ReadCounters counters;
+  final ResponseBudget responseBudget;
+  final ReadCounters counters;
+  final AccessControl access;
+  final KeysRoute keys;
+  final V1Route v1Keys;
+  final MachinesRoute machines;
+  final MembersRoute members;
+  final StatsRoute stats;
+  final AuthRoute auth;
+  final StatusRoutes status;
+  final StatusRoutes peerStatus;
+  final Probes probes;
+  final Probes monitoringProbes;
+  final MetricsRoutes metrics;
+  final LogLevelRoute logLevel;
+  final BackupRoute backup;
+  final UiRoute ui;
+  final DiagnosisRoute diagnosis;
+  final GatewayRoute gateway;
+  final boolean servesGateway;
+  final boolean servesUi;
+
   private final OpenWatches watches;
-  private final AccessControl access;
-  private final KeysRoute keys;
-  private final V1Route keysOfV1;
-  private final MachinesRoute machines;
-  private final MembersRoute members;
-  private final StatsRoute stats;
-  private final AuthRoute auth;
-  private final StatusRoutes status;
-  private final Probes probes;
-  private final MonitoringRoutes monitoring;
-  private final MetricsRoutes metrics;
-  private final LogLevelRoute logLevel;
-  private final BackupRoute backup;
-  private final UiRoute ui;
-  private final DiagnosisRoute diagnosis;
-  private final SlowRequests slow;
   private final boolean v3;
-  private final boolean servesGateway;
   private final KeyCalls keyCalls;
   private final LongResponses longResponses;
-  private final GatewayRoute jsonGateway;
   private final GrpcServer grpc;
   private final OtherProtocol grpcOnceStarted;
+  private volatile boolean stopped;
 
   /**
    * @param nanoTime the monotonic clock by which this member's copy of the rights expires
@@ -108,9 +97,8 @@ public final class Apis implements RequestHandler {
       LongSupplier nanoTime) {
     EtcdHeaders headers = new EtcdHeaders(gateways.published().view().get().clusterId());
     this.counters = new ReadCounters(() -> gateways.published().tree().get().auth().hasBegun());
-    this.bodies = new RequestBodies(settings);
+    var bodies = new RequestBodies(settings);
     this.responseBudget = new ResponseBudget(settings.responsesBytesMax(), settings.idleTimeout());
-    this.handler = new Cors(settings.corsOrigins(), new CleanPaths(this::route));
     this.access =
         new AccessControl(
             gateways,
@@ -128,7 +116,7 @@ public final class Apis implements RequestHandler {
     this.keys =
         new KeysRoute(
             system, limits, gateway, watches, access, headers, bodies, responseBudget, counters);
-    this.keysOfV1 =
+    this.v1Keys =
         new V1Route(system, limits, gateway, watches, access, bodies, responseBudget, counters);
     this.machines = new MachinesRoute(gateways);
     this.members = new MembersRoute(gateways, access, headers, bodies);
@@ -136,13 +124,14 @@ public final class Apis implements RequestHandler {
     this.auth = new AuthRoute(gateways, access, headers, bodies, responseBudget);
     EtcdVersion version = EtcdVersion.of(settings.v3());
     this.status = new StatusRoutes(gateways, version);
+    this.peerStatus = new StatusRoutes(gateways, EtcdVersion.V2);
     this.probes = Probes.atClientUrls(gateways);
     this.metrics = new MetricsRoutes(system, gateways, bodies, version);
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
-    this.ui = new UiRoute(settings.ui(), gateways, access);
+    this.ui = new UiRoute(gateways, access);
+    this.servesUi = settings.ui();
     this.diagnosis = new DiagnosisRoute(gateways, statuses);
-    this.slow = new SlowRequests(gateways, settings.slowRequest());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     var v3Access = new V3Access(gateways, access, settings.v3Api().tokenTtl());
@@ -159,9 +148,7 @@ public final class Apis implements RequestHandler {
             settings.watchBytesMax(),
             settings.v3Api().progressInterval());
     var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, header);
-    this.monitoring =
-        new MonitoringRoutes(
-            this.metrics, Probes.atMetricsUrls(gateways, maintenance::hasSpaceAlarm));
+    this.monitoringProbes = Probes.atMetricsUrls(gateways, maintenance::hasSpaceAlarm);
     var calls =
         new EtcdCalls(
             gateways,
@@ -175,7 +162,7 @@ public final class Apis implements RequestHandler {
             new AuthCalls(gateways, v3Access, header));
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
-    this.jsonGateway =
+    this.gateway =
         new GatewayRoute(calls, bodies, responseBudget, longResponses, settings.messageBytesMax());
     this.grpc =
         new GrpcServer(
@@ -190,6 +177,7 @@ public final class Apis implements RequestHandler {
         new HeldConnections(
             grpc, gateways.published().founded(), bodies.budget(), settings.idleTimeout());
     system.scheduler().scheduleAtFixedRate(SWEEP, SWEEP, this::sweep, executor);
+    system.getWhenTerminated().thenRun(this::stop);
   }
 
   private static OpenWatches watches(
@@ -202,22 +190,6 @@ public final class Apis implements RequestHandler {
             settings.watchBytesMax());
     watches.showIn(Metrics.of(system));
     return watches;
-  }
-
-  @Override
-  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    CompletionStage<HttpResponse> pending = responseBudget.counted(handler.handle(request, target));
-    return V1Route.watches(target) ? pending : slow.timed(request, target, pending);
-  }
-
-  /** Returns the {@code /metrics} response of this member. */
-  public CompletionStage<HttpResponse> metrics() {
-    return metrics.metrics();
-  }
-
-  /** The handler for {@code --listen-metrics-urls}. */
-  public RequestHandler monitoring() {
-    return monitoring;
   }
 
   private void sweep() {
@@ -233,69 +205,14 @@ public final class Apis implements RequestHandler {
     return v3 ? Optional.of(grpcOnceStarted) : Optional.empty();
   }
 
-  /** Ends all open watches and any opened later. Call this before stopping the server. */
-  public void endWatches() {
+  /** Ends all open watches and any opened later. Call this before stopping the servers. */
+  public void stop() {
+    stopped = true;
     watches.close();
-    jsonGateway.stop();
+    gateway.stop();
   }
 
-  private CompletionStage<HttpResponse> route(HttpRequest request, RequestTarget target) {
-    if (KeysRoute.serves(target)) {
-      return keys.handle(request, target);
-    }
-    if (V1Route.serves(target)) {
-      return keysOfV1.handle(request, target);
-    }
-    if (target.path().length() > PATH_BYTES_MAX) {
-      return Responses.now(Responses.notFound());
-    }
-    String path = target.pathText();
-    if (path.equals("/v2/members") || path.startsWith("/v2/members/")) {
-      counters.lookUpAuth();
-      return neverRefusingWrite(request, members.handle(request, target));
-    }
-    if (path.startsWith("/v2/auth/")) {
-      counters.lookUpAuth();
-      return neverRefusingWrite(request, auth.handle(request, target));
-    }
-    if (path.equals("/v2/backup")) {
-      return access.guard(request, target.path(), allowed -> backup.handle(request, allowed));
-    }
-    if (servesGateway && GatewayRoute.call(path).isPresent()) {
-      return jsonGateway.handle(request, target);
-    }
-    RequestHandler other = other(path);
-    return access.guard(request, target.path(), allowed -> other.handle(request, target));
-  }
-
-  /**
-   * Reserves memory for the response to a successful write even if that exceeds the budget. The
-   * change of members or users is already applied, so its response must be sent.
-   */
-  private CompletionStage<HttpResponse> neverRefusingWrite(
-      HttpRequest request, CompletionStage<HttpResponse> response) {
-    return response.thenApply(
-        result ->
-            result.status().isSuccess() && !request.method().value().equals("GET")
-                ? responseBudget.countedAnyway(result)
-                : result);
-  }
-
-  /** Returns the handler for a path that needs no checks of its own before the access check. */
-  private RequestHandler other(String path) {
-    return switch (path) {
-      case "/version" -> (request, target) -> status.version(request);
-      case String probe when Probes.serves(probe) -> probes;
-      case "/ui", UiRoute.USER -> ui;
-      case "/v2/stats/cluster" -> (request, target) -> diagnosis.handle(request);
-      case "/v2/machines" -> (request, target) -> status.machines(request);
-      case "/v2/stats/self", "/v2/stats/leader", "/v2/stats/store" -> stats;
-      case "/v1/stats/self", "/v1/stats/leader", "/v1/stats/store" -> stats;
-      case "/machines", "/leader", "/v1/machines", "/v1/leader" -> machines;
-      case "/metrics" -> (request, target) -> metrics.metrics();
-      case "/debug/vars" -> (request, target) -> metrics.vars(request);
-      case "/config/local/log" -> (request, target) -> logLevel.handle(request);
-      default -> (request, target) -> Responses.now(Responses.notFound());
-    };
+  boolean isStopped() {
+    return stopped;
   }
 }

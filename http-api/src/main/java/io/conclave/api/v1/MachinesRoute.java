@@ -6,15 +6,12 @@ import io.conclave.api.MemberGateways;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.net.http.RequestHandler;
-import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
@@ -25,7 +22,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * <p>A member that was started with the flags of 2013 is named after its peer address, as it was
  * then. Its name therefore gives the host that it was configured with, such as {@code 0.0.0.0}.
  */
-public final class MachinesRoute implements RequestHandler {
+public final class MachinesRoute {
   private static final String CLIENT_PORT = "4001";
   private static final String PEER_PORT = "7001";
 
@@ -35,34 +32,43 @@ public final class MachinesRoute implements RequestHandler {
     this.gateways = gateways;
   }
 
-  @Override
-  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    return Responses.now(respond(target.pathText()));
+  /** Returns the client addresses for {@code /machines}, this member's first. */
+  public HttpResponse addresses() {
+    return text(
+        firstThenOthers(members(), gateways.published().view().get().self())
+            .flatMap(member -> clientAddress(member).stream())
+            .collect(joining(",")));
   }
 
-  private HttpResponse respond(String path) {
-    List<ClusterMember> members = gateways.published().tree().get().members();
-    MemberId self = gateways.published().view().get().self();
+  /** Returns the client URLs for {@code /v1/machines}, the leader's first. */
+  public HttpResponse urls() {
+    return text(
+        firstThenOthers(members(), gateways.published().view().get().leader())
+            .flatMap(member -> member.clientUrls().stream())
+            .collect(joining(", ")));
+  }
+
+  /** Returns the leader's peer address for {@code /leader}. */
+  public HttpResponse leaderAddress() {
+    return leader(MachinesRoute::peerAddress);
+  }
+
+  /** Returns the leader's peer URL for {@code /v1/leader}. */
+  public HttpResponse leaderUrl() {
+    return leader(MachinesRoute::peerUrl);
+  }
+
+  private HttpResponse leader(Function<ClusterMember, String> description) {
     MemberId leader = gateways.published().view().get().leader();
-    return switch (path) {
-      case "/machines" ->
-          text(
-              firstThenOthers(members, self)
-                  .flatMap(member -> clientAddress(member).stream())
-                  .collect(joining(",")));
-      case "/v1/machines" ->
-          text(
-              firstThenOthers(members, leader)
-                  .flatMap(member -> member.clientUrls().stream())
-                  .collect(joining(", ")));
-      default ->
-          members.stream()
-              .filter(member -> member.id().equals(leader))
-              .findFirst()
-              .map(found -> path.equals("/leader") ? peerAddress(found) : peerUrl(found))
-              .map(MachinesRoute::text)
-              .orElseGet(MachinesRoute::noLeader);
-    };
+    return members().stream()
+        .filter(member -> member.id().equals(leader))
+        .findFirst()
+        .map(description.andThen(MachinesRoute::text))
+        .orElseGet(MachinesRoute::noLeader);
+  }
+
+  private List<ClusterMember> members() {
+    return gateways.published().tree().get().members();
   }
 
   private static Stream<ClusterMember> firstThenOthers(List<ClusterMember> members, MemberId id) {

@@ -101,11 +101,6 @@ public final class V1Route implements RequestHandler {
     this.executor = system.executionContext();
   }
 
-  /** Whether the target is one of the three paths or lies below one. */
-  public static boolean serves(RequestTarget target) {
-    return !prefix(target).isEmpty();
-  }
-
   /** Whether the target is a watch, whose response may wait for an event. */
   public static boolean watches(RequestTarget target) {
     return prefix(target).equals(WATCH);

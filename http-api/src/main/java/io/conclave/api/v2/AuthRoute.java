@@ -41,8 +41,9 @@ import org.apache.pekko.util.ByteString;
  * Serves {@code /v2/auth} and all paths below it (spec v2-auth §1 to §4). {@link AuthState} decides
  * the effect of a change when it is applied.
  */
-public final class AuthRoute implements RequestHandler {
-  private static final String PREFIX = "/v2/auth/";
+public final class AuthRoute {
+  /** Position of the name in a path. The prefix for roles has the same length. */
+  private static final int NAME_OFFSET = "/v2/auth/users/".length();
 
   /** Maximum body size for a role: enough for thousands of patterns. */
   private static final int ROLE_BYTES_MAX = 512 << 10;
@@ -72,104 +73,103 @@ public final class AuthRoute implements RequestHandler {
     this.budget = budget;
   }
 
-  @Override
-  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    Bytes path = target.path();
-    String[] parts = target.pathText().substring(PREFIX.length()).split("/", 3);
-    boolean users = parts[0].equals("users");
-    boolean isSwitch = parts[0].equals("enable") && parts.length == 1;
-    if (!users && !parts[0].equals("roles") && !isSwitch) {
-      return Responses.now(Responses.notFound());
-    }
-    if (gateways.published().tree().get().clusterVersion().isEmpty()) {
-      return refuse(500, "Not capable of accessing auth feature during rolling upgrades.");
-    }
-    if (parts.length > 2 && !parts[2].isEmpty()) {
-      return refuse(400, "Invalid path");
-    }
-    boolean whole = !isSwitch && (parts.length == 1 || parts[1].isEmpty());
-    List<String> methods = whole ? List.of("GET") : List.of("GET", "PUT", "DELETE");
-    String method = request.method().value();
-    if (!methods.contains(method)) {
-      return Responses.now(Responses.methodNotAllowed(String.join(",", methods)));
-    }
-    Bytes name = whole || isSwitch ? Bytes.EMPTY : nameIn(path, parts[0].length());
-    return access.guard(
+  /** Refuses requests until the members have agreed on a cluster version, as etcd does. */
+  public RequestHandler onceCapable(RequestHandler handler) {
+    return (request, target) ->
+        gateways.published().tree().get().clusterVersion().isEmpty()
+            ? refuse(500, "Not capable of accessing auth feature during rolling upgrades.")
+            : handler.handle(request, target);
+  }
+
+  /** Responds to a path that continues after the name of a user or role. */
+  public HttpResponse invalidPath() {
+    return MessageErrors.of(400, "Invalid path", List.of());
+  }
+
+  public CompletionStage<HttpResponse> isEnabled(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return Responses.now(
+        ok(new JsonBytes(32).raw("{\"enabled\":" + access.auth().isEnabled() + "}\n")));
+  }
+
+  public CompletionStage<HttpResponse> enable(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return change(new AuthChange.Switch(true), request, allowed);
+  }
+
+  public CompletionStage<HttpResponse> disable(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return change(new AuthChange.Switch(false), request, allowed);
+  }
+
+  public CompletionStage<HttpResponse> users(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return read(
         request,
-        path,
-        allowed ->
-            isSwitch
-                ? onSwitch(method, request, allowed)
-                : whole
-                    ? onAll(users, request, allowed)
-                    : users
-                        ? onUser(method, name, request, allowed)
-                        : onRole(method, name, request, allowed));
+        allowed,
+        () -> written(access.auth().users(), () -> AuthJson.users(access.auth())));
   }
 
-  /**
-   * Returns the name after {@code /v2/auth/users/} or {@code /v2/auth/roles/}, without a trailing
-   * slash.
-   */
-  private static Bytes nameIn(Bytes path, int kindLength) {
-    int end = path.at(path.length() - 1) == '/' ? path.length() - 1 : path.length();
-    return path.slice(PREFIX.length() + kindLength + 1, end);
+  public CompletionStage<HttpResponse> user(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return read(request, allowed, () -> userResponse(name(target)));
   }
 
-  private CompletionStage<HttpResponse> onSwitch(
-      String method, HttpRequest request, Access allowed) {
-    return method.equals("GET")
-        ? Responses.now(
-            ok(new JsonBytes(32).raw("{\"enabled\":" + access.auth().isEnabled() + "}\n")))
-        : change(new AuthChange.Switch(method.equals("PUT")), request, allowed);
+  /** Creates a user, or changes its password or roles. */
+  public CompletionStage<HttpResponse> putUser(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return withBody(
+        request,
+        USER_BYTES_MAX,
+        body -> GivenUser.read(body).map(given -> put(name(target), given, request, allowed)));
   }
 
-  private CompletionStage<HttpResponse> onAll(boolean users, HttpRequest request, Access allowed) {
+  public CompletionStage<HttpResponse> deleteUser(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return change(new AuthChange.DeleteUser(name(target)), request, allowed);
+  }
+
+  public CompletionStage<HttpResponse> roles(
+      HttpRequest request, RequestTarget target, Access allowed) {
     return read(
         request,
         allowed,
         () ->
-            users
-                ? written(access.auth().users(), () -> AuthJson.users(access.auth()))
-                : written(
-                    AuthJson.bytesMax(access.auth().roles()), () -> AuthJson.roles(access.auth())));
+            written(AuthJson.bytesMax(access.auth().roles()), () -> AuthJson.roles(access.auth())));
   }
 
-  private CompletionStage<HttpResponse> onUser(
-      String method, Bytes name, HttpRequest request, Access allowed) {
-    return switch (method) {
-      case "GET" -> read(request, allowed, () -> user(name));
-      case "DELETE" -> change(new AuthChange.DeleteUser(name), request, allowed);
-      default ->
-          withBody(
-              request,
-              USER_BYTES_MAX,
-              body -> GivenUser.read(body).map(given -> put(name, given, request, allowed)));
-    };
+  public CompletionStage<HttpResponse> role(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return read(request, allowed, () -> roleResponse(name(target)));
   }
 
-  private CompletionStage<HttpResponse> onRole(
-      String method, Bytes name, HttpRequest request, Access allowed) {
-    return switch (method) {
-      case "GET" ->
-          read(
-              request,
-              allowed,
-              () ->
-                  access
-                      .auth()
-                      .role(name)
-                      .map(
-                          role ->
-                              written(AuthJson.bytesMax(List.of(role)), () -> AuthJson.role(role)))
-                      .orElseGet(() -> noSuchRole(name)));
-      case "DELETE" -> change(new AuthChange.DeleteRole(name), request, allowed);
-      default ->
-          withBody(
-              request,
-              ROLE_BYTES_MAX,
-              body -> GivenRole.read(body).map(given -> put(name, given, request, allowed)));
-    };
+  /** Creates a role, or grants or revokes its permissions. */
+  public CompletionStage<HttpResponse> putRole(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return withBody(
+        request,
+        ROLE_BYTES_MAX,
+        body -> GivenRole.read(body).map(given -> put(name(target), given, request, allowed)));
+  }
+
+  public CompletionStage<HttpResponse> deleteRole(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return change(new AuthChange.DeleteRole(name(target)), request, allowed);
+  }
+
+  /** Returns the name of the user or role in the path, without a trailing slash. */
+  private static Bytes name(RequestTarget target) {
+    Bytes path = target.path();
+    int end = path.at(path.length() - 1) == '/' ? path.length() - 1 : path.length();
+    return path.slice(NAME_OFFSET, end);
+  }
+
+  private HttpResponse roleResponse(Bytes name) {
+    return access
+        .auth()
+        .role(name)
+        .map(role -> written(AuthJson.bytesMax(List.of(role)), () -> AuthJson.role(role)))
+        .orElseGet(() -> noSuchRole(name));
   }
 
   private CompletionStage<HttpResponse> read(
@@ -181,7 +181,7 @@ public final class AuthRoute implements RequestHandler {
    * Builds the response for one user. As in etcd, it is an error if one of the user's roles does
    * not exist.
    */
-  private HttpResponse user(Bytes name) {
+  private HttpResponse userResponse(Bytes name) {
     AuthState auth = access.auth();
     Optional<User> user = auth.user(name);
     if (user.isEmpty()) {

@@ -13,7 +13,6 @@ import io.conclave.member.MemberAccess;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
-import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
@@ -21,7 +20,6 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -33,12 +31,10 @@ import org.apache.pekko.util.ByteString;
  * Serves {@code /v2/members} and all paths below it, which list and change the members (spec
  * v2-cluster §3).
  */
-public final class MembersRoute implements RequestHandler {
+public final class MembersRoute {
   private static final MemberRequest OVERLOADED =
       new MemberRequest.Invalid(503, MemberAccess.TOO_MANY_REQUESTS);
-  private static final String PREFIX = "/v2/members";
-  private static final String ALLOWED = "GET,POST,DELETE,PUT";
-  private static final Set<String> METHODS = Set.of(ALLOWED.split(","));
+  private static final String PREFIX = "/v2/members/";
 
   private final MemberGateways gateways;
   private final AccessControl access;
@@ -56,38 +52,16 @@ public final class MembersRoute implements RequestHandler {
     this.bodies = bodies;
   }
 
-  @Override
-  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    return METHODS.contains(request.method().value())
-        ? access.guard(request, target.path(), allowed -> respond(request, target, allowed))
-        : Responses.now(Responses.methodNotAllowed(ALLOWED));
-  }
-
-  private CompletionStage<HttpResponse> respond(
-      HttpRequest request, RequestTarget target, Access allowed) {
-    String below = target.pathText().substring(PREFIX.length());
-    boolean whole = below.isEmpty() || below.equals("/");
-    return switch (request.method().value()) {
-      case "GET" -> Responses.now(whole ? all() : one(below));
-      case "POST" ->
-          withBody(
-              request,
-              allowed,
-              body -> MemberRequest.add(RequestBodies.contentType(request), body));
-      case "PUT" -> whole ? notAllowed(request) : update(below.substring(1), request, allowed);
-      default -> whole ? notAllowed(request) : remove(below.substring(1), request, allowed);
-    };
-  }
-
-  private HttpResponse all() {
+  public HttpResponse list() {
     return ok(MembersJson.list(members()));
   }
 
-  /** Responds to a GET of one member. Only the leader can be requested this way. */
-  private HttpResponse one(String below) {
-    if (!below.equals("/leader")) {
-      return error(404, "Not found");
-    }
+  /** Returns the list in the form of {@code /members} at the peer URLs. */
+  public HttpResponse listForPeers() {
+    return ok(MembersJson.forPeers(members()));
+  }
+
+  public HttpResponse leader() {
     MemberId leader = gateways.published().view().get().leader();
     return members().stream()
         .filter(member -> member.id().equals(leader))
@@ -96,20 +70,38 @@ public final class MembersRoute implements RequestHandler {
         .orElseGet(() -> error(503, "During election"));
   }
 
-  /** Refuses a PUT or DELETE of the whole collection. etcd lists no allowed methods here. */
-  private CompletionStage<HttpResponse> notAllowed(HttpRequest request) {
-    return Responses.now(Responses.methodNotAllowed("").addHeaders(headers.cluster()));
+  /** Responds to a GET of one member by its id, which etcd does not support. */
+  public HttpResponse notFound() {
+    return error(404, "Not found");
   }
 
-  private CompletionStage<HttpResponse> update(String id, HttpRequest request, Access allowed) {
+  /** Refuses a PUT or DELETE of the whole collection. etcd lists no allowed methods here. */
+  public HttpResponse missingId() {
+    return Responses.methodNotAllowed("").addHeaders(headers.cluster());
+  }
+
+  public CompletionStage<HttpResponse> add(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return withBody(
+        request, allowed, body -> MemberRequest.add(RequestBodies.contentType(request), body));
+  }
+
+  /** Changes the peer URLs of the member that the path names. */
+  public CompletionStage<HttpResponse> update(
+      HttpRequest request, RequestTarget target, Access allowed) {
     return withBody(
         request,
         allowed,
-        body -> MemberRequest.update(id, RequestBodies.contentType(request), body));
+        body -> MemberRequest.update(id(target), RequestBodies.contentType(request), body));
   }
 
-  private CompletionStage<HttpResponse> remove(String id, HttpRequest request, Access allowed) {
-    return change(MemberRequest.remove(id), request, allowed);
+  public CompletionStage<HttpResponse> remove(
+      HttpRequest request, RequestTarget target, Access allowed) {
+    return change(MemberRequest.remove(id(target)), request, allowed);
+  }
+
+  private static String id(RequestTarget target) {
+    return target.pathText().substring(PREFIX.length());
   }
 
   private CompletionStage<HttpResponse> withBody(
@@ -166,14 +158,14 @@ public final class MembersRoute implements RequestHandler {
     HttpResponse done = Responses.empty(204).addHeaders(headers.cluster());
     return switch (request) {
       case MemberRequest.Invalid(int status, String message) -> decided(error(status, message));
-      case MemberRequest.Add(List<String> peerUrls) -> add(peerUrls);
+      case MemberRequest.Add(List<String> peerUrls) -> proposeAdding(peerUrls);
       case MemberRequest.Update(MemberId id, List<String> peerUrls) ->
           propose(new Change.UpdatePeerUrls(id, peerUrls), done);
       case MemberRequest.Remove(MemberId id) -> propose(new Change.Remove(id), done);
     };
   }
 
-  private CompletionStage<Attempt> add(List<String> peerUrls) {
+  private CompletionStage<Attempt> proposeAdding(List<String> peerUrls) {
     Change.Add change = MemberChanges.adding(peerUrls);
     ClusterMember added = new ClusterMember(change.id(), "", peerUrls, List.of());
     return propose(

@@ -10,8 +10,6 @@ import io.conclave.member.MemberView;
 import io.conclave.member.ReplicationStats;
 import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.MessageErrors;
-import io.conclave.net.http.RequestHandler;
-import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
@@ -22,15 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
  * Serves the statistics at {@code /v2/stats/self}, {@code leader} and {@code store} (spec
  * v2-cluster §8), and also below {@code /v1}, as etcd 0.4 did.
  */
-public final class StatsRoute implements RequestHandler {
+public final class StatsRoute {
   private static final DateTimeFormatter LOCAL_TIME =
       DateTimeFormatter.ISO_OFFSET_DATE_TIME.withZone(ZoneId.systemDefault());
 
@@ -42,21 +38,8 @@ public final class StatsRoute implements RequestHandler {
     this.reads = reads;
   }
 
-  @Override
-  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    return Responses.onlyGet(request, () -> Responses.now(respond(target.pathText())));
-  }
-
-  private HttpResponse respond(String path) {
-    return switch (path.substring(path.lastIndexOf('/') + 1)) {
-      case "self" -> ok(self());
-      case "leader" -> leader();
-      case "store" -> ok(store());
-      default -> Responses.notFound();
-    };
-  }
-
-  private JsonBytes self() {
+  /** Returns the state of this member and its append traffic. */
+  public HttpResponse self() {
     MemberView view = gateways.published().view().get();
     Instant leaderSince =
         view.leaderSinceMillis() == 0
@@ -76,7 +59,7 @@ public final class StatsRoute implements RequestHandler {
     ReplicationStats replication = gateways.published().replication();
     appends("recv", replication.received(), json);
     appends("send", replication.sent(), json);
-    return json.raw('}');
+    return ok(json.raw('}'));
   }
 
   /**
@@ -91,7 +74,8 @@ public final class StatsRoute implements RequestHandler {
     }
   }
 
-  private HttpResponse leader() {
+  /** Returns the statistics of the followers, or 403 if this member is not the leader. */
+  public HttpResponse leader() {
     MemberView view = gateways.published().view().get();
     if (!view.isLeader()) {
       return MessageErrors.of(403, "not current leader", List.of());
@@ -135,7 +119,8 @@ public final class StatsRoute implements RequestHandler {
     json.raw(",\"success\":").number(stats.successes()).raw("}}");
   }
 
-  private JsonBytes store() {
+  /** Returns the counts of operations on keys. */
+  public HttpResponse store() {
     StoreStats stats = gateways.published().tree().get().stats();
     JsonBytes json = new JsonBytes(512);
     json.raw("{\"getsSuccess\":").number(reads.successes());
@@ -144,7 +129,7 @@ public final class StatsRoute implements RequestHandler {
       json.raw(",\"").raw(counter.json()).raw("\":").number(stats.get(counter));
     }
     json.raw(",\"watchers\":").number(gateways.watchStats().get().watchers());
-    return json.raw('}');
+    return ok(json.raw('}'));
   }
 
   private static HttpResponse ok(JsonBytes json) {

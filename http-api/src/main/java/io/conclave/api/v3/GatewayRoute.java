@@ -18,8 +18,6 @@ import io.conclave.net.http.ClientGone;
 import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
-import io.conclave.net.http.RequestHandler;
-import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -37,7 +35,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * The JSON gateway: serves the v3 calls over HTTP/1.1 and WebSocket to clients without gRPC, as
  * etcd's gateway does.
  */
-public final class GatewayRoute implements RequestHandler {
+public final class GatewayRoute {
   /**
    * Factor by which a JSON body may exceed the request limit, to allow for field names and base64.
    */
@@ -71,19 +69,8 @@ public final class GatewayRoute implements RequestHandler {
     this.requestBytesMax = requestBytesMax;
   }
 
-  /** Returns the call that a path names, accepting every version prefix that etcd has used. */
-  public static Optional<EtcdApi.Call> call(String path) {
-    for (String version : new String[] {"/v3/", "/v3beta/", "/v3alpha/"}) {
-      if (path.startsWith(version)) {
-        return EtcdApi.ofGateway(path.substring(version.length()));
-      }
-    }
-    return Optional.empty();
-  }
-
-  @Override
-  public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    EtcdApi.Call call = call(target.pathText()).orElseThrow();
+  /** Handles a request for the URL of {@code call}. */
+  public CompletionStage<HttpResponse> handle(EtcdApi.Call call, HttpRequest request) {
     int bytesMax = JSON_GROWTH * requestBytesMax;
     if (GatewaySocket.isHandshake(request)) {
       GatewaySocket.Gateway gateway =

@@ -20,10 +20,14 @@ public record CleanPaths(RequestHandler handler) implements RequestHandler {
 
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-    boolean clean = target.isClean() || request.method().value().equals("CONNECT");
-    return clean && !target.isServer()
+    return !redirects(request, target) && !target.isServer()
         ? handler.handle(request, target)
         : Responses.now(redirectOrRefuse(request.method().value(), target));
+  }
+
+  /** Whether the request is redirected. As in Go's server, a CONNECT never is. */
+  static boolean redirects(HttpRequest request, RequestTarget target) {
+    return !target.isClean() && !request.method().value().equals("CONNECT");
   }
 
   private static HttpResponse redirectOrRefuse(String method, RequestTarget target) {

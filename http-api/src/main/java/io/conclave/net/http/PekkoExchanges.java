@@ -1,6 +1,5 @@
 package io.conclave.net.http;
 
-import io.conclave.log.Causes;
 import io.conclave.net.tls.ServerTls;
 import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.Exchanges;
@@ -28,8 +27,6 @@ import org.apache.pekko.http.javadsl.model.RequestEntityAcceptances;
 import org.apache.pekko.http.javadsl.model.headers.Connection;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Adapts one HTTP/1.1 connection to a {@link RequestHandler}: converts each request to Pekko's HTTP
@@ -43,7 +40,6 @@ final class PekkoExchanges implements Exchanges {
   static final AttributeKey<StreamedBody> STREAM =
       AttributeKey.create("streamed-body", StreamedBody.class);
 
-  private static final Logger LOG = LoggerFactory.getLogger(PekkoExchanges.class);
   private static final HttpHeader CLOSE = Connection.create("close");
   private static final Map<String, HttpMethod> METHODS =
       Map.of(
@@ -80,7 +76,8 @@ final class PekkoExchanges implements Exchanges {
       exchange.respond(new ResponseAdapter(Responses.badRequest("").addHeader(CLOSE)));
       return;
     }
-    CompletionStage<HttpResponse> pending = handle(request(head, body, exchange), target.get());
+    HttpRequest request = request(head, body, exchange);
+    CompletionStage<HttpResponse> pending = handle(request, target.get());
     if (pending instanceof CompletableFuture<HttpResponse> done
         && done.state() == CompletableFuture.State.SUCCESS) {
       exchange.respond(new ResponseAdapter(done.resultNow()));
@@ -89,7 +86,8 @@ final class PekkoExchanges implements Exchanges {
           (response, failure) -> {
             clientGone.clearCallback();
             exchange.respond(
-                new ResponseAdapter(failure == null ? response : failed(head, failure)));
+                new ResponseAdapter(
+                    failure == null ? response : Responses.failed(request, failure)));
           });
     }
   }
@@ -132,14 +130,6 @@ final class PekkoExchanges implements Exchanges {
     return known != null
         ? known
         : HttpMethods.custom(name, false, false, RequestEntityAcceptances.Expected);
-  }
-
-  private static HttpResponse failed(Head head, Throwable failure) {
-    LOG.atDebug()
-        .addKeyValue("method", head.method())
-        .setCause(Causes.unwrapped(failure))
-        .log("request failed");
-    return Responses.of(500, Responses.TEXT, "Internal Server Error\n");
   }
 
   /** Adapts a route's response to the interface through which the connection sends it. */

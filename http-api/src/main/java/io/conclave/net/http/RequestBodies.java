@@ -3,6 +3,7 @@ package io.conclave.net.http;
 import io.conclave.base.Bytes;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.wire.Exchange;
+import io.conclave.net.wire.PendingBody;
 import io.conclave.net.wire.TransferBudget;
 import java.util.Arrays;
 import java.util.Optional;
@@ -21,7 +22,8 @@ public final class RequestBodies {
    * The request attribute for a body that did not arrive together with the head. The entity of such
    * a request is empty.
    */
-  static final AttributeKey<Exchange> PENDING_BODY = AttributeKey.create("coming", Exchange.class);
+  static final AttributeKey<PendingBody> PENDING_BODY =
+      AttributeKey.create("pending-body", PendingBody.class);
 
   private final int formBytesMax;
   private final TransferBudget budget;
@@ -64,7 +66,7 @@ public final class RequestBodies {
    */
   public <T> CompletionStage<T> read(
       HttpRequest request, int bytesMax, Function<Optional<RequestBody>, CompletionStage<T>> use) {
-    Optional<Exchange> pending = request.getAttribute(PENDING_BODY);
+    Optional<PendingBody> pending = request.getAttribute(PENDING_BODY);
     if (pending.isEmpty()) {
       return use.apply(Optional.of(strict(request, bytesMax)));
     }
@@ -118,7 +120,7 @@ public final class RequestBodies {
 
     private int length;
 
-    BodyCollector(Exchange pending, int bytesMax) {
+    BodyCollector(PendingBody pending, int bytesMax) {
       this.bufferBytesMax = pending.bodyBytes() < 0 ? bytesMax : (int) pending.bodyBytes();
       pending.read(this);
     }

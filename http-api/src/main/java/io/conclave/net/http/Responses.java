@@ -1,10 +1,10 @@
 package io.conclave.net.http;
 
+import io.conclave.log.Causes;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
@@ -18,6 +18,8 @@ import org.apache.pekko.http.javadsl.model.ResponseEntity;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Factories for common HTTP responses, and the content types as etcd spells them. */
 public final class Responses {
@@ -30,6 +32,8 @@ public final class Responses {
 
   public static final ContentType HTML =
       MediaTypes.TEXT_HTML.toContentType(HttpCharsets.custom("utf-8"));
+
+  private static final Logger LOG = LoggerFactory.getLogger(Responses.class);
 
   private static final Pattern NOT_ASCII = Pattern.compile("[\\x80-\\xff]");
 
@@ -81,10 +85,16 @@ public final class Responses {
     return allowed.isEmpty() ? response : response.addHeader(RawHeader.create("Allow", allowed));
   }
 
-  /** Returns the supplied response for a GET, and 405 for any other method. */
-  public static CompletionStage<HttpResponse> onlyGet(
-      HttpRequest request, Supplier<CompletionStage<HttpResponse>> response) {
-    return request.method().value().equals("GET") ? response.get() : now(methodNotAllowed("GET"));
+  /**
+   * Returns the 500 response for a handler that failed. The failure is logged at debug level only,
+   * because a client can cause one by disconnecting in the middle of a body.
+   */
+  static HttpResponse failed(HttpRequest request, Throwable failure) {
+    LOG.atDebug()
+        .addKeyValue("method", request.method().value())
+        .setCause(Causes.unwrapped(failure))
+        .log("request failed");
+    return of(500, TEXT, "Internal Server Error\n");
   }
 
   /** Returns a plain-text error, with a header that stops browsers from sniffing another type. */

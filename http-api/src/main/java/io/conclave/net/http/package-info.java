@@ -1,6 +1,7 @@
 /**
- * Connects the HTTP server to handlers that use Pekko HTTP's requests and responses, and holds the
- * budgets for their bodies. Start at {@code HttpServer} and {@code RequestHandler}. It may use the
- * packages of {@code net} except {@code net.grpc}, and no API.
+ * Connects the HTTP server to Pekko HTTP's routes and their handlers, and holds the budgets for
+ * their bodies. Start at {@code HttpServer} and {@code RouteHandler}; {@code HostedHandler} runs
+ * the same handlers in Pekko's own server. It may use the packages of {@code net} except {@code
+ * net.grpc}, and no API.
  */
 package io.conclave.net.http;

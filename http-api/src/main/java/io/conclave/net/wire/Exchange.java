@@ -4,18 +4,7 @@ package io.conclave.net.wire;
  * A request in progress, as its handler sees it: the handler reads the body and sends the response
  * through it. Thread-safe, except for {@link #pause} and {@link #resume}.
  */
-public interface Exchange {
-  /**
-   * Returns the length of the body that is still to come, or a negative number if it is unknown.
-   */
-  long bodyBytes();
-
-  /**
-   * Passes the body to {@code reader} as it arrives. If this is never called, the connection
-   * discards the body.
-   */
-  void read(BodyReader reader);
-
+public interface Exchange extends PendingBody {
   /** Stops reading the body until {@link #resume}, which applies back-pressure to the client. */
   void pause();
 

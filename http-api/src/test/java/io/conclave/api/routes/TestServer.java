@@ -51,7 +51,7 @@ public final class TestServer implements AutoCloseable {
   private final ActorTestKit kit;
   private final MemberGateways gateways;
   private final List<Level> levels = new ArrayList<>();
-  private final Apis routes;
+  private final Apis apis;
   private final HttpServer client;
   private final HttpServer peer;
   private final HttpServer monitoring;
@@ -91,7 +91,7 @@ public final class TestServer implements AutoCloseable {
               throw new IOException("not in this test");
             });
     var settings = HttpSettings.from(config);
-    routes =
+    apis =
         new Apis(
             kit.system(),
             settings,
@@ -102,10 +102,10 @@ public final class TestServer implements AutoCloseable {
                 false,
                 nanoTime),
             nanoTime);
-    client = start(settings, clientPort, routes, routes.grpc());
-    monitoring = start(settings, 0, routes.monitoring(), Optional.empty());
-    var peerRoutes = new PeerRoutes(gateways, routes::metrics);
-    peer = start(settings, peerPort, peerRoutes, Optional.empty());
+    var endpoints = new Endpoints(kit.system(), settings, gateways, apis);
+    client = start(settings, clientPort, endpoints.clients(), apis.grpc());
+    monitoring = start(settings, 0, endpoints.monitoring(), Optional.empty());
+    peer = start(settings, peerPort, endpoints.peers(), Optional.empty());
     kit.spawn(
         ApplyingMember.create(
             access,
@@ -230,7 +230,7 @@ public final class TestServer implements AutoCloseable {
 
   /** Stops as a member does, and waits until it is done. */
   public void stop() {
-    routes.endWatches();
+    apis.stop();
     client.stop().toCompletableFuture().join();
     monitoring.stop().toCompletableFuture().join();
     peer.stop().toCompletableFuture().join();

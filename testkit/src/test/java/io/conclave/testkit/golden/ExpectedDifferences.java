@@ -48,6 +48,13 @@ public final class ExpectedDifferences {
     return new ExpectedDifferences(reasons);
   }
 
+  /** Returns the differences of both lists. */
+  ExpectedDifferences and(ExpectedDifferences others) {
+    Map<StepId, String> both = new HashMap<>(reasons);
+    both.putAll(others.reasons);
+    return new ExpectedDifferences(both);
+  }
+
   Optional<String> reason(String scenario, int step) {
     return Optional.ofNullable(reasons.get(new StepId(scenario, step)));
   }

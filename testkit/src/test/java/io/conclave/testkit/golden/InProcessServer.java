@@ -67,6 +67,10 @@ public final class InProcessServer implements ServerUnderTest {
     }
   }
 
+  RunningMember running() {
+    return member.orElseThrow();
+  }
+
   @Override
   public URI clientUrl() {
     return withScheme(ports.clientUrl());

@@ -1,0 +1,125 @@
+package io.conclave.api.routes;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.api.RecoveryGate;
+import io.conclave.api.SlowRequests;
+import io.conclave.api.v1.V1Route;
+import io.conclave.api.v2.KeysRoute;
+import io.conclave.net.http.CleanPaths;
+import io.conclave.net.http.Cors;
+import io.conclave.net.http.HostedHandler;
+import io.conclave.net.http.HttpSettings;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.Responses;
+import io.conclave.net.http.RouteHandler;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.AttributeKey;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * Provides the root handler for each kind of URL that a member listens on, and the route that a
+ * Pekko application can mount. Each consists of a part of {@link Routes} and the steps that apply
+ * to all of its paths: the wait for recovery, cross-origin rules, clean paths, and the budget for
+ * responses.
+ */
+public final class Endpoints {
+  /**
+   * The peer URLs and the metrics URLs each have a response budget of their own, so that they and
+   * the clients cannot starve each other.
+   */
+  private static final int OWN_BUDGET_BYTES = 8 << 20;
+
+  private static final Duration OWN_BUDGET_IDLE = Duration.ofMinutes(5);
+
+  private static final AttributeKey<RequestHandler> SELECTED =
+      AttributeKey.create("selected-handler", RequestHandler.class);
+
+  private final ActorSystem<?> system;
+  private final HttpSettings settings;
+  private final MemberGateways gateways;
+  private final Apis apis;
+  private final Routes routes;
+  private final SlowRequests slow;
+
+  public Endpoints(
+      ActorSystem<?> system, HttpSettings settings, MemberGateways gateways, Apis apis) {
+    this.system = system;
+    this.settings = settings;
+    this.gateways = gateways;
+    this.apis = apis;
+    this.routes = new Routes(apis, RouteHandler::complete);
+    this.slow = new SlowRequests(gateways, settings.slowRequest());
+  }
+
+  /**
+   * Returns the handler for the client URLs. Requests for {@code /v2/keys} go directly to the
+   * handler that the route would select, because the route costs too much of their rate (ADR 9).
+   */
+  public RequestHandler clients() {
+    RequestHandler route = new RouteHandler(routes.client(), system);
+    return afterRecovery(
+        forClients(
+            (request, target) ->
+                (KeysRoute.serves(target) ? apis.keys : route).handle(request, target)));
+  }
+
+  /** Returns the handler for HTTP at the peer URLs. */
+  public RequestHandler peers() {
+    return afterRecovery(withOwnBudget(new CleanPaths(new RouteHandler(routes.peer(), system))));
+  }
+
+  /** Returns the handler for the metrics URLs, whose requests do not wait for recovery. */
+  public RequestHandler monitoring() {
+    return withOwnBudget(new RouteHandler(routes.monitoring(), system));
+  }
+
+  /**
+   * Returns the v1 and v2 APIs as a route for another Pekko HTTP server. That server outlives the
+   * member, so the route responds with 503 once the member has stopped.
+   */
+  public Route mountable() {
+    RequestHandler stopped =
+        (request, target) -> Responses.now(Responses.plainError(503, "the member has stopped\n"));
+    // All paths share the steps in front of them, which pass the selected handler along.
+    RequestHandler steps =
+        afterRecovery(
+            forClients(
+                (request, target) ->
+                    (apis.isStopped() ? stopped : request.getAttribute(SELECTED).orElseThrow())
+                        .handle(request, target)));
+    Routes hosted =
+        new Routes(
+            apis,
+            selected ->
+                HostedHandler.complete(
+                    (request, target) ->
+                        steps.handle(request.addAttribute(SELECTED, selected), target)));
+    return HostedHandler.mountable(hosted.v1AndV2());
+  }
+
+  private RequestHandler forClients(RequestHandler route) {
+    RequestHandler handler = new Cors(settings.corsOrigins(), new CleanPaths(route));
+    return (request, target) -> {
+      CompletionStage<HttpResponse> pending =
+          apis.responseBudget.counted(handler.handle(request, target));
+      return V1Route.watches(target) ? pending : slow.timed(request, target, pending);
+    };
+  }
+
+  private RequestHandler afterRecovery(RequestHandler handler) {
+    return new RecoveryGate(
+        handler,
+        gateways.published().caughtUp(),
+        gateways.requestTimeout(),
+        system.executionContext());
+  }
+
+  private static RequestHandler withOwnBudget(RequestHandler handler) {
+    ResponseBudget budget = new ResponseBudget(OWN_BUDGET_BYTES, OWN_BUDGET_IDLE);
+    return (request, target) -> budget.counted(handler.handle(request, target));
+  }
+}
