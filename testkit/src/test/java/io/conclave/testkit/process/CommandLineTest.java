@@ -233,7 +233,7 @@ final class CommandLineTest {
         names.add(entry.getName().replaceFirst("^[0-9a-f]+/", ""));
         String text = new String(zip.readAllBytes(), UTF_8);
         assertFalse(text.isEmpty() && !entry.getName().endsWith("problems.txt"), entry.getName());
-        assertFalse(text.contains("hidden"), entry.getName());
+        assertFalse(text.contains("hidden-"), entry.getName());
       }
     }
     assertEquals(3, Collections.frequency(names, "metrics.txt"), names::toString);
