@@ -123,7 +123,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
               + " 'conclavectl doctor' asks them directly.";
       case NOT_RECEIVED ->
           ("%s runs, but no current status of it has arrived through Pekko Cluster. That is normal"
-                  + " for a short time after a start.%s")
+                  + " shortly after a start, or if it has conclave.cluster = off.%s")
               .formatted(member.title(), lastStatus(member));
     };
   }

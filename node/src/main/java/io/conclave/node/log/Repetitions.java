@@ -29,6 +29,8 @@ public final class Repetitions extends TurboFilter {
           "failed. Restarting it.",
           // ClusterLink logs the removal, and lifts the quarantine that this warning reports.
           "Cluster member removed, previous status [Down]",
+          // The operator has set conclave.cluster = off.
+          "Pekko Cluster not in use",
           // GossipGuard replaces one of Pekko's serializers on purpose.
           "Using serializer [io.conclave.cluster.GossipGuard]");
 
