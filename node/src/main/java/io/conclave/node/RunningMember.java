@@ -288,7 +288,7 @@ public final class RunningMember implements AutoCloseable {
       if (urls.stream().anyMatch(MemberUrl::isHttps)) {
         throw StartRefused.because("%s", unusable.getMessage());
       }
-      log.warn("members at https can't be reached: " + unusable.getMessage());
+      log.warn("members with https peer URLs cannot be reached: " + unusable.getMessage());
       return Optional.empty();
     }
   }
@@ -344,7 +344,7 @@ public final class RunningMember implements AutoCloseable {
     }
     LOG.atInfo()
         .addKeyValue("address", PeerAddress.forDisplay(to.toString()))
-        .log("the cluster was told of a new peer URL of this member: it moves there");
+        .log("the peer URL of this member was updated: the member is moving to the new address");
     replacedSystem = Optional.of(system);
     stop();
     system.terminate();
@@ -413,7 +413,7 @@ public final class RunningMember implements AutoCloseable {
           .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       LOG.info("stopped");
     } catch (ExecutionException | TimeoutException e) {
-      LOG.warn("stopping took too long, the rest is cut off");
+      LOG.warn("the graceful stop timed out; its remaining steps are skipped");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -460,7 +460,7 @@ public final class RunningMember implements AutoCloseable {
     peerTls.ifPresent(PeerTls::close);
     release(directory);
     if (!closing) {
-      exit.exit(ExitCode.RESTARTS_EXHAUSTED, "The actor system has ended; the log tells why.");
+      exit.exit(ExitCode.RESTARTS_EXHAUSTED, "The actor system has terminated; see the log for the cause.");
     }
     ended.complete(Done.getInstance());
   }
@@ -474,7 +474,7 @@ public final class RunningMember implements AutoCloseable {
     try {
       ended.get(TERMINATE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("the actor system still stops");
+      LOG.debug("the actor system is still terminating");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -484,7 +484,7 @@ public final class RunningMember implements AutoCloseable {
     try {
       directory.close();
     } catch (IOException e) {
-      LOG.warn("the data directory's lock is not released", e);
+      LOG.warn("cannot release the lock on the data directory", e);
     }
   }
 

@@ -21,7 +21,7 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 public final class Cors implements RequestHandler {
   private static final String ANY = "*";
   private static final String FOREIGN =
-      "web pages of this origin may only read here: --cors names those that may write";
+      "web pages of this origin may only read here: to let them write, name the origin in --cors";
   private static final String FOREIGN_SOCKET =
       "web pages of this origin may not open a WebSocket here: name the origin in --cors, or send"
           + " no Origin";

@@ -164,7 +164,7 @@ public final class RequestBodies {
 
     @Override
     public void broken() {
-      whole.completeExceptionally(new IllegalStateException("the rest of a body did not come"));
+      whole.completeExceptionally(new IllegalStateException("the rest of the request body did not arrive"));
     }
 
     private void refuse() {
