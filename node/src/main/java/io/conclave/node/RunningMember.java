@@ -460,7 +460,9 @@ public final class RunningMember implements AutoCloseable {
     peerTls.ifPresent(PeerTls::close);
     release(directory);
     if (!closing) {
-      exit.exit(ExitCode.RESTARTS_EXHAUSTED, "The actor system has terminated; see the log for the cause.");
+      exit.exit(
+          ExitCode.RESTARTS_EXHAUSTED,
+          "The actor system has terminated; see the log for the cause.");
     }
     ended.complete(Done.getInstance());
   }

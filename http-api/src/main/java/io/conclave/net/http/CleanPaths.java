@@ -35,7 +35,8 @@ public record CleanPaths(RequestHandler handler) implements RequestHandler {
       return Responses.empty(400).addHeader(Connection.create("close"));
     }
     return target.path().length() + target.rawQuery().length() > REDIRECTED_BYTES_MAX
-        ? Responses.headTooLarge("the path contains empty or dot segments, and is too long for a redirect")
+        ? Responses.headTooLarge(
+            "the path contains empty or dot segments, and is too long for a redirect")
         : Responses.redirect(location(target), method);
   }
 

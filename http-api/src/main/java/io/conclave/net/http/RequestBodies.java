@@ -164,7 +164,8 @@ public final class RequestBodies {
 
     @Override
     public void broken() {
-      whole.completeExceptionally(new IllegalStateException("the rest of the request body did not arrive"));
+      whole.completeExceptionally(
+          new IllegalStateException("the rest of the request body did not arrive"));
     }
 
     private void refuse() {

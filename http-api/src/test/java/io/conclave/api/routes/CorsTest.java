@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -34,7 +34,8 @@ final class CorsTest {
       for (String origin : List.of(good, "chrome-extension://abc", "safari-web-extension://X")) {
         String header = "Origin: " + origin;
         assertEquals(201, Wire.ask(port, "POST", "/v2/keys/in-order?value=1", header).status());
-        Answer put = Wire.ask(port, "PUT", "/v2/keys/of" + origin.length() + "?value=1", header);
+        ReceivedResponse put =
+            Wire.ask(port, "PUT", "/v2/keys/of" + origin.length() + "?value=1", header);
         assertEquals(201, put.status(), origin);
         assertEquals(origin.equals(good), put.has(ALLOW));
       }
@@ -51,7 +52,7 @@ final class CorsTest {
         String header = "Origin: " + origin;
         for (String method : List.of("POST", "PUT", "DELETE", "PATCH")) {
           for (String path : List.of("/v2/keys/a?value=1", "/v2/members", "/v2/auth/enable")) {
-            Answer refused = Wire.ask(port, method, path, header);
+            ReceivedResponse refused = Wire.ask(port, method, path, header);
             assertEquals(403, refused.status(), origin);
             assertTrue(refused.body().contains("--cors"), refused.body());
           }
@@ -62,7 +63,7 @@ final class CorsTest {
     }
   }
 
-  private static void assertAllowed(int status, Answer answer) {
+  private static void assertAllowed(int status, ReceivedResponse answer) {
     assertEquals(status, answer.status());
     assertEquals("*", answer.header(ALLOW));
     assertEquals("POST, GET, OPTIONS, PUT, DELETE", answer.header("Access-Control-Allow-Methods"));

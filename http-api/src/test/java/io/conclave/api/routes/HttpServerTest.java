@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.RequestHandler;
@@ -42,7 +42,7 @@ final class HttpServerTest {
       try (Wire second = Wire.to(server.clientPort())) {
         assertEquals(200, second.request("GET", "/version").answer("GET").status());
         try (Wire third = Wire.to(server.clientPort())) {
-          Answer refused = third.request("GET", "/version").answer("GET");
+          ReceivedResponse refused = third.request("GET", "/version").answer("GET");
           assertEquals(503, refused.status());
           assertEquals("too many connections, the limit is 2\n", refused.body());
           assertEquals("close", refused.header("Connection"));
@@ -82,7 +82,7 @@ final class HttpServerTest {
         assertTrue(idle.isAtEnd());
         clock.stop();
       }
-      Answer put = Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
+      ReceivedResponse put = Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
       assertEquals(put.body(), watch.chunk());
     }
   }
@@ -133,7 +133,7 @@ final class HttpServerTest {
           "Transfer-Encoding: chunked",
           "Content-Type: application/x-www-form-urlencoded");
       wire.send("6\r\nvalue=\r\n" + "1\r\nx\r\n".repeat(CHUNKS) + "0\r\n\r\n");
-      Answer put = wire.answer("PUT");
+      ReceivedResponse put = wire.answer("PUT");
       assertEquals(201, put.status());
       assertTrue(put.body().contains("\"" + "x".repeat(CHUNKS) + "\""));
     }
@@ -148,7 +148,7 @@ final class HttpServerTest {
       assertEquals(200, idle.request("GET", "/version").answer("GET").status());
       stream.request("GET", "/v2/keys/a?wait=true&stream=true").head();
       poll.request("GET", "/v2/keys/b?wait=true").head();
-      Answer put = Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
+      ReceivedResponse put = Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
       assertEquals(put.body(), stream.chunk()); // may be on its way to the watch until then
       server.stop();
       assertEquals("", stream.chunk());

@@ -3,7 +3,7 @@ package io.conclave.api.routes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ final class LargeAnswersTest {
   void aLargeAnswerIsWholeAndLeavesItsPlace() throws IOException {
     try (TestServer server = TestServer.start(SMALL)) {
       assertEquals(201, put(server, "/v2/keys/a", FITS).status());
-      Answer got = Wire.ask(server.clientPort(), "GET", "/v2/keys/a");
+      ReceivedResponse got = Wire.ask(server.clientPort(), "GET", "/v2/keys/a");
       assertEquals(200, got.status());
       assertTrue(got.body().contains("\"value\":\"" + FITS.replace("\"", "\\\"") + "\""));
       assertTrue(got.body().endsWith("}}\n"));
@@ -34,11 +34,12 @@ final class LargeAnswersTest {
     try (TestServer server = TestServer.start(SMALL)) {
       put(server, "/v2/keys/d/a", FITS);
       put(server, "/v2/keys/d/b", FITS);
-      Answer listing = Wire.ask(server.clientPort(), "GET", "/v2/keys/?recursive=true");
+      ReceivedResponse listing = Wire.ask(server.clientPort(), "GET", "/v2/keys/?recursive=true");
       assertEquals(500, listing.status());
       assertTrue(listing.body().contains("\"errorCode\":300"), listing.body());
       assertTrue(listing.body().contains(IN_PARTS), listing.body());
-      Answer written = put(server, "/v2/keys/d/a", FITS); // its answer would show both values
+      ReceivedResponse written =
+          put(server, "/v2/keys/d/a", FITS); // its answer would show both values
       assertEquals(200, written.status());
       assertEquals(
           "{\"action\":\"set\",\"node\":{\"key\":\"/d/a\",\"modifiedIndex\":6,\"createdIndex\":6}}\n",
@@ -87,7 +88,7 @@ final class LargeAnswersTest {
   void anErrorWithoutRoomForItsCauseStaysWhatItIs() throws IOException {
     try (TestServer server = TestServer.start(SMALL)) {
       put(server, "/v2/keys/a", "\u0001".repeat(50_000)); // 300,000 bytes with its escapes
-      Answer failed = put(server, "/v2/keys/a", "x&prevValue=y");
+      ReceivedResponse failed = put(server, "/v2/keys/a", "x&prevValue=y");
       assertEquals(412, failed.status());
       assertTrue(failed.body().startsWith("{\"errorCode\":101,"), failed.body());
       assertTrue(failed.body().contains("the cause is omitted: "), failed.body());
@@ -129,8 +130,9 @@ final class LargeAnswersTest {
   }
 
   /** A client may have its answer before the server knows that the kernel took the last of it. */
-  private static Answer put(TestServer server, String target, String value) throws IOException {
-    Answer answer = Wire.askForm(server.clientPort(), "PUT", target, "value=" + value);
+  private static ReceivedResponse put(TestServer server, String target, String value)
+      throws IOException {
+    ReceivedResponse answer = Wire.askForm(server.clientPort(), "PUT", target, "value=" + value);
     server.await("the place of the answer is free", () -> taken(server) == 0);
     return answer;
   }

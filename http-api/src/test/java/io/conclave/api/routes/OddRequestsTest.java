@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -36,7 +36,7 @@ final class OddRequestsTest {
   void anUnknownExpectationFailsWhateverIsAsked(String target) throws IOException {
     try (Wire wire = Wire.to(port)) {
       wire.request("GET", target, "Expect: foo", "Origin: " + ORIGIN);
-      Answer answer = wire.answer("GET");
+      ReceivedResponse answer = wire.answer("GET");
       assertEquals(417, answer.status());
       assertEquals("0", answer.header("Content-Length"));
       assertEquals("close", answer.header("Connection"));
@@ -63,10 +63,11 @@ final class OddRequestsTest {
   @Test
   void theServerAsAWholeCanOnlyBeAskedForItsOptions() throws IOException {
     try (Wire wire = Wire.to(port)) {
-      Answer options = wire.request("OPTIONS", "*", "Origin: " + ORIGIN).answer("OPTIONS");
+      ReceivedResponse options =
+          wire.request("OPTIONS", "*", "Origin: " + ORIGIN).answer("OPTIONS");
       assertEquals(200, options.status());
       assertFalse(options.has(ALLOW));
-      Answer answer = wire.request("GET", "*", "Origin: " + ORIGIN).answer("GET");
+      ReceivedResponse answer = wire.request("GET", "*", "Origin: " + ORIGIN).answer("GET");
       assertEquals(400, answer.status());
       assertEquals("", answer.body());
       assertEquals("close", answer.header("Connection"));
@@ -78,7 +79,7 @@ final class OddRequestsTest {
 
   @Test
   void aTargetMayHoldAnyBytes() throws IOException {
-    Answer put = Wire.askForm(port, "PUT", "/v2/keys/a#b\u00c3\u00a4<\"", "value=x");
+    ReceivedResponse put = Wire.askForm(port, "PUT", "/v2/keys/a#b\u00c3\u00a4<\"", "value=x");
     assertEquals(201, put.status());
     assertTrue(put.body().contains("\"/a#b\u00c3\u00a4\\u003c\\\"\""), put.body());
     String elsewhere = "http://other.example/v2/keys/a%23b%c3%a4%3c%22";
@@ -102,7 +103,7 @@ final class OddRequestsTest {
   @Test
   void aHeaderThatNobodyReadsMayHoldAnyText() throws IOException {
     assertEquals(200, Wire.ask(port, "GET", "/version", "X-A: \u00ff\u00fe").status());
-    Answer answer = Wire.ask(port, "GET", "/version", "X A: b");
+    ReceivedResponse answer = Wire.ask(port, "GET", "/version", "X A: b");
     assertEquals(400, answer.status());
     assertEquals("400 Bad Request: invalid header name", answer.body());
   }
@@ -111,7 +112,7 @@ final class OddRequestsTest {
   void aLongHeadIsRefusedWhileItsClientStillSends() throws IOException {
     try (Wire wire = Wire.to(port)) {
       wire.request("GET", "/version", "X-A: " + "a".repeat((1 << 20) + 50_000));
-      Answer answer = wire.answer("GET");
+      ReceivedResponse answer = wire.answer("GET");
       assertEquals(431, answer.status());
       assertTrue(answer.body().endsWith("have more than 1048576 bytes"));
       assertTrue(wire.isAtEnd());
@@ -120,7 +121,7 @@ final class OddRequestsTest {
 
   @Test
   void anUnknownMethodIsRoutedLikeTheOthers() throws IOException {
-    Answer answer = Wire.ask(port, "BREW", "/v2/keys/a", "Origin: " + ORIGIN);
+    ReceivedResponse answer = Wire.ask(port, "BREW", "/v2/keys/a", "Origin: " + ORIGIN);
     assertEquals(405, answer.status());
     assertEquals("HEAD,GET,PUT,POST,DELETE", answer.header("Allow"));
     assertEquals(ORIGIN, answer.header(ALLOW));
@@ -130,7 +131,7 @@ final class OddRequestsTest {
   @Test
   void largeAnswersComeWithTheirLength() throws IOException {
     Wire.askForm(port, "PUT", "/v2/keys/large", "value=" + "x".repeat(10_000));
-    Answer answer = Wire.ask(port, "GET", "/v2/keys/large");
+    ReceivedResponse answer = Wire.ask(port, "GET", "/v2/keys/large");
     assertEquals(answer.body().length(), Integer.parseInt(answer.header("Content-Length")));
     assertTrue(answer.body().length() > 10_000);
   }

@@ -3,7 +3,7 @@ package io.conclave.api.routes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.member.MemberView;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Role;
@@ -30,7 +30,7 @@ final class ProbesTest {
   }
 
   private static String get(int port, String target) throws IOException {
-    Answer answer = Wire.ask(port, "GET", target);
+    ReceivedResponse answer = Wire.ask(port, "GET", target);
     return answer.status() + " " + answer.body();
   }
 

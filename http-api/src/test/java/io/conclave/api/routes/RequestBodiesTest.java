@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.settings.InvalidSettings;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public final class RequestBodiesTest {
       slow.request("PUT", "/v2/keys/slow", "Content-Length: " + BODY, FORM);
       slow.send("value=" + "x".repeat(SENT - "value=".length()));
       server.await("it is being read", () -> taken(server) >= SENT - OWN);
-      Answer refused = put(server, "/v2/keys/other");
+      ReceivedResponse refused = put(server, "/v2/keys/other");
       assertEquals(TOO_MANY, refused.body());
       String level = " ".repeat(BODY) + "{\"Level\":\"INFO\"}";
       assertEquals(503, put(server, "/config/local/log", level).status());
@@ -68,7 +68,7 @@ public final class RequestBodiesTest {
         Wire stalled = Wire.to(server.clientPort())) {
       sendPart(stalled, partialPut(10_000));
       clock.start();
-      Answer answer = stalled.answer("PUT");
+      ReceivedResponse answer = stalled.answer("PUT");
       assertEquals(408, answer.status());
       assertEquals(
           "408 Request Timeout: timed out waiting for the rest of the body", answer.body());
@@ -88,7 +88,7 @@ public final class RequestBodiesTest {
       sendPart(head, "GET /v2/keys/a HTTP/1.1\r\nHost: x\r\nX-A: ");
       clock.start();
       for (Wire wire : List.of(small, head)) {
-        Answer answer = wire.answer("PUT");
+        ReceivedResponse answer = wire.answer("PUT");
         String part = wire == small ? "body" : "request";
         assertEquals(408, answer.status());
         assertEquals(
@@ -183,7 +183,7 @@ public final class RequestBodiesTest {
           try (Wire wire = Wire.to(server.clientPort())) {
             wire.request(
                 wanted.method, wanted.path, wanted.type, expect, "Content-Length: 5000000000");
-            Answer answer = wire.answer(wanted.method);
+            ReceivedResponse answer = wire.answer(wanted.method);
             assertEquals(wanted.status, answer.status(), wanted + " " + answer.body());
             assertTrue(answer.body().contains(wanted.text), wanted + " " + answer.body());
             assertEquals("close", answer.header("Connection"));
@@ -199,7 +199,7 @@ public final class RequestBodiesTest {
         Wire wire = Wire.to(server.clientPort())) {
       wire.request("PUT", "/v2/keys/a", "Transfer-Encoding: chunked", FORM);
       wire.send(("10000\r\n" + "x".repeat(1 << 16) + "\r\n").repeat(200));
-      Answer answer = wire.answer("PUT");
+      ReceivedResponse answer = wire.answer("PUT");
       assertTrue(answer.body().contains("POST too large"), answer.body());
       assertEquals("close", answer.header("Connection"));
       assertEquals(0, taken(server));
@@ -227,11 +227,11 @@ public final class RequestBodiesTest {
     }
   }
 
-  private static Answer put(TestServer server, String target) {
+  private static ReceivedResponse put(TestServer server, String target) {
     return put(server, target, "value=" + "y".repeat(BODY));
   }
 
-  private static Answer put(TestServer server, String target, String body) {
+  private static ReceivedResponse put(TestServer server, String target, String body) {
     try {
       return Wire.askForm(server.clientPort(), "PUT", target, body);
     } catch (IOException e) {

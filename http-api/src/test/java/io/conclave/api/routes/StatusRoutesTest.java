@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.member.MemberView;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.Role;
@@ -61,7 +61,7 @@ final class StatusRoutesTest {
   void otherMethodsAreNotAllowed(String path, String allowed, String others) throws IOException {
     try (Wire wire = Wire.to(port)) {
       for (String method : others.split(",")) {
-        Answer answer = wire.request(method, path).answer(method);
+        ReceivedResponse answer = wire.request(method, path).answer(method);
         assertEquals(405, answer.status(), method);
         assertEquals(allowed, answer.header("Allow"));
         assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
@@ -69,7 +69,7 @@ final class StatusRoutesTest {
         assertEquals(method.equals("HEAD") ? "" : "Method Not Allowed\n", answer.body());
       }
       for (String method : allowed.split(",")) {
-        Answer answer = wire.request(method, path).answer(method);
+        ReceivedResponse answer = wire.request(method, path).answer(method);
         assertFalse(answer.has("Allow") || answer.body().equals("404 page not found\n"), method);
       }
     }
@@ -107,7 +107,7 @@ final class StatusRoutesTest {
             "/v2/keys%00");
     try (Wire wire = Wire.to(port)) {
       for (String path : paths) {
-        Answer answer = wire.request("GET", path).answer("GET");
+        ReceivedResponse answer = wire.request("GET", path).answer("GET");
         assertEquals(404, answer.status(), path);
         assertEquals("404 page not found\n", answer.body());
         assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
@@ -120,7 +120,7 @@ final class StatusRoutesTest {
   @ParameterizedTest
   @ValueSource(strings = {"/", "/nowhere", "/v2/keys/a", "//v2", "*", "/version"})
   void optionsAreAnsweredBeforeRouting(String target) throws IOException {
-    Answer answer = Wire.ask(port, "OPTIONS", target);
+    ReceivedResponse answer = Wire.ask(port, "OPTIONS", target);
     assertEquals(200, answer.status());
     assertEquals("", answer.body());
     assertFalse(answer.has("Allow"));
@@ -138,7 +138,7 @@ final class StatusRoutesTest {
   })
   void anOriginThatIsListedIsAllowedOnEveryAnswer(String method, String target, int status)
       throws IOException {
-    Answer answer = Wire.ask(port, method, target, "Origin: " + ORIGIN);
+    ReceivedResponse answer = Wire.ask(port, method, target, "Origin: " + ORIGIN);
     assertEquals(status, answer.status());
     assertEquals(ORIGIN, answer.header("Access-Control-Allow-Origin"));
     assertEquals("POST, GET, OPTIONS, PUT, DELETE", answer.header("Access-Control-Allow-Methods"));
@@ -149,16 +149,16 @@ final class StatusRoutesTest {
   @ParameterizedTest
   @ValueSource(strings = {"http://else.example", "http://ALLOWED.example", ""})
   void otherOriginsAreNot(String origin) throws IOException {
-    Answer answer = Wire.ask(port, "GET", "/version", "Origin: " + origin);
+    ReceivedResponse answer = Wire.ask(port, "GET", "/version", "Origin: " + origin);
     assertFalse(answer.has("Access-Control-Allow-Origin"));
   }
 
   @Test
   void versionAndHealthAreWhatClientsParse() throws IOException {
-    Answer version = Wire.ask(port, "GET", "/version");
+    ReceivedResponse version = Wire.ask(port, "GET", "/version");
     assertEquals("{\"etcdserver\":\"3.5.26\",\"etcdcluster\":\"3.5.0\"}", version.body());
     assertEquals("application/json", version.header("Content-Type"));
-    Answer health = Wire.ask(port, "GET", "/health");
+    ReceivedResponse health = Wire.ask(port, "GET", "/health");
     assertEquals("{\"health\": \"true\"}", health.body());
     assertEquals("text/plain; charset=utf-8", health.header("Content-Type"));
     assertFalse(health.has("X-Etcd-Cluster-Id"));
@@ -180,7 +180,7 @@ final class StatusRoutesTest {
               was.commitIndex(),
               was.appliedIndex(),
               true));
-      Answer health = Wire.ask(alone.clientPort(), "GET", "/health");
+      ReceivedResponse health = Wire.ask(alone.clientPort(), "GET", "/health");
       assertEquals(503, health.status());
       assertEquals("{\"health\": \"false\"}\n", health.body());
     }
@@ -188,16 +188,16 @@ final class StatusRoutesTest {
 
   @Test
   void machinesAreClientUrls() throws IOException {
-    Answer machines = Wire.ask(port, "GET", "/v2/machines");
+    ReceivedResponse machines = Wire.ask(port, "GET", "/v2/machines");
     assertEquals(server.url(), machines.body());
     assertEquals("text/plain; charset=utf-8", machines.header("Content-Type"));
-    Answer head = Wire.ask(port, "HEAD", "/v2/machines");
+    ReceivedResponse head = Wire.ask(port, "HEAD", "/v2/machines");
     assertEquals(Integer.toString(machines.body().length()), head.header("Content-Length"));
   }
 
   @Test
   void statisticsOfTheMember() throws IOException {
-    Answer self = Wire.ask(port, "GET", "/v2/stats/self");
+    ReceivedResponse self = Wire.ask(port, "GET", "/v2/stats/self");
     assertEquals("application/json", self.header("Content-Type"));
     assertFalse(self.has("X-Etcd-Cluster-Id"));
     String time =
@@ -238,12 +238,12 @@ final class StatusRoutesTest {
   @Test
   void orchestratorsAreToldWhy() throws IOException {
     for (String path : List.of("/livez", "/readyz")) {
-      Answer answer = Wire.ask(port, "GET", path);
+      ReceivedResponse answer = Wire.ask(port, "GET", path);
       assertEquals(200, answer.status());
       assertEquals("ok\n", answer.body());
       assertEquals(405, Wire.ask(port, "PUT", path).status());
     }
-    Answer refused = Wire.ask(port, "GET", "/v2/backup");
+    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/backup");
     assertEquals(503, refused.status());
     assertEquals("{\"message\":\"no backup: not in this test\"}", refused.body());
   }
@@ -252,7 +252,7 @@ final class StatusRoutesTest {
   void metricsAreThereForAnyMethod() throws IOException {
     Wire.ask(port, "GET", "/v2/keys/none");
     for (String method : List.of("GET", "POST", "DELETE")) {
-      Answer metrics = Wire.ask(port, method, "/metrics");
+      ReceivedResponse metrics = Wire.ask(port, method, "/metrics");
       assertEquals(200, metrics.status());
       assertEquals("text/plain; version=0.0.4", metrics.header("Content-Type"));
       for (String sample :
@@ -312,7 +312,7 @@ final class StatusRoutesTest {
 
   @Test
   void variablesAreAnObject() throws IOException {
-    Answer vars = Wire.ask(port, "GET", "/debug/vars");
+    ReceivedResponse vars = Wire.ask(port, "GET", "/debug/vars");
     assertEquals("application/json; charset=utf-8", vars.header("Content-Type"));
     assertTrue(vars.body().startsWith("{\n\"cmdline\": ["), vars.body());
     assertTrue(vars.body().contains(",\n\"raft.status\": {\"id\":\"8e9e05c52164694d\""));
@@ -343,7 +343,7 @@ final class StatusRoutesTest {
       },
       ignoreLeadingAndTrailingWhitespace = false)
   void aLogLevelThatIsNoneIsRefused(String body, String message) throws IOException {
-    Answer refused = setLevel(body);
+    ReceivedResponse refused = setLevel(body);
     assertEquals(400, refused.status());
     assertEquals("{\"message\":\"" + message + "\"}", refused.body());
     assertEquals("application/json", refused.header("Content-Type"));
@@ -351,7 +351,7 @@ final class StatusRoutesTest {
 
   @Test
   void authIsOff() throws IOException {
-    Answer enabled = Wire.ask(port, "GET", "/v2/auth/enable");
+    ReceivedResponse enabled = Wire.ask(port, "GET", "/v2/auth/enable");
     assertEquals(200, enabled.status());
     assertEquals("{\"enabled\":false}\n", enabled.body());
     assertEquals("application/json", enabled.header("Content-Type"));
@@ -363,7 +363,7 @@ final class StatusRoutesTest {
     return Long.parseLong(body.replaceAll(".*\"" + name + "\":(\\d+).*", "$1"));
   }
 
-  private static Answer setLevel(String body) throws IOException {
+  private static ReceivedResponse setLevel(String body) throws IOException {
     try (Wire wire = Wire.to(port)) {
       wire.request("PUT", "/config/local/log", "Content-Length: " + body.length());
       return wire.send(body).answer("PUT");

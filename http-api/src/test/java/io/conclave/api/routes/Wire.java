@@ -44,7 +44,7 @@ public final class Wire implements AutoCloseable {
   }
 
   /** Sends one request on a new connection and returns the response. */
-  public static Answer ask(int port, String method, String target, String... headers)
+  public static ReceivedResponse ask(int port, String method, String target, String... headers)
       throws IOException {
     try (Wire wire = to(port)) {
       return wire.request(method, target, headers).answer(method);
@@ -52,7 +52,7 @@ public final class Wire implements AutoCloseable {
   }
 
   /** As {@link #ask}, with a form in the body. */
-  public static Answer askForm(int port, String method, String target, String form)
+  public static ReceivedResponse askForm(int port, String method, String target, String form)
       throws IOException {
     try (Wire wire = to(port)) {
       return wire.form(method, target, form);
@@ -69,7 +69,7 @@ public final class Wire implements AutoCloseable {
   }
 
   /** Sends a request with a form in the body, and reads its response. */
-  public Answer form(String method, String target, String form) throws IOException {
+  public ReceivedResponse form(String method, String target, String form) throws IOException {
     request(
         method,
         target,
@@ -84,20 +84,21 @@ public final class Wire implements AutoCloseable {
   }
 
   /** Reads a response to the end of its body. */
-  public Answer answer(String method) throws IOException {
-    Answer head = head();
+  public ReceivedResponse answer(String method) throws IOException {
+    ReceivedResponse head = head();
     boolean bodiless = method.equals("HEAD") || head.status == 204 || head.status == 304;
     return bodiless ? head : head.withBody(body(head));
   }
 
   /** Reads the head of a response, and leaves the body to {@link #chunk}. */
-  public Answer head() throws IOException {
+  public ReceivedResponse head() throws IOException {
     String status = line();
     List<String> headers = new ArrayList<>();
     for (String header = line(); !header.isEmpty(); header = line()) {
       headers.add(header);
     }
-    return new Answer(Integer.parseInt(status.split(" ", 3)[1]), List.copyOf(headers), "");
+    return new ReceivedResponse(
+        Integer.parseInt(status.split(" ", 3)[1]), List.copyOf(headers), "");
   }
 
   /** The next chunk of a chunked body; "" for the last one. */
@@ -141,7 +142,7 @@ public final class Wire implements AutoCloseable {
     socket.close();
   }
 
-  private String body(Answer head) throws IOException {
+  private String body(ReceivedResponse head) throws IOException {
     if (head.header("Transfer-Encoding").equals("chunked")) {
       StringBuilder body = new StringBuilder();
       for (String chunk = chunk(); !chunk.isEmpty(); chunk = chunk()) {
@@ -174,7 +175,7 @@ public final class Wire implements AutoCloseable {
    *
    * @param headers whole lines, in order
    */
-  public record Answer(int status, List<String> headers, String body) {
+  public record ReceivedResponse(int status, List<String> headers, String body) {
     /** The value of the first header of this name; "" if there is none. */
     public String header(String name) {
       return headers.stream()
@@ -189,8 +190,8 @@ public final class Wire implements AutoCloseable {
           .anyMatch(header -> header.regionMatches(true, 0, name + ":", 0, name.length() + 1));
     }
 
-    private Answer withBody(String given) {
-      return new Answer(status, headers, given);
+    private ReceivedResponse withBody(String given) {
+      return new ReceivedResponse(status, headers, given);
     }
   }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,12 +29,13 @@ final class V1RouteTest {
 
   @Test
   void bothApisSeeEachOthersWrites() throws IOException {
-    Answer set = Wire.askForm(port, "POST", "/v1/keys/both", "value=one");
+    ReceivedResponse set = Wire.askForm(port, "POST", "/v1/keys/both", "value=one");
     assertTrue(set.body().startsWith("{\"action\":\"SET\",\"key\":\"/both\",\"value\":\"one\","));
     assertTrue(Wire.ask(port, "GET", "/v2/keys/both").body().contains("\"value\":\"one\""));
 
     assertEquals(200, Wire.askForm(port, "PUT", "/v2/keys/both", "value=two").status());
-    Answer swapped = Wire.askForm(port, "POST", "/v1/keys/both", "prevValue=two&value=three");
+    ReceivedResponse swapped =
+        Wire.askForm(port, "POST", "/v1/keys/both", "prevValue=two&value=three");
     assertTrue(swapped.body().contains("\"prevValue\":\"two\",\"value\":\"three\""));
     assertEquals(412, Wire.ask(port, "DELETE", "/v2/keys/both?prevValue=two").status());
     assertEquals(200, Wire.ask(port, "DELETE", "/v1/keys/both").status());
@@ -69,7 +70,7 @@ final class V1RouteTest {
   @Test
   void theLimitsOfV2Apply() throws IOException {
     String large = "value=" + "x".repeat(65 << 10);
-    Answer refused = Wire.askForm(port, "POST", "/v1/keys/large", large);
+    ReceivedResponse refused = Wire.askForm(port, "POST", "/v1/keys/large", large);
     assertEquals(400, refused.status());
     assertTrue(refused.body().contains("\"errorCode\":210,"), refused.body());
     String digits = Wire.askForm(port, "POST", "/v1/keys/digits", "value=x&ttl=%D9%A1").body();

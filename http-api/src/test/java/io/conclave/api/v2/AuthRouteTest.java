@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.routes.TestServer;
 import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
@@ -78,7 +78,7 @@ final class AuthRouteTest {
       })
   void whatProvesNothingIsRefused(String credentials) throws IOException {
     String header = "Authorization: " + credentials;
-    Answer keys = Wire.ask(port, "GET", "/v2/keys/a", header);
+    ReceivedResponse keys = Wire.ask(port, "GET", "/v2/keys/a", header);
     assertEquals(401, keys.status());
     assertTrue(keys.body().startsWith("{\"errorCode\":110,"), keys.body());
     assertEquals(401, Wire.ask(port, "GET", "/v2/auth/users", header).status());
@@ -132,7 +132,7 @@ final class AuthRouteTest {
       assertEquals(200, stream.head().status());
       poll.request("GET", below, basic("bob:pw"));
       assertEquals(200, poll.head().status());
-      Answer seen = Wire.ask(port, "PUT", "/v2/keys/b/c?value=1", ROOT);
+      ReceivedResponse seen = Wire.ask(port, "PUT", "/v2/keys/b/c?value=1", ROOT);
       assertEquals(seen.body(), stream.chunk());
       assertEquals(seen.body(), poll.chunk());
       first.request("GET", "/v1/watch/b/c", basic("bob:pw"));
@@ -233,7 +233,7 @@ final class AuthRouteTest {
       String rest = evil.substring(1);
       for (Wire each : begun) {
         each.send("%x\r\n%s\r\n0\r\n\r\n".formatted(rest.length(), rest));
-        Answer answer = each.answer("GET");
+        ReceivedResponse answer = each.answer("GET");
         assertEquals(401, answer.status(), answer::body);
         each.close();
       }
@@ -285,7 +285,7 @@ final class AuthRouteTest {
       assertEquals(200, Wire.ask(own, "PUT", "/v2/auth/enable").status());
       assertEquals(200, Wire.ask(own, "DELETE", "/v2/auth/roles/guest", ROOT).status());
       assertThrows(IOException.class, guests::chunk);
-      Answer seen = Wire.ask(own, "PUT", "/v2/keys/a?value=1", ROOT);
+      ReceivedResponse seen = Wire.ask(own, "PUT", "/v2/keys/a?value=1", ROOT);
       assertEquals(seen.body(), watch.chunk());
     }
   }
@@ -296,7 +296,7 @@ final class AuthRouteTest {
     String role = "{'role':'wide','permissions':{'kv':{'read':[" + patterns + "],'write':[]}}}";
     assertEquals(201, put("/v2/auth/roles/wide", role).status());
     String more = "{'role':'wide','grant':{'kv':{'read':['b'],'write':[]}}}";
-    Answer refused = put("/v2/auth/roles/wide", more);
+    ReceivedResponse refused = put("/v2/auth/roles/wide", more);
     assertEquals(400, refused.status());
     assertTrue(refused.body().contains("at most 5000 patterns"), refused.body());
     String less = "{'role':'wide','revoke':{'kv':{'read':['a'],'write':[]}}}";
@@ -305,7 +305,7 @@ final class AuthRouteTest {
 
   @Test
   void aBodyThatIsTooLargeIsRefused() throws IOException {
-    Answer answer = put("/v2/auth/users/big", user("big", "x".repeat(600_000)));
+    ReceivedResponse answer = put("/v2/auth/users/big", user("big", "x".repeat(600_000)));
     assertEquals(413, answer.status());
     assertTrue(answer.body().contains("larger than 65536 bytes"), answer.body());
   }
@@ -320,7 +320,7 @@ final class AuthRouteTest {
     String heavy = "{'user':'heavy','password':'pw','roles':[" + roles + "]}";
     assertEquals(200, put("/v2/auth/users/heavy", heavy).status());
     for (String path : List.of("/v2/auth/users/heavy", "/v2/auth/users")) {
-      Answer refused = Wire.ask(port, "GET", path, ROOT);
+      ReceivedResponse refused = Wire.ask(port, "GET", path, ROOT);
       assertEquals(503, refused.status());
       assertTrue(refused.body().contains("of memory"), refused.body());
     }
@@ -337,11 +337,11 @@ final class AuthRouteTest {
     return "{'user':'" + name + "','password':'" + password + "'}";
   }
 
-  private static Answer put(String path, String json) throws IOException {
+  private static ReceivedResponse put(String path, String json) throws IOException {
     return put(port, path, json);
   }
 
-  private static Answer put(int port, String path, String json) throws IOException {
+  private static ReceivedResponse put(int port, String path, String json) throws IOException {
     try (Wire wire = Wire.to(port)) {
       String body = json.replace('\'', '"');
       return wire.request("PUT", path, ROOT, "Content-Length: " + body.length())

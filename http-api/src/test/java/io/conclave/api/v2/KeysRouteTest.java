@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,7 +34,7 @@ final class KeysRouteTest {
 
   @Test
   void aWriteIsCreatedThenReplaced() throws IOException {
-    Answer created = Wire.askForm(port, "PUT", "/v2/keys/write", "value=one");
+    ReceivedResponse created = Wire.askForm(port, "PUT", "/v2/keys/write", "value=one");
     long index = Long.parseLong(created.header("X-Etcd-Index"));
     assertEquals(201, created.status());
     assertEquals(
@@ -52,7 +52,7 @@ final class KeysRouteTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "?quorum=true"})
   void aSuccessTellsAllIndexes(String query) throws IOException {
-    Answer answer = Wire.ask(port, "GET", "/v2/keys/" + query);
+    ReceivedResponse answer = Wire.ask(port, "GET", "/v2/keys/" + query);
     assertEquals(200, answer.status());
     assertEquals("application/json", answer.header("Content-Type"));
     assertEquals(CLUSTER, answer.header("X-Etcd-Cluster-Id"));
@@ -65,7 +65,7 @@ final class KeysRouteTest {
 
   @Test
   void anErrorTellsTheStoreIndexOnly() throws IOException {
-    Answer missing = Wire.ask(port, "GET", "/v2/keys/missing/a");
+    ReceivedResponse missing = Wire.ask(port, "GET", "/v2/keys/missing/a");
     assertEquals(404, missing.status());
     assertEquals("application/json", missing.header("Content-Type"));
     assertEquals(CLUSTER, missing.header("X-Etcd-Cluster-Id"));
@@ -80,7 +80,7 @@ final class KeysRouteTest {
 
   @Test
   void aRequestErrorHasIndexZero() throws IOException {
-    Answer refused = Wire.ask(port, "GET", "/v2/keys/a?wait=maybe");
+    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/keys/a?wait=maybe");
     assertEquals(400, refused.status());
     assertEquals("0", refused.header("X-Etcd-Index"));
     assertEquals(
@@ -92,7 +92,7 @@ final class KeysRouteTest {
   @ParameterizedTest
   @ValueSource(strings = {"%zz", "%", "x=%4"})
   void whatPekkoRefusesInAQueryIsAnsweredAsTheKeysApiWould(String query) throws IOException {
-    Answer refused = Wire.ask(port, "GET", "/v2/keys/a?" + query);
+    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/keys/a?" + query);
     assertEquals(400, refused.status());
     assertEquals(CLUSTER, refused.header("X-Etcd-Cluster-Id"));
     String bad = query.substring(query.indexOf('%'));
@@ -108,8 +108,8 @@ final class KeysRouteTest {
   void headAnswersAsGetWithoutTheBody() throws IOException {
     Wire.askForm(port, "PUT", "/v2/keys/head", "value=x");
     try (Wire wire = Wire.to(port)) {
-      Answer get = wire.request("GET", "/v2/keys/head").answer("GET");
-      Answer head = wire.request("HEAD", "/v2/keys/head").answer("HEAD");
+      ReceivedResponse get = wire.request("GET", "/v2/keys/head").answer("GET");
+      ReceivedResponse head = wire.request("HEAD", "/v2/keys/head").answer("HEAD");
       assertEquals(200, head.status());
       assertEquals(Integer.toString(get.body().length()), head.header("Content-Length"));
       assertEquals(get.header("Content-Type"), head.header("Content-Type"));
@@ -123,7 +123,7 @@ final class KeysRouteTest {
   @ParameterizedTest
   @ValueSource(strings = {"PATCH", "TRACE", "get", "FOO", "CONNECT"})
   void otherMethodsAreNotAllowed(String method) throws IOException {
-    Answer answer = Wire.ask(port, method, "/v2/keys/a");
+    ReceivedResponse answer = Wire.ask(port, method, "/v2/keys/a");
     assertEquals(405, answer.status());
     assertEquals("HEAD,GET,PUT,POST,DELETE", answer.header("Allow"));
     assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
@@ -134,9 +134,9 @@ final class KeysRouteTest {
 
   @Test
   void bytesThatAreNoTextLiveInKeysAndValues() throws IOException {
-    Answer put = Wire.askForm(port, "PUT", "/v2/keys/%ff%00/b%2Fc", "value=%FE%0a");
+    ReceivedResponse put = Wire.askForm(port, "PUT", "/v2/keys/%ff%00/b%2Fc", "value=%FE%0a");
     assertEquals(201, put.status());
-    Answer get = Wire.ask(port, "GET", "/v2/keys%2F%ff%00%2fb/c/");
+    ReceivedResponse get = Wire.ask(port, "GET", "/v2/keys%2F%ff%00%2fb/c/");
     assertTrue(
         get.body().contains("\"key\":\"/\\ufffd\\u0000/b/c\",\"value\":\"\\ufffd\\n\""),
         get.body());
@@ -158,7 +158,7 @@ final class KeysRouteTest {
     "POST, /v2/keys/a/./, /v2/keys/a/"
   })
   void anUncleanPathIsRedirected(String method, String target, String location) throws IOException {
-    Answer answer = Wire.ask(port, method, target);
+    ReceivedResponse answer = Wire.ask(port, method, target);
     assertEquals(301, answer.status());
     assertEquals(location, answer.header("Location"));
     assertFalse(answer.has("X-Etcd-Cluster-Id"));
@@ -168,7 +168,7 @@ final class KeysRouteTest {
   @Test
   void aBadEscapeInThePathIsABadRequest() throws IOException {
     try (Wire wire = Wire.to(port)) {
-      Answer answer = wire.request("GET", "/v2/keys/%zz").answer("GET");
+      ReceivedResponse answer = wire.request("GET", "/v2/keys/%zz").answer("GET");
       assertEquals(400, answer.status());
       assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
       assertTrue(answer.body().startsWith("400 Bad Request"), answer.body());
@@ -185,7 +185,7 @@ final class KeysRouteTest {
           "Transfer-Encoding: chunked",
           "Content-Type: application/x-www-form-urlencoded");
       wire.send("6\r\nvalue=\r\n3\r\nabc\r\n0\r\n\r\n");
-      Answer answer = wire.answer("PUT");
+      ReceivedResponse answer = wire.answer("PUT");
       assertEquals(201, answer.status());
       assertTrue(answer.body().contains("\"value\":\"abc\""), answer.body());
     }
@@ -210,12 +210,12 @@ final class KeysRouteTest {
     try (Wire wire = Wire.to(port)) {
       String[] empty = {"Content-Type: ", "Content-Length: 7"};
       wire.request("PUT", "/v2/keys/type", empty).send("value=x");
-      Answer ignored = wire.answer("PUT");
+      ReceivedResponse ignored = wire.answer("PUT");
       assertEquals(201, ignored.status());
       assertTrue(ignored.body().contains("\"value\":\"\""), ignored.body());
       String[] bad = {"Content-Type: a/b; c", "Content-Length: 7"};
       wire.request("PUT", "/v2/keys/type", bad).send("value=x");
-      Answer refused = wire.answer("PUT");
+      ReceivedResponse refused = wire.answer("PUT");
       assertEquals(400, refused.status());
       assertTrue(refused.body().contains("mime: invalid media parameter"), refused.body());
     }
@@ -231,10 +231,10 @@ final class KeysRouteTest {
           "/v2/keys/large",
           "Content-Length: " + form.length(),
           "Content-Type: application/x-www-form-urlencoded");
-      Answer refused = wire.send(form).answer("PUT");
+      ReceivedResponse refused = wire.send(form).answer("PUT");
       assertEquals(400, refused.status());
       assertTrue(refused.body().contains("\"cause\":\"http: POST too large\""), refused.body());
-      Answer get = wire.request("GET", "/v2/keys/large").answer("GET");
+      ReceivedResponse get = wire.request("GET", "/v2/keys/large").answer("GET");
       assertTrue(get.body().contains("\"value\":\"small\""), get.body());
     }
   }

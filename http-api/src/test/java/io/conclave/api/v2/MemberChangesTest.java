@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.Traffic;
 import io.conclave.raft.core.MemberId;
@@ -38,7 +38,7 @@ final class MemberChangesTest {
   void aMemberIsAddedAsALearner() throws IOException {
     long before = index();
     long begun = System.currentTimeMillis() / 1000;
-    Answer added = post("http://z:9", "http://b:3");
+    ReceivedResponse added = post("http://z:9", "http://b:3");
     long ended = System.currentTimeMillis() / 1000;
     List<String> urls = List.of("http://b:3", "http://z:9");
     ClusterMember member = members().stream().filter(m -> !isSelf(m)).findFirst().orElseThrow();
@@ -61,7 +61,7 @@ final class MemberChangesTest {
   @Test
   void urlsChange() throws IOException {
     long before = index();
-    Answer updated = put(SELF, "http://127.0.0.1:2");
+    ReceivedResponse updated = put(SELF, "http://127.0.0.1:2");
     assertEquals(204, updated.status());
     assertEquals("", updated.body());
     assertTrue(updated.has("X-Etcd-Cluster-Id"));
@@ -74,15 +74,15 @@ final class MemberChangesTest {
   void aMemberIsRemovedForEver() throws IOException {
     String id = idOf(post("http://b:3"));
     long before = index();
-    Answer removed = ask("DELETE", "/v2/members/" + id.toUpperCase(), "");
+    ReceivedResponse removed = ask("DELETE", "/v2/members/" + id.toUpperCase(), "");
     assertEquals(204, removed.status());
     assertEquals("", removed.body());
     assertEquals(1, members().size());
     assertEquals(before + 2, index());
-    Answer again = ask("DELETE", "/v2/members/0" + id, "");
+    ReceivedResponse again = ask("DELETE", "/v2/members/0" + id, "");
     assertEquals(410, again.status());
     assertEquals("{\"message\":\"Member permanently removed: " + id + "\"}", again.body());
-    Answer updated = put(id, "http://b:3");
+    ReceivedResponse updated = put(id, "http://b:3");
     assertEquals(500, updated.status());
     assertEquals(INTERNAL, updated.body());
   }
@@ -91,10 +91,10 @@ final class MemberChangesTest {
   void urlsBelongToOneMember() throws IOException {
     post("http://b:3");
     String taken = "{\"message\":\"etcdserver: peerURL exists\"}";
-    Answer added = post("http://c:4", "http://b:3");
+    ReceivedResponse added = post("http://c:4", "http://b:3");
     assertEquals(409, added.status());
     assertEquals(taken, added.body());
-    Answer updated = put(SELF, "http://b:3");
+    ReceivedResponse updated = put(SELF, "http://b:3");
     assertEquals(409, updated.status());
     assertEquals(taken, updated.body());
     assertEquals(2, members().size());
@@ -103,7 +103,7 @@ final class MemberChangesTest {
   @ParameterizedTest
   @CsvSource({"DELETE, 1234ABCD", "PUT, 1234ABCD", "DELETE, 0", "PUT, 00"})
   void whoIsNoMemberIsNamedWithoutFrills(String method, String id) throws IOException {
-    Answer answer = ask(method, "/v2/members/" + id, "{\"peerURLs\":[\"http://b:3\"]}");
+    ReceivedResponse answer = ask(method, "/v2/members/" + id, "{\"peerURLs\":[\"http://b:3\"]}");
     assertEquals(404, answer.status());
     assertEquals("{\"message\":\"No such member: " + MemberId.parse(id) + "\"}", answer.body());
   }
@@ -111,7 +111,7 @@ final class MemberChangesTest {
   @Test
   void theLastVoterStays() throws IOException {
     post("http://b:3");
-    Answer removed = ask("DELETE", "/v2/members/" + SELF, "");
+    ReceivedResponse removed = ask("DELETE", "/v2/members/" + SELF, "");
     assertEquals(500, removed.status());
     assertEquals(
         "{\"message\":\"re-configuration failed due to not enough started members: without "
@@ -126,7 +126,7 @@ final class MemberChangesTest {
     for (int port = 2; port <= Membership.MEMBERS_MAX; port++) {
       assertEquals(201, post("http://b:" + port).status());
     }
-    Answer refused = post("http://b:1");
+    ReceivedResponse refused = post("http://b:1");
     assertEquals(500, refused.status());
     assertEquals("{\"message\":\"a cluster has at most 64 members\"}", refused.body());
   }
@@ -135,7 +135,7 @@ final class MemberChangesTest {
   void theStrictCheckExplainsItself() throws IOException {
     restart("conclave.raft.strict-reconfig-check = on");
     String wrong = "{\"message\":\"re-configuration failed due to not enough started members: ";
-    Answer alone = ask("DELETE", "/v2/members/" + SELF, "");
+    ReceivedResponse alone = ask("DELETE", "/v2/members/" + SELF, "");
     assertEquals(500, alone.status());
     assertEquals(
         wrong
@@ -144,13 +144,13 @@ final class MemberChangesTest {
             + " the cluster has 0 members, whose quorum is 1, and 0 started\"}",
         alone.body());
     String second = idOf(post("http://b:2"));
-    Answer third = post("http://b:3");
+    ReceivedResponse third = post("http://b:3");
     assertEquals(500, third.status());
     assertEquals(
         wrong
             + "with the new member the cluster has 3 members, whose quorum is 2, and 1 started\"}",
         third.body());
-    Answer unknown = ask("DELETE", "/v2/members/1234", "");
+    ReceivedResponse unknown = ask("DELETE", "/v2/members/1234", "");
     assertEquals(500, unknown.status());
     assertEquals(204, ask("DELETE", "/v2/members/" + second, "").status());
     assertEquals(204, put(SELF, "http://b:4").status());
@@ -191,7 +191,7 @@ final class MemberChangesTest {
   void thereMayBeNoContentType() throws IOException {
     try (Wire wire = Wire.to(server.clientPort())) {
       wire.request("POST", "/v2/members", "Content-Length: 2");
-      Answer answer = wire.send("{}").answer("POST");
+      ReceivedResponse answer = wire.send("{}").answer("POST");
       assertEquals(415, answer.status());
       assertEquals("{\"message\":\"Bad Content-Type , accept application/json\"}", answer.body());
     }
@@ -209,7 +209,7 @@ final class MemberChangesTest {
   void otherContentTypesAreQuoted(String type) throws IOException {
     try (Wire wire = Wire.to(server.clientPort())) {
       wire.request("POST", "/v2/members", "Content-Length: 2", "Content-Type: " + type);
-      Answer answer = wire.send("{}").answer("POST");
+      ReceivedResponse answer = wire.send("{}").answer("POST");
       assertEquals(415, answer.status());
       assertEquals(
           "{\"message\":\"Bad Content-Type " + type + ", accept application/json\"}",
@@ -222,7 +222,7 @@ final class MemberChangesTest {
   void anotherContentTypeIsToldAsItCame(String type) throws IOException {
     try (Wire wire = Wire.to(server.clientPort())) {
       wire.request("POST", "/v2/members", "Content-Length: 2", "Content-Type: " + type);
-      Answer answer = wire.send("{}").answer("POST");
+      ReceivedResponse answer = wire.send("{}").answer("POST");
       assertEquals(415, answer.status());
       String message =
           "Bad Content-Type " + type.replace("\"", "\\\"") + ", accept application/json";
@@ -235,15 +235,15 @@ final class MemberChangesTest {
     server = TestServer.start(overrides);
   }
 
-  private Answer post(String... urls) throws IOException {
+  private ReceivedResponse post(String... urls) throws IOException {
     return ask("POST", "/v2/members", body(urls));
   }
 
-  private Answer put(String id, String... urls) throws IOException {
+  private ReceivedResponse put(String id, String... urls) throws IOException {
     return ask("PUT", "/v2/members/" + id, body(urls));
   }
 
-  private Answer ask(String method, String path, String body) throws IOException {
+  private ReceivedResponse ask(String method, String path, String body) throws IOException {
     try (Wire wire = Wire.to(server.clientPort())) {
       wire.request(
           method, path, "Content-Type: application/json", "Content-Length: " + body.length());
@@ -255,7 +255,7 @@ final class MemberChangesTest {
     return "{\"peerURLs\":[\"" + String.join("\",\"", urls) + "\"]}";
   }
 
-  private static String idOf(Answer added) {
+  private static String idOf(ReceivedResponse added) {
     assertEquals(201, added.status(), added::body);
     return added.body().replaceAll("\\{\"id\":\"([0-9a-f]+)\".*\n", "$1");
   }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,7 +37,7 @@ final class MembersRouteTest {
   @ParameterizedTest
   @ValueSource(strings = {"/v2/members", "/v2/members/"})
   void allMembersAreListed(String path) throws IOException {
-    Answer answer = Wire.ask(port, "GET", path);
+    ReceivedResponse answer = Wire.ask(port, "GET", path);
     assertEquals(200, answer.status());
     assertEquals("{\"members\":[" + member() + "]}\n", answer.body());
     assertEquals("application/json", answer.header("Content-Type"));
@@ -47,7 +47,7 @@ final class MembersRouteTest {
 
   @Test
   void theLeaderIsAMember() throws IOException {
-    Answer answer = Wire.ask(port, "GET", "/v2/members/leader");
+    ReceivedResponse answer = Wire.ask(port, "GET", "/v2/members/leader");
     assertEquals(200, answer.status());
     assertEquals(member() + "\n", answer.body());
   }
@@ -55,7 +55,7 @@ final class MembersRouteTest {
   @ParameterizedTest
   @ValueSource(strings = {"/v2/members/" + ID, "/v2/members/leader/", "/v2/members/x"})
   void aSingleMemberIsNotServed(String path) throws IOException {
-    Answer answer = Wire.ask(port, "GET", path);
+    ReceivedResponse answer = Wire.ask(port, "GET", path);
     assertEquals(404, answer.status());
     assertEquals("{\"message\":\"Not found\"}", answer.body());
     assertEquals("application/json", answer.header("Content-Type"));
@@ -66,7 +66,7 @@ final class MembersRouteTest {
   @ValueSource(strings = {"/v2/auth/users/a/b", "/v2/auth/roles/a/b"})
   void aNameHasOneComponent(String path) throws IOException {
     for (String method : new String[] {"GET", "POST"}) {
-      Answer answer = Wire.ask(port, method, path);
+      ReceivedResponse answer = Wire.ask(port, method, path);
       assertEquals(400, answer.status());
       assertEquals("{\"message\":\"Invalid path\"}", answer.body());
     }
@@ -80,7 +80,7 @@ final class MembersRouteTest {
     "DELETE, /v2/members/"
   })
   void theWholeListCannotBeChanged(String method, String path) throws IOException {
-    Answer answer = Wire.ask(port, method, path);
+    ReceivedResponse answer = Wire.ask(port, method, path);
     assertEquals(405, answer.status());
     assertFalse(answer.has("Allow"));
     assertEquals("Method Not Allowed\n", answer.body());
@@ -89,7 +89,7 @@ final class MembersRouteTest {
   @ParameterizedTest
   @CsvSource({"HEAD, /v2/members", "PATCH, /v2/members/x", "TRACE, /v2/members/leader"})
   void otherMethodsAreNotAllowed(String method, String path) throws IOException {
-    Answer answer = Wire.ask(port, method, path);
+    ReceivedResponse answer = Wire.ask(port, method, path);
     assertEquals(405, answer.status());
     assertEquals("GET,POST,DELETE,PUT", answer.header("Allow"));
     assertFalse(answer.has("X-Etcd-Cluster-Id"));
@@ -97,7 +97,7 @@ final class MembersRouteTest {
 
   @Test
   void peersSeeMembersWithNumbers() throws IOException {
-    Answer answer = Wire.ask(peerPort, "GET", "/members");
+    ReceivedResponse answer = Wire.ask(peerPort, "GET", "/members");
     assertEquals(200, answer.status());
     assertEquals(
         "[{\"id\":10276657743932975437,\"peerURLs\":[\"http://127.0.0.1:"
@@ -121,7 +121,7 @@ final class MembersRouteTest {
   @ValueSource(strings = {"/members", "/version"})
   void peersMayOnlyGet(String path) throws IOException {
     for (String method : new String[] {"HEAD", "POST", "PUT", "DELETE"}) {
-      Answer answer = Wire.ask(peerPort, method, path);
+      ReceivedResponse answer = Wire.ask(peerPort, method, path);
       assertEquals(405, answer.status(), method);
       assertEquals("GET", answer.header("Allow"));
     }
@@ -131,14 +131,14 @@ final class MembersRouteTest {
   @ValueSource(
       strings = {"/", "/members/", "/v2/keys", "/v2/members", "/health", "/raft", "/raft/probing"})
   void thePeerPortServesNothingElse(String path) throws IOException {
-    Answer answer = Wire.ask(peerPort, "GET", path);
+    ReceivedResponse answer = Wire.ask(peerPort, "GET", path);
     assertEquals(404, answer.status());
     assertEquals("404 page not found\n", answer.body());
   }
 
   @Test
   void anUncleanPathOnThePeerPortIsRedirected() throws IOException {
-    Answer answer = Wire.ask(peerPort, "GET", "//members");
+    ReceivedResponse answer = Wire.ask(peerPort, "GET", "//members");
     assertEquals(301, answer.status());
     assertEquals("/members", answer.header("Location"));
   }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.Answer;
+import io.conclave.api.routes.Wire.ReceivedResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -64,13 +64,13 @@ final class WatchStreamTest {
   void aLongPollTellsItsHeadAtOnceAndEndsWithItsEvent() throws IOException {
     String index = put("/poll", "x").header("X-Etcd-Index");
     try (Wire poll = watch("/v2/keys/poll?wait=true")) {
-      Answer head = poll.head();
+      ReceivedResponse head = poll.head();
       assertEquals(200, head.status());
       assertEquals(index, head.header("X-Etcd-Index"));
       assertEquals("2", head.header("X-Raft-Term"));
       assertEquals("application/json", head.header("Content-Type"));
       assertEquals("chunked", head.header("Transfer-Encoding"));
-      Answer put = put("/poll", "y");
+      ReceivedResponse put = put("/poll", "y");
       assertEquals(put.body(), poll.chunk());
       assertEquals("", poll.chunk());
       awaitWatchers(0);
@@ -125,8 +125,8 @@ final class WatchStreamTest {
 
   @Test
   void aLongPollFromThePastAnswersAtOnce() throws IOException {
-    Answer first = put("/past", "one");
-    Answer second = put("/past", "two");
+    ReceivedResponse first = put("/past", "one");
+    ReceivedResponse second = put("/past", "two");
     try (Wire poll = watch("/v2/keys/past?wait=true&waitIndex=" + first.header("X-Etcd-Index"))) {
       assertEquals(second.header("X-Etcd-Index"), poll.head().header("X-Etcd-Index"));
       assertEquals(first.body(), poll.chunk());
@@ -136,7 +136,7 @@ final class WatchStreamTest {
 
   @Test
   void aStreamFromThePastGetsAllOfItAndGoesOnLive() throws IOException {
-    Answer first = put("/both/first", "x");
+    ReceivedResponse first = put("/both/first", "x");
     List<String> bodies = new ArrayList<>(List.of(first.body()));
     for (int i = 0; i < 3 * QUEUE_EVENTS; i++) {
       bodies.add(put("/both/" + i, "x").body());
@@ -160,7 +160,7 @@ final class WatchStreamTest {
     for (int i = 0; i < HISTORY; i++) {
       assertEquals(200, writer.answer("PUT").status());
     }
-    Answer refused = Wire.ask(port, "GET", "/v2/keys/gone?wait=true&waitIndex=" + gone);
+    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/keys/gone?wait=true&waitIndex=" + gone);
     assertEquals(400, refused.status());
     assertEquals(
         "{\"errorCode\":401,"
@@ -239,7 +239,7 @@ final class WatchStreamTest {
     return Wire.to(port).request("GET", target);
   }
 
-  private Answer put(String key, String value) throws IOException {
+  private ReceivedResponse put(String key, String value) throws IOException {
     return writer.form("PUT", "/v2/keys" + key, "value=" + value);
   }
 

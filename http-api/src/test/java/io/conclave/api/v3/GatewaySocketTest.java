@@ -229,7 +229,7 @@ final class GatewaySocketTest {
     }
   }
 
-  private static Wire.Answer handshake(Wire wire, String host, String... headers)
+  private static Wire.ReceivedResponse handshake(Wire wire, String host, String... headers)
       throws IOException {
     wire.send("GET /v3/watch HTTP/1.1\r\nHost: " + host + "\r\n");
     wire.send("Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\n");

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient.Answer;
+import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
 import io.conclave.net.grpc.GrpcStream;
 import io.conclave.net.grpc.Message;
 import java.util.Collections;
@@ -19,7 +19,7 @@ final class KeyCallsTest {
 
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static Answer put(String key) throws Exception {
+  private static ReceivedResponse put(String key) throws Exception {
     return V3.client().call(SERVICE + "Put", Message.of("PutRequest").set("key", key));
   }
 
@@ -54,7 +54,7 @@ final class KeyCallsTest {
   @Test
   void aRevisionBelowAllIsCompactedAlready() throws Exception {
     Message request = Message.of("CompactionRequest").set("revision", -1);
-    Answer answer = V3.client().call(SERVICE + "Compact", request);
+    ReceivedResponse answer = V3.client().call(SERVICE + "Compact", request);
     assertEquals("etcdserver: mvcc: required revision has been compacted", answer.text());
     assertEquals("0", put("/a").status());
   }

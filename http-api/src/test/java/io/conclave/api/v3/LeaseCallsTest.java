@@ -73,7 +73,7 @@ final class LeaseCallsTest {
     assertEquals(2, call("Lease/LeaseGrant", request).number("TTL"));
     try (var slow = TestServer.start("conclave.http.v3 = on, conclave.raft.election-timeout = 3s");
         var client = new GrpcClient(slow.clientPort())) {
-      GrpcClient.Answer answer = client.call("/etcdserverpb.Lease/LeaseGrant", request);
+      GrpcClient.ReceivedResponse answer = client.call("/etcdserverpb.Lease/LeaseGrant", request);
       assertEquals(5, answer.as("LeaseGrantResponse").number("TTL"));
     }
   }

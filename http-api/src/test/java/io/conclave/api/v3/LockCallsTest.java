@@ -9,7 +9,7 @@ import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcClient.Answer;
+import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
 import io.conclave.net.grpc.GrpcStream;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
@@ -33,7 +33,7 @@ final class LockCallsTest {
 
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static Message done(Answer answer, String type) throws MalformedMessage {
+  private static Message done(ReceivedResponse answer, String type) throws MalformedMessage {
     assertEquals("0", answer.status(), answer.text());
     return answer.as(type);
   }
@@ -49,8 +49,8 @@ final class LockCallsTest {
     done(V3.client().call("/etcdserverpb.Lease/LeaseRevoke", request), "LeaseRevokeResponse");
   }
 
-  private static CompletableFuture<Answer> ask(GrpcClient by, String path, Message request)
-      throws Exception {
+  private static CompletableFuture<ReceivedResponse> ask(
+      GrpcClient by, String path, Message request) throws Exception {
     return by.send(path, List.of(GrpcClient.framed(Protobuf.encode(request))));
   }
 
@@ -73,13 +73,13 @@ final class LockCallsTest {
 
   @Test
   void allHaveItOneAfterTheOther() throws Exception {
-    List<CompletableFuture<Answer>> waiting = new ArrayList<>();
+    List<CompletableFuture<ReceivedResponse>> waiting = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
       waiting.add(ask(V3.client(), LOCK, lock("turns", grant())));
       awaitKeys("turns", i + 1);
     }
     for (int i = 0; i < CLIENTS; i++) {
-      Answer answer = waiting.get(i).get(20, TimeUnit.SECONDS);
+      ReceivedResponse answer = waiting.get(i).get(20, TimeUnit.SECONDS);
       Bytes key = done(answer, "LockResponse").bytes("key");
       assertTrue(waiting.stream().skip(i + 1).noneMatch(CompletableFuture::isDone));
       Message unlock = Message.of("UnlockRequest").set("key", key);
@@ -116,7 +116,7 @@ final class LockCallsTest {
   void whoLosesHisLeaseWhileHeWaitsIsToldSo() throws Exception {
     ask(V3.client(), LOCK, lock("lost", grant())).get(20, TimeUnit.SECONDS);
     long lease = grant();
-    CompletableFuture<Answer> waiting = ask(V3.client(), LOCK, lock("lost", lease));
+    CompletableFuture<ReceivedResponse> waiting = ask(V3.client(), LOCK, lock("lost", lease));
     awaitKeys("lost", 2);
     assertFalse(waiting.isDone());
     revoke(lease);
@@ -126,7 +126,7 @@ final class LockCallsTest {
   /** Deep names would make every reader of the tree run out of memory. */
   @Test
   void namesAreLimitedAsKeysAre() throws Exception {
-    Answer answer = V3.client().call(LOCK, lock("a/".repeat(1_000), 0));
+    ReceivedResponse answer = V3.client().call(LOCK, lock("a/".repeat(1_000), 0));
     assertEquals("the key has 1002 components, the limit is 1000", answer.text());
   }
 
@@ -156,11 +156,11 @@ final class LockCallsTest {
     GrpcStream observer =
         V3.client().open(EtcdApi.ofGrpc(ELECTION.substring(1) + "Observe").orElseThrow());
     observer.send(Message.of("LeaderRequest").set("name", "seat"));
-    Answer elected =
+    ReceivedResponse elected =
         ask(V3.client(), ELECTION + "Campaign", candidate(grant(), "a")).get(20, TimeUnit.SECONDS);
     Message leader = done(elected, "CampaignResponse").message("leader").orElseThrow();
     assertEquals("a", said(observer));
-    CompletableFuture<Answer> next =
+    CompletableFuture<ReceivedResponse> next =
         ask(V3.client(), ELECTION + "Campaign", candidate(grant(), "c"));
     Message speech =
         Message.of("ProclaimRequest").set("leader", leader).set("value", Bytes.utf8("b"));

@@ -7,7 +7,7 @@ import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcClient.Answer;
+import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
 import io.conclave.net.grpc.GrpcStream;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
@@ -74,7 +74,7 @@ final class LongResponsesTest {
   }
 
   private Message call(String method, Message request) throws Exception {
-    Answer answer = client.call(KV + method, request);
+    ReceivedResponse answer = client.call(KV + method, request);
     assertEquals("0", answer.status(), answer.text());
     return answer.as(method + "Response");
   }
@@ -108,7 +108,7 @@ final class LongResponsesTest {
 
   @Test
   void tenListsOfEverythingSucceedAtOnce() throws Exception {
-    List<CompletableFuture<Answer>> byGrpc = new ArrayList<>();
+    List<CompletableFuture<ReceivedResponse>> byGrpc = new ArrayList<>();
     List<CompletableFuture<HttpResponse<String>>> byJson = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       byGrpc.add(client.send(KV + "Range", framed(all("RangeRequest").set("sort_order", i % 3))));
@@ -175,7 +175,8 @@ final class LongResponsesTest {
 
   /** Returns whether the request was refused. */
   private boolean deleteByGrpc() throws Exception {
-    Answer answer = client.call(KV + "DeleteRange", all("DeleteRangeRequest").set("prev_kv", true));
+    ReceivedResponse answer =
+        client.call(KV + "DeleteRange", all("DeleteRangeRequest").set("prev_kv", true));
     if (answer.status().equals("0")) {
       assertAllValues(answer.as("DeleteRangeResponse").messages("prev_kvs"));
     }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcClient.Answer;
+import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
 import io.conclave.net.grpc.Message;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 final class MaintenanceCallsTest {
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static Answer hash(GrpcClient client, long revision) throws Exception {
+  private static ReceivedResponse hash(GrpcClient client, long revision) throws Exception {
     Message request = Message.of("HashKVRequest").set("revision", revision);
     return client.call("/etcdserverpb.Maintenance/HashKV", request);
   }
@@ -38,7 +38,7 @@ final class MaintenanceCallsTest {
     assertEquals("11", hash(client, second + 1).status());
   }
 
-  private static Answer call(String name, Message request) throws Exception {
+  private static ReceivedResponse call(String name, Message request) throws Exception {
     return V3.client().call("/etcdserverpb.Maintenance/" + name, request);
   }
 
@@ -62,7 +62,8 @@ final class MaintenanceCallsTest {
 
   @Test
   void activatingAnAlarmIsRefused() throws Exception {
-    Answer activated = call("Alarm", Message.of("AlarmRequest").set("action", 1).set("alarm", 1));
+    ReceivedResponse activated =
+        call("Alarm", Message.of("AlarmRequest").set("action", 1).set("alarm", 1));
     assertEquals("12", activated.status());
     assertTrue(activated.text().contains("cannot be activated"), activated.text());
     assertEquals("0", call("Alarm", Message.of("AlarmRequest").set("action", 2)).status());
@@ -70,7 +71,8 @@ final class MaintenanceCallsTest {
 
   @Test
   void aDowngradeIsRefused() throws Exception {
-    Answer refused = call("Downgrade", Message.of("DowngradeRequest").set("version", "3.4"));
+    ReceivedResponse refused =
+        call("Downgrade", Message.of("DowngradeRequest").set("version", "3.4"));
     assertEquals("12", refused.status());
     assertTrue(refused.text().contains("no downgrade"), refused.text());
   }

@@ -186,7 +186,7 @@ final class V3AuthorizationTest {
 
   private static Message must(GrpcClient client, String name, String request) throws Exception {
     EtcdApi.Call call = EtcdApi.ofGrpc("etcdserverpb." + name).orElseThrow();
-    GrpcClient.Answer answer = client.call("/" + call.path(), parse(call, json(request)));
+    GrpcClient.ReceivedResponse answer = client.call("/" + call.path(), parse(call, json(request)));
     assertEquals("0", answer.status(), answer.text());
     return answer.as(call.response().name());
   }

@@ -40,7 +40,7 @@ public final class V3Server implements BeforeAllCallback, AfterAllCallback {
    * @param path the full gRPC path, including package and service
    */
   public Message call(String path, Message request) throws Exception {
-    GrpcClient.Answer answer = client.call(path, request);
+    GrpcClient.ReceivedResponse answer = client.call(path, request);
     assertEquals("0", answer.status(), answer.text());
     return answer.as(request.type().name().replace("Request", "Response"));
   }

@@ -48,7 +48,7 @@ final class V3SettingsTest {
     server.close();
   }
 
-  private static GrpcClient.Answer call(String method, Message request) throws Exception {
+  private static GrpcClient.ReceivedResponse call(String method, Message request) throws Exception {
     return client.call("/etcdserverpb.KV/" + method, request);
   }
 

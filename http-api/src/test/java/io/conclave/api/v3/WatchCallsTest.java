@@ -169,7 +169,7 @@ final class WatchCallsTest {
             .utf8());
     Message compact = Message.of("CompactionRequest").set("revision", second);
     assertEquals("0", V3.client().call("/etcdserverpb.KV/Compact", compact).status());
-    GrpcClient.Answer late = V3.client().call("/etcdserverpb.KV/Range", get);
+    GrpcClient.ReceivedResponse late = V3.client().call("/etcdserverpb.KV/Range", get);
     assertEquals("etcdserver: mvcc: required revision has been compacted", late.text());
     GrpcStream stream = watch("/old", "", first);
     assertEquals(second, stream.next().number("compact_revision"));

@@ -7,15 +7,16 @@ import io.conclave.api.routes.TestServer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcClient.Answer;
+import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
 import io.conclave.net.grpc.GrpcStream;
 import io.conclave.net.grpc.Message;
 import org.junit.jupiter.api.Test;
 
 /** Tests writes and watches at a member that learns late of changed permissions. */
 final class WritesTest {
-  private static Answer auth(GrpcClient client, String call, Message request) throws Exception {
-    Answer answer = client.call("/etcdserverpb.Auth/" + call, request);
+  private static ReceivedResponse auth(GrpcClient client, String call, Message request)
+      throws Exception {
+    ReceivedResponse answer = client.call("/etcdserverpb.Auth/" + call, request);
     assertEquals("0", answer.status(), answer.text());
     return answer;
   }
@@ -38,7 +39,8 @@ final class WritesTest {
       Message wish = Message.of("WatchCreateRequest").set("key", "a");
       watch.send(Message.of("WatchRequest").set("create_request", wish));
       assertTrue(watch.next().flag("created"));
-      Answer answer = client.call("/etcdserverpb.KV/Put", Message.of("PutRequest").set("key", "a"));
+      ReceivedResponse answer =
+          client.call("/etcdserverpb.KV/Put", Message.of("PutRequest").set("key", "a"));
       assertEquals("0", answer.status(), answer.text());
       assertEquals(1, watch.next().messages("events").size());
     }

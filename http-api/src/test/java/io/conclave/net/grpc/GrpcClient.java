@@ -78,7 +78,7 @@ public final class GrpcClient implements AutoCloseable {
    * @param http status of the response
    * @param status of the call; "" if there was none
    */
-  public record Answer(String http, String status, String text, Bytes message) {
+  public record ReceivedResponse(String http, String status, String text, Bytes message) {
     public Message as(String type) throws MalformedMessage {
       return Protobuf.decode(EtcdApi.type(type), message);
     }
@@ -104,20 +104,20 @@ public final class GrpcClient implements AutoCloseable {
         .concat(message);
   }
 
-  public Answer call(String path, Message request) throws Exception {
+  public ReceivedResponse call(String path, Message request) throws Exception {
     return send(path, List.of(framed(Protobuf.encode(request)))).get(20, TimeUnit.SECONDS);
   }
 
-  public CompletableFuture<Answer> send(String path, List<Bytes> parts) throws Exception {
+  public CompletableFuture<ReceivedResponse> send(String path, List<Bytes> parts) throws Exception {
     return send(path, "application/grpc", parts, true);
   }
 
   /**
    * @param reads whether the client reads the response
    */
-  public CompletableFuture<Answer> send(String path, String type, List<Bytes> parts, boolean reads)
-      throws Exception {
-    CompletableFuture<Answer> answer = new CompletableFuture<>();
+  public CompletableFuture<ReceivedResponse> send(
+      String path, String type, List<Bytes> parts, boolean reads) throws Exception {
+    CompletableFuture<ReceivedResponse> answer = new CompletableFuture<>();
     Http2StreamChannel stream = open(new Collector(answer), path, type, parts.isEmpty());
     stream.config().setAutoRead(reads);
     for (int i = 0; i < parts.size(); i++) {
@@ -183,11 +183,11 @@ public final class GrpcClient implements AutoCloseable {
   }
 
   private static final class Collector extends ChannelInboundHandlerAdapter {
-    private final CompletableFuture<Answer> answer;
+    private final CompletableFuture<ReceivedResponse> answer;
     private final List<String> fields = new ArrayList<>(List.of("", "", ""));
     private final ByteBuf data = Unpooled.buffer();
 
-    private Collector(CompletableFuture<Answer> answer) {
+    private Collector(CompletableFuture<ReceivedResponse> answer) {
       this.answer = answer;
     }
 
@@ -217,7 +217,7 @@ public final class GrpcClient implements AutoCloseable {
       if (end) {
         byte[] all = ByteBufUtil.getBytes(data);
         Bytes message = Bytes.adopt(Arrays.copyOfRange(all, Math.min(5, all.length), all.length));
-        answer.complete(new Answer(fields.get(0), fields.get(1), fields.get(2), message));
+        answer.complete(new ReceivedResponse(fields.get(0), fields.get(1), fields.get(2), message));
       }
     }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.GrpcClient.Answer;
+import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
 import io.netty.handler.codec.http2.Http2Settings;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -48,7 +48,7 @@ final class GrpcServerTest {
     return Message.of("RangeRequest").set("key", key);
   }
 
-  private static Bytes value(Answer answer) throws MalformedMessage {
+  private static Bytes value(ReceivedResponse answer) throws MalformedMessage {
     assertEquals("0", answer.status(), answer.text());
     return answer.as("RangeResponse").messages("kvs").getFirst().bytes("value");
   }
@@ -94,7 +94,7 @@ final class GrpcServerTest {
           "12", client.send(RANGE, List.of(compressed)).get(20, TimeUnit.SECONDS).status());
       assertEquals("13", client.send(RANGE, List.of(malformed)).get(20, TimeUnit.SECONDS).status());
       assertEquals("13", client.send(RANGE, List.of()).get(20, TimeUnit.SECONDS).status());
-      Answer unknown = client.call("/etcdserverpb.KV/Nothing", get("/a"));
+      ReceivedResponse unknown = client.call("/etcdserverpb.KV/Nothing", get("/a"));
       assertEquals("unknown method Nothing for service etcdserverpb.KV", unknown.text());
       assertEquals("12", client.call("/", get("/a")).status());
       var page = client.send("/v2/keys", "text/plain", List.of(), true);
@@ -216,7 +216,7 @@ final class GrpcServerTest {
   @Test
   void manyCallsShareAConnection() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      List<CompletableFuture<ReceivedResponse>> answers = new ArrayList<>();
       for (int i = 0; i < 200; i++) {
         Bytes request = Protobuf.encode(put("/many/" + i, Bytes.utf8("" + i)));
         answers.add(client.send(PUT, List.of(GrpcClient.framed(request))));
@@ -240,7 +240,7 @@ final class GrpcServerTest {
       for (int i = 0; i < values.size(); i++) {
         assertEquals("0", client.call(PUT, put("/sizes/" + i, values.get(i))).status());
       }
-      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      List<CompletableFuture<ReceivedResponse>> answers = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
         Bytes request = Protobuf.encode(get("/sizes/" + i % values.size()));
         answers.add(client.send(RANGE, List.of(GrpcClient.framed(request))));
@@ -258,7 +258,7 @@ final class GrpcServerTest {
     try (var client = new GrpcClient(server.clientPort())) {
       assertEquals("0", client.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
       Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
-      List<CompletableFuture<Answer>> answers = new ArrayList<>();
+      List<CompletableFuture<ReceivedResponse>> answers = new ArrayList<>();
       for (int i = 0; i < 30; i++) {
         answers.add(client.send(RANGE, List.of(request)));
       }
