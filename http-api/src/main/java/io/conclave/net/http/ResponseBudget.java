@@ -157,13 +157,13 @@ public final class ResponseBudget {
   public String refusalMessage(long bytes) {
     return canEverFit(bytes)
         ? MemberAccess.TOO_MANY_REQUESTS
-        : ("the response needs %d MiB of memory, but all responses together are limited to %d MiB;"
+        : ("the response needs %s of memory, but all responses together are limited to %s;"
                 + " read parts of it, or raise -Xmx in deploy/jvm.options or JAVA_OPTS")
-            .formatted(mib(bytes), mib(budget.bytesMax()));
+            .formatted(size(bytes), size(budget.bytesMax()));
   }
 
-  private static long mib(long bytes) {
-    return bytes >> 20;
+  private static String size(long bytes) {
+    return bytes < 1 << 20 ? bytes + " bytes" : (bytes >> 20) + " MiB";
   }
 
   /** Registers the metrics for reserved bytes and refused responses. */

@@ -102,7 +102,7 @@ final class V3AuthorizationTest {
   private static final Pattern DENIED = Pattern.compile("permission denied|user name is empty");
 
   /** A member at its limits may refuse a call before it looks at the rights. */
-  private static final Pattern OVERLOADED = Pattern.compile("too many requests|would take");
+  private static final Pattern OVERLOADED = Pattern.compile("too many requests|limited to");
 
   /** More requests than a stream may have unanswered. */
   private static final int FLOOD = 10_002;
