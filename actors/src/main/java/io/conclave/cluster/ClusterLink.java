@@ -59,6 +59,8 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
   private final Map<UniqueAddress, Long> unreachableSinceNanos = new HashMap<>();
   private final Setup setup;
   private List<String> seeds = List.of();
+  private Set<UniqueAddress> downed = Set.of();
+  private long downedChangedNanos = System.nanoTime();
 
   /** The actor's messages, all of them local. */
   sealed interface Command {}
@@ -149,6 +151,15 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
     long now = System.nanoTime();
     unreachableSinceNanos.keySet().retainAll(unreachable);
     unreachable.forEach(node -> unreachableSinceNanos.putIfAbsent(node, now - 1));
+    Set<UniqueAddress> downedNow =
+        nodes.stream()
+            .filter(node -> node.status().equals(MemberStatus.down()))
+            .map(Member::uniqueAddress)
+            .collect(Collectors.toSet());
+    if (!downedNow.equals(downed)) {
+      downed = downedNow;
+      downedChangedNanos = now;
+    }
     if (unreachable.isEmpty()) {
       return;
     }
@@ -161,7 +172,8 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
                 .map(ClusterMember::id)
                 .collect(Collectors.toSet()),
             setup.raft().reachable().get(),
-            nodes.stream().map(node -> describe(node, now)).toList());
+            nodes.stream().map(node -> describe(node, now)).toList(),
+            Duration.ofNanos(now - downedChangedNanos));
     for (DowningPlan.Node node : plan.nodesToDown()) {
       LOG.atInfo()
           .addKeyValue("id", node.member())

@@ -18,13 +18,15 @@ import java.util.stream.Stream;
  * @param members the members in Raft's configuration
  * @param reachable the members that Raft is in contact with
  * @param nodes the nodes of Pekko Cluster, including this process
+ * @param sinceLastDowning the time since the set of downed nodes last changed
  */
 record DowningPlan(
     MemberId self,
     MemberId leader,
     Set<MemberId> members,
     Set<MemberId> reachable,
-    List<Node> nodes) {
+    List<Node> nodes,
+    Duration sinceLastDowning) {
   /** How long a node must be unreachable before it is downed for the sake of another. */
   static final Duration GRACE = Duration.ofSeconds(10);
 
@@ -53,11 +55,12 @@ record DowningPlan(
   }
 
   /**
-   * The leader is responsible. A leader that has restarted is not admitted yet and cannot down any
-   * node, so its followers do it. Without a leader, this member may be in a minority.
+   * The leader is responsible. A leader that has restarted or was downed is outside Pekko Cluster
+   * and cannot down any node, so its followers do it. Without a leader, this member may be in a
+   * minority.
    */
   private boolean isResponsible() {
-    return leader.equals(self) || (!leader.isNone() && waitsForAdmission(leader));
+    return leader.equals(self) || (!leader.isNone() && !hasLiveNode(leader));
   }
 
   /** Whether the node belongs to a removed member, or to one that now runs at another address. */
@@ -67,7 +70,9 @@ record DowningPlan(
 
   /**
    * Returns the nodes that keep a restarted member out. Those that Raft cannot reach either go
-   * first, because their reports may be the only reason why the others count as unreachable.
+   * first, because their reports may be the only reason why the others count as unreachable. Pekko
+   * withdraws those reports only when it has removed the downed nodes, so the others get a new
+   * grace period.
    */
   private Stream<Node> obstacles(List<Node> unreachable) {
     if (members.stream().noneMatch(this::waitsForAdmission)) {
@@ -75,7 +80,7 @@ record DowningPlan(
     }
     List<Node> silent =
         unreachable.stream().filter(node -> !reachable.contains(node.member())).toList();
-    return (silent.isEmpty() ? unreachable : silent)
+    return (silent.isEmpty() && sinceLastDowning.compareTo(GRACE) >= 0 ? unreachable : silent)
         .stream()
             .filter(node -> !node.member().equals(self))
             .filter(node -> node.unreachableFor().compareTo(GRACE) >= 0);

@@ -17,6 +17,8 @@ final class DowningPlanTest {
   private static final Node OLD_2 = new Node("b", new MemberId(2), true, Duration.ofSeconds(5));
   private static final Node GONE_3 = node("c", 3, 3600);
 
+  private Duration sinceLastDowning = Duration.ofHours(1);
+
   @Test
   void aSilentMemberStaysWhileItKeepsNoMemberOut() {
     assertEquals(List.of(), downed(1, ids(1, 2), node("b", 2, 0), GONE_3));
@@ -47,6 +49,19 @@ final class DowningPlanTest {
   }
 
   @Test
+  void aFollowerDownsForALeaderThatIsOutsidePekkoCluster() {
+    assertEquals(List.of("d"), downed(3, ids(1, 2, 3), node("d", 4, 60)));
+  }
+
+  /** The report of a node that was just downed may be the only one against member 3. */
+  @Test
+  void aReachableMemberGetsANewGracePeriodAfterEachDowning() {
+    sinceLastDowning = Duration.ofSeconds(1);
+    assertEquals(List.of(), downed(1, ids(1, 2, 3), OLD_2, GONE_3));
+    assertEquals(List.of("c"), downed(1, ids(1, 2), OLD_2, GONE_3));
+  }
+
+  @Test
   void noNodeIsDownedWithoutALeader() {
     assertEquals(List.of(), downed(0, ids(1, 2), OLD_2, GONE_3, node("d", 4, 60)));
   }
@@ -66,9 +81,10 @@ final class DowningPlanTest {
     return Arrays.stream(ids).mapToObj(MemberId::new).collect(Collectors.toSet());
   }
 
-  private static List<String> downed(long leader, Set<MemberId> reachable, Node... others) {
+  private List<String> downed(long leader, Set<MemberId> reachable, Node... others) {
     List<Node> nodes = Stream.concat(Stream.of(node("a", 1, 0)), Stream.of(others)).toList();
-    return new DowningPlan(new MemberId(1), new MemberId(leader), ids(1, 2, 3), reachable, nodes)
+    return new DowningPlan(
+            new MemberId(1), new MemberId(leader), ids(1, 2, 3), reachable, nodes, sinceLastDowning)
         .nodesToDown().stream().map(Node::address).toList();
   }
 }

@@ -46,9 +46,9 @@ final class SeedPlanTest {
   }
 
   @Test
-  void aFollowerAsksTheLeaderAndNeverFormsACluster() {
+  void aFollowerAsksTheLeaderAndItsPeersAndNeverFormsACluster() {
     assertEquals(List.of("a.invalid:1"), seeds(MEMBERS, 2, 1));
-    assertEquals(List.of("[::1]:3"), seeds(MEMBERS, 2, 3, 1L));
+    assertEquals(List.of("[::1]:3", "a.invalid:1"), seeds(MEMBERS, 2, 3, 1L, 2L, 3L));
   }
 
   @Test
