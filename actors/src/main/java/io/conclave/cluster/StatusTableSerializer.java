@@ -52,7 +52,9 @@ public final class StatusTableSerializer extends JSerializer {
       MemberId member = new MemberId(in.getLong());
       long stamp = in.getLong();
       int length = Short.toUnsignedInt(in.getShort());
-      if (count > StatusTable.ENTRIES_MAX || length > StatusTable.STATUS_BYTES_MAX || stamp < 1) {
+      if (count > StatusTable.ENTRIES_MAX
+          || length > StatusTable.STATUS_BYTES_MAX
+          || !isPlausible(stamp)) {
         throw new IllegalArgumentException(
             "entry %d of a status table is out of range: stamp %d, %d bytes"
                 .formatted(count, stamp, length));
@@ -62,5 +64,13 @@ public final class StatusTableSerializer extends JSerializer {
       entries.put(member, new StatusTable.Entry(stamp, Bytes.adopt(status)));
     }
     return new StatusTable(entries);
+  }
+
+  /**
+   * A stamp near the end of its range would make the next ones overflow. The bound grows faster
+   * than stamps do, so that the stamps after an accepted one are accepted too.
+   */
+  private static boolean isPlausible(long stamp) {
+    return stamp >= 1 && stamp <= (1L << 40) + System.currentTimeMillis();
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.conclave.base.Bytes;
 import io.conclave.raft.core.MemberId;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +49,14 @@ final class StatusTableTest {
     assertEquals(table, serializer.fromBinary(serializer.toBinary(table)));
     Bytes large = Bytes.adopt(new byte[StatusTable.STATUS_BYTES_MAX + 1]);
     byte[] bytes = serializer.toBinary(table.with(A, large));
+    assertThrows(IllegalArgumentException.class, () -> serializer.fromBinary(bytes));
+  }
+
+  @Test
+  void theSerializerRefusesAStampThatWouldOverflow() {
+    var serializer = new StatusTableSerializer();
+    byte[] bytes =
+        serializer.toBinary(new StatusTable(Map.of(A, new StatusTable.Entry(Long.MAX_VALUE, OLD))));
     assertThrows(IllegalArgumentException.class, () -> serializer.fromBinary(bytes));
   }
 }
