@@ -9,10 +9,10 @@ import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * An actor that notifies the Raft member when a {@link io.conclave.keyspace.command.Command.Sync}
- * is due. It exists only while this member is the leader. While there are no TTLs it sends nothing,
- * so an idle cluster writes nothing (divergence 9). It polls the published tree, and so sends no
- * messages to the key space actor.
+ * An actor that notifies the Raft member when a {@link io.conclave.keyspace.command.Command.Sync},
+ * the command that removes expired keys, is due. It exists only while this member is the leader.
+ * While there are no TTLs it sends nothing, so an idle cluster writes nothing (divergence 9). It
+ * polls the published tree, and so sends no messages to the key space actor.
  */
 public final class ExpiryScheduler {
   private ExpiryScheduler() {}
@@ -23,6 +23,8 @@ public final class ExpiryScheduler {
   }
 
   /**
+   * Creates the actor. Its only message is the check that its own timer sends.
+   *
    * @param interval the time between two checks
    * @param clusterTime supplies the cluster time in milliseconds. It must not be later than the
    *     stamp of an entry proposed now, or the Sync would find nothing due

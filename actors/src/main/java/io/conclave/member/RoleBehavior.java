@@ -16,7 +16,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 /**
  * The behaviour of the member actor in one Raft role. An instance lasts from the moment when the
  * core takes that role until the core leaves it, and owns the child actors and the state that exist
- * only during this time. The Raft rules of each role are in the core.
+ * only during this time. The Raft rules of each role are in the core, and {@link RaftMember}
+ * switches the behaviour when the core changes its role.
  *
  * <pre>
  * follower ──election timeout──▶ candidate ──majority of votes──▶ leader
@@ -64,7 +65,7 @@ abstract sealed class RoleBehavior extends AbstractBehavior<MemberCommand>
     member.directory().send(to, message);
   }
 
-  /** Observes an input that has left the core in this role. */
+  /** Observes an input after which the core is still in this role. */
   void stepped(Input input, RaftCore core) {}
 
   /** Observes the core's effects before they are carried out. */

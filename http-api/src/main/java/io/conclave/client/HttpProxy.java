@@ -5,8 +5,8 @@ import io.conclave.net.http.MemberUrl;
 import java.util.Optional;
 
 /**
- * An HTTP proxy (RFC 9110 §3.7). It forwards {@code http} requests as they are, and tunnels {@code
- * https} connections.
+ * The address of an HTTP proxy (RFC 9110 §3.7) through which a client connects. The proxy forwards
+ * {@code http} requests as they are, and tunnels {@code https} connections.
  *
  * @param credentials the credentials for the proxy itself, which are never sent to an endpoint
  */

@@ -1,7 +1,7 @@
 package io.conclave.node;
 
 import io.conclave.api.routes.Apis;
-import io.conclave.api.routes.Endpoints;
+import io.conclave.api.routes.RootHandlers;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.ExitHandler;
 import io.conclave.member.Founding;
@@ -155,19 +155,15 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
     this.apis = new Apis(system, http, actors.gateways(), actors.statuses(), System::nanoTime);
-    var endpoints = new Endpoints(system, http, actors.gateways(), apis);
-    member.route().accept(endpoints::mountable);
+    var handlers = new RootHandlers(system, http, actors.gateways(), apis);
+    member.route().accept(handlers::mountable);
     context.pipeToSelf(
         Listeners.open(
             system,
             member,
             http,
             new Listeners.Handlers(
-                endpoints.clients(),
-                endpoints.peers(),
-                endpoints.monitoring(),
-                apis.grpc(),
-                messages),
+                handlers.clients(), handlers.peers(), handlers.monitoring(), apis.grpc(), messages),
             new PeerPortEvents(actors.gateways().member())),
         (bound, failure) -> failure == null ? new Bound(bound) : new NotBound(failure));
   }
@@ -407,7 +403,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   /** Receives the events of the peer port, on its event loops. */
   private record PeerPortEvents(MemberAccess access) implements PeerPort.Events {
     @Override
-    public void arteryClosed(InetSocketAddress remote) {
+    public void memberConnectionClosed(InetSocketAddress remote) {
       LOG.atDebug().addKeyValue("remote", remote).log("a peer's connection has ended");
       access.connectionLost();
     }

@@ -18,7 +18,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 /**
  * The whole URL space of a member, as Pekko HTTP routes: the client URLs (spec v2-cluster §1), the
  * peer URLs and the metrics URLs. The routes only select a handler of {@link Apis}. {@link
- * Endpoints} puts the checks that apply to all paths in front of them.
+ * RootHandlers} puts the checks that apply to all paths in front of them.
  */
 final class Routes extends HandlerDirectives {
   /** Maximum length of a path outside the keys APIs. Some responses repeat the path. */

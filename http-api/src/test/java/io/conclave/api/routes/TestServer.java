@@ -102,10 +102,10 @@ public final class TestServer implements AutoCloseable {
                 false,
                 nanoTime),
             nanoTime);
-    var endpoints = new Endpoints(kit.system(), settings, gateways, apis);
-    client = start(settings, clientPort, endpoints.clients(), apis.grpc());
-    monitoring = start(settings, 0, endpoints.monitoring(), Optional.empty());
-    peer = start(settings, peerPort, endpoints.peers(), Optional.empty());
+    var handlers = new RootHandlers(kit.system(), settings, gateways, apis);
+    client = start(settings, clientPort, handlers.clients(), apis.grpc());
+    monitoring = start(settings, 0, handlers.monitoring(), Optional.empty());
+    peer = start(settings, peerPort, handlers.peers(), Optional.empty());
     kit.spawn(
         ApplyingMember.create(
             access,

@@ -91,7 +91,7 @@ public final class PeerPort implements AutoCloseable {
    * The resource limits and timeouts of the port.
    *
    * @param httpConnectionsMax maximum open HTTP connections, including those of unknown protocol
-   * @param arteryConnectionsMax maximum open member connections (Artery and message streams); each
+   * @param memberConnectionsMax maximum open member connections (Artery and message streams); each
    *     peer needs five
    * @param firstBytes time within which a new connection must show its protocol
    * @param silence time within which an Artery connection must send its first frame; also the idle
@@ -101,7 +101,7 @@ public final class PeerPort implements AutoCloseable {
    */
   public record Limits(
       int httpConnectionsMax,
-      int arteryConnectionsMax,
+      int memberConnectionsMax,
       Duration firstBytes,
       Duration silence,
       FrameGuard.Limits frames,
@@ -130,7 +130,7 @@ public final class PeerPort implements AutoCloseable {
   /** Listener for connection events. Called on an event loop, so it must return quickly. */
   public interface Events {
     /** Reports that an admitted member connection has closed, for any reason. */
-    void arteryClosed(InetSocketAddress remote);
+    void memberConnectionClosed(InetSocketAddress remote);
 
     void refused(InetSocketAddress remote, ResetReason why);
   }
@@ -141,7 +141,7 @@ public final class PeerPort implements AutoCloseable {
     this.events = events;
     this.memberSlots =
         new ConnectionSlots<>(
-            limits.arteryConnectionsMax(), limits.silence(), limits.unfinishedBytesMax(), nanoTime);
+            limits.memberConnectionsMax(), limits.silence(), limits.unfinishedBytesMax(), nanoTime);
     this.otherSlots =
         new ConnectionSlots<>(limits.httpConnectionsMax(), Duration.ZERO, 0, nanoTime);
   }
@@ -308,7 +308,7 @@ public final class PeerPort implements AutoCloseable {
   void releaseMemberSlot(PeerConnection connection, InetSocketAddress remote) {
     memberSlots.release(connection);
     if (!closed) {
-      events.arteryClosed(remote);
+      events.memberConnectionClosed(remote);
     }
   }
 

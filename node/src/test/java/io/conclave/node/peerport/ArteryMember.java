@@ -84,7 +84,7 @@ final class ArteryMember {
             64, 32, Duration.ofSeconds(10), Duration.ofSeconds(10), FRAMES, 8 << 20),
         new PeerPort.Events() {
           @Override
-          public void arteryClosed(InetSocketAddress remote) {
+          public void memberConnectionClosed(InetSocketAddress remote) {
             closed.add(remote);
           }
 

@@ -203,7 +203,7 @@ final class MessageStreamsTest {
                 8, 8, Duration.ofSeconds(10), Duration.ofSeconds(10), ArteryMember.FRAMES, 8 << 20),
             new PeerPort.Events() {
               @Override
-              public void arteryClosed(InetSocketAddress remote) {}
+              public void memberConnectionClosed(InetSocketAddress remote) {}
 
               @Override
               public void refused(InetSocketAddress remote, ResetReason why) {}

@@ -428,9 +428,9 @@ final class PeerPortTest {
   }
 
   private PeerPort openPort(
-      int httpConnectionsMax, int arteryConnectionsMax, PeerPort.Events events) throws IOException {
+      int httpConnectionsMax, int memberConnectionsMax, PeerPort.Events events) throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    PeerPort.Limits limits = limits(httpConnectionsMax, arteryConnectionsMax);
+    PeerPort.Limits limits = limits(httpConnectionsMax, memberConnectionsMax);
     return keep(
         PeerPort.open(
             loops,
@@ -481,10 +481,10 @@ final class PeerPortTest {
     return limits(httpConnectionsMax, 8);
   }
 
-  private PeerPort.Limits limits(int httpConnectionsMax, int arteryConnectionsMax) {
+  private PeerPort.Limits limits(int httpConnectionsMax, int memberConnectionsMax) {
     return new PeerPort.Limits(
         httpConnectionsMax,
-        arteryConnectionsMax,
+        memberConnectionsMax,
         firstBytes,
         silence,
         new FrameGuard.Limits(256 << 10, LARGE),
@@ -495,7 +495,7 @@ final class PeerPortTest {
   private PeerPort.Events failingOn(ResetReason bad) {
     return new PeerPort.Events() {
       @Override
-      public void arteryClosed(InetSocketAddress remote) {
+      public void memberConnectionClosed(InetSocketAddress remote) {
         closed.add(remote);
       }
 
@@ -576,7 +576,7 @@ final class PeerPortTest {
 
   private final class Recorder implements PeerPort.Events {
     @Override
-    public void arteryClosed(InetSocketAddress remote) {
+    public void memberConnectionClosed(InetSocketAddress remote) {
       closed.add(remote);
     }
 

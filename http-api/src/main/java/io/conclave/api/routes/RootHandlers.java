@@ -26,7 +26,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * to all of its paths: the wait for recovery, cross-origin rules, clean paths, and the budget for
  * responses.
  */
-public final class Endpoints {
+public final class RootHandlers {
   /**
    * The peer URLs and the metrics URLs each have a response budget of their own, so that they and
    * the clients cannot starve each other.
@@ -45,7 +45,7 @@ public final class Endpoints {
   private final Routes routes;
   private final SlowRequests slow;
 
-  public Endpoints(
+  public RootHandlers(
       ActorSystem<?> system, HttpSettings settings, MemberGateways gateways, Apis apis) {
     this.system = system;
     this.settings = settings;
