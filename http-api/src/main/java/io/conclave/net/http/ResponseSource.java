@@ -147,7 +147,9 @@ final class ResponseSource extends GraphStage<SourceShape<ByteString>> {
 
     /** Makes the server reset the connection, so that the client notices the incomplete body. */
     private void abort() {
-      failStage(new IOException("the response was ended before it was complete"));
+      IOException incomplete = new IOException("the response was ended before it was complete");
+      incomplete.setStackTrace(new StackTraceElement[0]); // the server logs it for each watch
+      failStage(incomplete);
     }
   }
 }
