@@ -9,7 +9,6 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.Uri;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.apache.pekko.http.javadsl.server.ExceptionHandler;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.japi.function.Function;
 
@@ -30,30 +29,55 @@ public final class RouteHandler implements RequestHandler {
 
   private static final int PATH_BYTES_MAX = 8 << 10;
 
+  private static final AttributeKey<Pending> PENDING =
+      AttributeKey.create("pending", Pending.class);
+  private static final HttpResponse DEFERRED = HttpResponse.create();
+
+  /**
+   * The response of a handler, which leaves the route in an attribute of a placeholder. If the
+   * route itself waited for it, Pekko would continue on its dispatcher, and that change of thread
+   * costs a single client a quarter of its writes (ADR 9).
+   */
+  private record Pending(CompletionStage<HttpResponse> response) {}
+
   private final Function<HttpRequest, CompletionStage<HttpResponse>> route;
 
   /**
-   * @param route a route that completes every request, and whose handlers are wrapped by {@link
-   *     #complete}
+   * @param route a route that leads every request to a handler wrapped by {@link #complete}, with
+   *     directives that neither wait nor change the response
    */
   public RouteHandler(Route route, ActorSystem<?> system) {
-    ExceptionHandler failures =
-        ExceptionHandler.newBuilder()
-            .matchAny(failure -> Directives.handleSync(r -> Responses.failed(r, failure)))
-            .build();
-    this.route = Directives.handleExceptions(failures, () -> route).handler(system);
+    this.route = route.handler(system);
   }
 
   /** Returns a route that completes a request with the response of {@code handler}. */
   public static Route complete(RequestHandler handler) {
-    return Directives.handle(
-        request -> handler.handle(request, request.getAttribute(TARGET).orElseThrow()));
+    return Directives.handleSync(
+        request -> {
+          RequestTarget target = request.getAttribute(TARGET).orElseThrow();
+          return DEFERRED.addAttribute(PENDING, new Pending(call(handler, request, target)));
+        });
+  }
+
+  private static CompletionStage<HttpResponse> call(
+      RequestHandler handler, HttpRequest request, RequestTarget target) {
+    try {
+      return handler.handle(request, target);
+    } catch (RuntimeException bug) {
+      return CompletableFuture.failedFuture(bug);
+    }
   }
 
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
     try {
-      return route.apply(request.withUri(uri(target.path())).addAttribute(TARGET, target));
+      return route
+          .apply(request.withUri(uri(target.path())).addAttribute(TARGET, target))
+          .toCompletableFuture()
+          .resultNow()
+          .getAttribute(PENDING)
+          .orElseThrow()
+          .response();
     } catch (Exception bug) {
       return CompletableFuture.failedFuture(bug);
     }
