@@ -2,7 +2,6 @@ package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Status.Code;
-import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -12,7 +11,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
-import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -197,8 +195,7 @@ final class GrpcCall {
   }
 
   private Credentials credentials(Http2Headers headers) {
-    var address = ((InetSocketAddress) context.channel().remoteAddress()).getAddress();
-    return new Credentials(token(headers).toString(), new ClientAddress(address, ""), () -> over);
+    return new Credentials(token(headers).toString(), connection.client(context), () -> over);
   }
 
   void receive(ByteBuf data, boolean end) {

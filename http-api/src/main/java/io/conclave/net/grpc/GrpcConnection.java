@@ -1,5 +1,6 @@
 package io.conclave.net.grpc;
 
+import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.SharedTaskQueue;
@@ -78,6 +79,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
   /** The reservation for the incomplete header block, or null while there is none. */
   private TransferBudget.Reservation headerReservationOrNull;
 
+  private ClientAddress clientOrNull;
   private long resetsSinceNanos = System.nanoTime();
   private int earlyResets;
 
@@ -320,6 +322,14 @@ final class GrpcConnection extends Http2ConnectionHandler {
     } else {
       tasks.add(NOTHING);
     }
+  }
+
+  /** Returns the client, which is known from the first request on. */
+  ClientAddress client(ChannelHandlerContext context) {
+    if (clientOrNull == null) {
+      clientOrNull = ClientAddress.of(context.channel());
+    }
+    return clientOrNull;
   }
 
   ShortFrames shortFrames() {

@@ -1,6 +1,10 @@
 package io.conclave.net.http;
 
+import io.conclave.net.tls.ServerTls;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
@@ -10,13 +14,32 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
  *
  * @param address the remote address of the connection
  * @param commonName the common name of the verified client certificate, or "" if there is none
+ * @param isTls whether the connection uses TLS
  */
-public record ClientAddress(InetAddress address, String commonName) {
+public record ClientAddress(InetAddress address, String commonName, boolean isTls) {
   private static final AttributeKey<ClientAddress> KEY =
       AttributeKey.create("client", ClientAddress.class);
 
   /** The default for requests without a connection, as in tests. */
   public static final ClientAddress NONE = new ClientAddress(InetAddress.getLoopbackAddress(), "");
+
+  /** Creates a client that has a certificate if, and only if, its connection uses TLS. */
+  public ClientAddress(InetAddress address, String commonName) {
+    this(address, commonName, !commonName.isEmpty());
+  }
+
+  /**
+   * Describes the client of a connection whose TLS handshake, if any, is complete. The client of a
+   * Unix socket has the loopback address.
+   */
+  public static ClientAddress of(Channel connection) {
+    return new ClientAddress(
+        connection.remoteAddress() instanceof InetSocketAddress remote
+            ? remote.getAddress()
+            : InetAddress.getLoopbackAddress(),
+        ServerTls.commonName(connection),
+        connection.pipeline().get(SslHandler.class) != null);
+  }
 
   /** Returns {@code request} with this client attached. */
   public HttpRequest attachTo(HttpRequest request) {

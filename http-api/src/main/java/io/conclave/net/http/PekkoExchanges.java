@@ -1,6 +1,5 @@
 package io.conclave.net.http;
 
-import io.conclave.net.tls.ServerTls;
 import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.Exchanges;
 import io.conclave.net.wire.Head;
@@ -8,7 +7,6 @@ import io.conclave.net.wire.HeadWriter;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
 import io.netty.channel.Channel;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
@@ -54,10 +52,12 @@ final class PekkoExchanges implements Exchanges {
   private final ClientGone clientGone = new ClientGone();
 
   /**
-   * The template for this connection's requests: a GET without headers, as most are. It is created
-   * with the first request, because the client certificate is not known in the constructor.
+   * The template for this connection's requests: a GET with only a Host header, as most are. It is
+   * created with the first request, because the client certificate is not known in the constructor.
    */
   private Optional<HttpRequest> template = Optional.empty();
+
+  private String templateHost = "";
 
   PekkoExchanges(RequestHandler handler, Channel channel) {
     this.handler = handler;
@@ -101,12 +101,12 @@ final class PekkoExchanges implements Exchanges {
   }
 
   private HttpRequest request(Head head, byte[] body, Exchange exchange) {
-    if (template.isEmpty()) {
-      var address = ((InetSocketAddress) channel.remoteAddress()).getAddress();
-      var client = new ClientAddress(address, ServerTls.commonName(channel));
+    if (template.isEmpty() || !templateHost.equals(head.host())) {
+      templateHost = head.host();
+      HttpRequest get = HttpRequest.create().addHeader(RawHeader.create("Host", templateHost));
       template =
           Optional.of(
-              client.attachTo(HttpRequest.create()).addAttribute(ClientGone.KEY, clientGone));
+              ClientAddress.of(channel).attachTo(get).addAttribute(ClientGone.KEY, clientGone));
     }
     HttpRequest request = template.get();
     if (!head.method().equals("GET")) {

@@ -8,6 +8,7 @@ import java.util.Set;
  *
  * @param method the method as received
  * @param target the request target as received, one character for each byte
+ * @param host the value of the Host header, or "" if there is none
  * @param isHttp10 whether the request uses HTTP/1.0
  * @param closes whether the client wants the connection closed after the response
  * @param expectsContinue whether the client waits for {@code 100 Continue} before it sends the body
@@ -18,6 +19,7 @@ import java.util.Set;
 public record Head(
     String method,
     String target,
+    String host,
     boolean isHttp10,
     boolean closes,
     boolean expectsContinue,
@@ -28,7 +30,7 @@ public record Head(
 
   private static final Set<String> WITHOUT_BODY = Set.of("GET", "HEAD", "DELETE", "OPTIONS");
 
-  static final Head NONE = new Head("", "", false, false, false, 0, Map.of(), "");
+  static final Head NONE = new Head("", "", "", false, false, false, 0, Map.of(), "");
 
   /** Returns false for the methods whose body is allowed, but ignored. */
   public boolean methodUsesBody() {

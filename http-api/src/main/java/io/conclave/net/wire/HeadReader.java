@@ -21,7 +21,9 @@ final class HeadReader {
   private static final int COPIES = 4;
 
   private static final int LENGTH_DIGITS_MAX = 18;
-  private static final int HOST_BYTES_MAX = 64;
+
+  /** A longer Host header is truncated. The longest DNS name with a port has 260 bytes. */
+  private static final int HOST_BYTES_MAX = 320;
 
   /** The only ASCII control character above the space. */
   private static final byte DELETE = 0x7f;
@@ -61,7 +63,7 @@ final class HeadReader {
 
   private boolean hasHost;
 
-  /** The value of the Host header; empty if it is longer than an address with a port. */
+  /** The value of the latest Host header. */
   private String host = "";
 
   private boolean upgrades;
@@ -280,7 +282,8 @@ final class HeadReader {
           refuse(HeadRefusal.MALFORMED);
         }
         hasHost = true;
-        host = end - from <= HOST_BYTES_MAX ? value(line, from, end) : "";
+        host = value(line, from, end);
+        host = host.substring(0, Math.min(host.length(), HOST_BYTES_MAX));
       }
       case CONNECTION -> {
         String options = value(line, from, end).toLowerCase(Locale.ROOT);
@@ -367,10 +370,18 @@ final class HeadReader {
     if (upgrades && namesWebSocket && method.equals("GET") && !isHttp10) {
       headers = headers.isEmpty() ? new EnumMap<>(Header.class) : headers;
       headers.put(Header.UPGRADE, "websocket");
-      headers.put(Header.HOST, host);
     }
     Head head =
-        new Head(method, target, isHttp10, isLast, expects, bodyBytes, headers, takeLines());
+        new Head(
+            method,
+            target,
+            hasHost ? host : "",
+            isHttp10,
+            isLast,
+            expects,
+            bodyBytes,
+            headers,
+            takeLines());
     partialLine = NOTHING;
     length = 0;
     headBytes = 0;

@@ -15,7 +15,7 @@ public enum Header {
   FORWARDED_FOR("X-Forwarded-For"),
   AUTHORIZATION("Authorization"),
 
-  /** Routes see this header, and {@link #HOST}, only in the handshake of a WebSocket. */
+  /** Routes see this header only in the handshake of a WebSocket. */
   UPGRADE("Upgrade"),
   WEBSOCKET_KEY("Sec-WebSocket-Key"),
   WEBSOCKET_VERSION("Sec-WebSocket-Version"),
