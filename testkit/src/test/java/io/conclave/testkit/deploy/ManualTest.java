@@ -58,6 +58,7 @@ final class ManualTest {
         "docs/backup.md",
         "docs/command-line.md",
         "docs/monitoring.md",
+        "docs/logging.md",
         "docs/tls.md"
       })
   void commandsSucceed(String page) throws Exception {
