@@ -14,15 +14,17 @@ public final class ServiceRecords {
    * ignored.
    *
    * @param side {@code client} or {@code server}
+   * @param name distinguishes several clusters in one domain; may be empty
    * @param domain the cluster's domain, which may be relative to the machine's search list
    * @return an empty list if the domain has no such service
    * @throws IOException if no name server returns the complete set of records
    */
-  public static List<MemberUrl> urls(String side, String domain) throws IOException {
+  public static List<MemberUrl> urls(String side, String name, String domain) throws IOException {
     String service = "_etcd-" + side;
+    String rest = (name.isEmpty() ? "" : "-" + name) + "._tcp." + domain;
     List<List<DnsClient.Target>> found =
         new DnsClient(ResolvConf.ofMachine())
-            .find(List.of(service + "-ssl._tcp." + domain, service + "._tcp." + domain));
+            .find(List.of(service + "-ssl" + rest, service + rest));
     List<MemberUrl> urls = new ArrayList<>();
     found.getFirst().forEach(target -> urls.add(url("https", target)));
     found.getLast().forEach(target -> urls.add(url("http", target)));

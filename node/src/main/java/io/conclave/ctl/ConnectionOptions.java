@@ -50,7 +50,7 @@ final class ConnectionOptions {
   private static List<Endpoint> endpointsOf(String domain) throws Failure {
     List<Endpoint> endpoints = new ArrayList<>();
     try {
-      for (MemberUrl url : ServiceRecords.urls("client", domain)) {
+      for (MemberUrl url : ServiceRecords.urls("client", "", domain)) {
         endpoints.add(new Endpoint(url, ""));
       }
     } catch (IOException unknown) {

@@ -174,11 +174,6 @@ public final class RunningMember implements AutoCloseable {
         content == DataDirectory.Content.NOTHING && restoring.isEmpty()
             ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
             : Optional.empty();
-    for (Flag idle : List.of(Flag.MAX_WALS, Flag.ENABLE_PPROF)) {
-      if (values.isGiven(idle)) {
-        log.info("--%s: %s".formatted(idle.flagName(), idle.description()));
-      }
-    }
     LogLevels levels =
         LogLevels.of(values.isOn(Flag.DEBUG), values.text(Flag.LOG_PACKAGE_LEVELS), log);
     if (anew) {

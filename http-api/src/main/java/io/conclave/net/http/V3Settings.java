@@ -14,13 +14,15 @@ import java.time.Duration;
  * @param progressInterval time between the progress notifications of a quiet watch
  * @param tokenTtl time after its last use at which an authentication token expires
  * @param gateway whether the calls are also served as JSON over HTTP/1.1
+ * @param etcd3Conventions whether etcd 3's behaviour applies where it differs from etcd 2's
  */
 public record V3Settings(
     int txnOperationsMax,
     int requestBytesMax,
     Duration progressInterval,
     Duration tokenTtl,
-    boolean gateway) {
+    boolean gateway,
+    boolean etcd3Conventions) {
   /** The shortest progress interval, as in etcd. */
   public static final Duration PROGRESS_INTERVAL_MIN = Duration.ofMillis(100);
 
@@ -36,7 +38,8 @@ public record V3Settings(
         (int) http.bytes("request-bytes-max", 0, Sizes.VALUE_MAX),
         http.duration("progress-interval", PROGRESS_INTERVAL_MIN, DURATION_MAX),
         http.duration("token-ttl", Duration.ofSeconds(1), DURATION_MAX),
-        http.flag("gateway"));
+        http.flag("gateway"),
+        http.flag("etcd3-conventions"));
   }
 
   /** The limit on every request message, including reads and the messages of streams. */

@@ -47,7 +47,7 @@ public final class Founders {
       return settings.founding(settings.name(), members, Discovery.token(url));
     }
     String domain = values.text(Flag.DISCOVERY_SRV);
-    return domain.isEmpty() ? settings : fromDns(settings, domain);
+    return domain.isEmpty() ? settings : fromDns(settings, records(values));
   }
 
   /**
@@ -73,7 +73,7 @@ public final class Founders {
       throws StartRefused {
     String domain = values.text(Flag.DISCOVERY_SRV);
     if (!domain.isEmpty()) {
-      return records(domain);
+      return records(values);
     }
     String url = values.text(Flag.DISCOVERY);
     NodeSettings known =
@@ -93,8 +93,8 @@ public final class Founders {
    * DNS does not provide. So each member is named after its address until it publishes its own
    * name.
    */
-  private static NodeSettings fromDns(NodeSettings settings, String domain) throws StartRefused {
-    List<MemberUrl> members = records(domain);
+  private static NodeSettings fromDns(NodeSettings settings, List<MemberUrl> members)
+      throws StartRefused {
     Optional<MemberUrl> self =
         members.stream()
             .filter(
@@ -114,16 +114,19 @@ public final class Founders {
         ",", members.stream().map(member -> member.hostPort() + "=" + member).toList());
   }
 
-  private static List<MemberUrl> records(String domain) throws StartRefused {
+  private static List<MemberUrl> records(FlagValues values) throws StartRefused {
+    String domain = values.text(Flag.DISCOVERY_SRV);
+    String name = values.text(Flag.DISCOVERY_SRV_NAME);
     List<MemberUrl> members;
     try {
-      members = ServiceRecords.urls("server", domain);
+      members = ServiceRecords.urls("server", name, domain);
     } catch (IOException unanswered) { // A partial member list would found a different cluster.
       throw StartRefused.because("--discovery-srv: %s", unanswered.getMessage());
     }
     if (members.isEmpty()) {
       throw StartRefused.because(
-          "--discovery-srv: DNS has no member for %s (SRV of _etcd-server._tcp)", domain);
+          "--discovery-srv: DNS has no member for %s (SRV of _etcd-server%s._tcp)",
+          domain, name.isEmpty() ? "" : "-" + name);
     }
     return members;
   }

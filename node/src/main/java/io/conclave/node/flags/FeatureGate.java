@@ -14,21 +14,25 @@ import java.util.stream.Stream;
  * switches anything here, so the log states for each enabled gate what the member does instead.
  */
 enum FeatureGate {
-  INITIAL_CORRUPT_CHECK(
-      "InitialCorruptCheck",
-      "every start verifies the checksums of the snapshot and the journal, but does not compare"
-          + " the keys with those of other members"),
-  COMPACT_HASH_CHECK(
-      "CompactHashCheck", "members do not compare their keys; 'etcdctl endpoint hashkv' does"),
-  LEASE_CHECKPOINT("LeaseCheckpoint", "the deadlines of leases are always in the log"),
-  LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", "the deadlines of leases are always on disk"),
+  INITIAL_CORRUPT_CHECK("InitialCorruptCheck", FeatureGate.START_CHECK_INSTEAD),
+  COMPACT_HASH_CHECK("CompactHashCheck", FeatureGate.HASH_CHECK_INSTEAD),
+  LEASE_CHECKPOINT("LeaseCheckpoint", FeatureGate.LEASES_INSTEAD),
+  LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", FeatureGate.LEASES_INSTEAD),
   STOP_GRPC_SERVICE_ON_DEFRAG("StopGRPCServiceOnDefrag", "there is nothing to defragment"),
   TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", "there is no such buffer"),
   /** Cannot be enabled: a firewall may depend on it. */
-  SET_MEMBER_LOCAL_ADDR(
-      "SetMemberLocalAddr",
+  SET_MEMBER_LOCAL_ADDR("SetMemberLocalAddr", FeatureGate.LOCAL_ADDRESS_INSTEAD);
+
+  // These texts also describe the flags that the gates have replaced.
+  static final String START_CHECK_INSTEAD =
+      "every start verifies the checksums of the snapshot and the journal, but does not compare"
+          + " the keys with those of other members";
+  static final String HASH_CHECK_INSTEAD =
+      "members do not compare their keys; 'etcdctl endpoint hashkv' does";
+  static final String LEASES_INSTEAD = "the deadlines of leases are always in the log";
+  static final String LOCAL_ADDRESS_INSTEAD =
       "set pekko.remote.artery.advanced.tcp.outbound-client-hostname to the address from which"
-          + " this member connects to others");
+          + " this member connects to others";
 
   /** All other gates are in alpha. */
   private static final FeatureGate BETA = TXN_MODE_WRITE_WITH_SHARED_BUFFER;
@@ -55,9 +59,6 @@ enum FeatureGate {
   /** Logs a line for each gate that the flags enable. */
   static void explain(FlagValues values, StartupLog log) {
     Set<FeatureGate> enabled = enabledIn(values.text(Flag.FEATURE_GATES));
-    if (values.isOn(Flag.EXPERIMENTAL_INITIAL_CORRUPT_CHECK)) {
-      enabled.add(INITIAL_CORRUPT_CHECK);
-    }
     enabled.forEach(
         gate -> log.info("%s has no effect: %s".formatted(gate.gateName, gate.instead)));
   }

@@ -10,145 +10,636 @@ import static io.conclave.node.flags.FlagKind.NUMBER;
 import static io.conclave.node.flags.FlagKind.REMOVED;
 import static io.conclave.node.flags.FlagKind.TEXT;
 import static io.conclave.node.flags.FlagKind.URLS;
+import static io.conclave.node.flags.FlagOutcome.NO_EFFECT;
+import static io.conclave.node.flags.FlagOutcome.OBEYED;
+import static io.conclave.node.flags.FlagOutcome.OBEYED_IF_VALID;
+import static io.conclave.node.flags.FlagOutcome.REFUSED;
+import static io.conclave.node.flags.FlagOutcome.UNSUPPORTED;
 
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Every flag of a member: etcd 2.3.8's (spec cli §1, §4), some of etcd 3, and our own. */
+/**
+ * The table of all flags of a member: those of etcd 2.3.8 (spec cli §1, §4), of etcd 3.4 to 3.6,
+ * and our own. It drives the parsing of flags, variables and configuration files, {@code --help},
+ * and the tables in docs/configuration.md.
+ */
 public enum Flag {
-  NAME(Section.MEMBER, TEXT, "default", "Name of this member."),
-  DATA_DIR(Section.MEMBER, TEXT, "", "Directory of the data; if empty, <name>.etcd."),
-  WAL_DIR(Section.MEMBER, TEXT, "", "Directory of the journal, if it shall not be in data-dir."),
-  SNAPSHOT_COUNT(Section.MEMBER, NUMBER, "10000", "Least entries between two snapshots."),
-  HEARTBEAT_INTERVAL(Section.MEMBER, NUMBER, "100", "Time between heartbeats, in ms."),
+  CONFIG_FILE(
+      Section.MEMBER,
+      OBEYED,
+      TEXT,
+      "",
+      "A file of settings in etcd's YAML or JSON. It switches on etcd 3's conventions."),
+  NAME(Section.MEMBER, OBEYED, TEXT, "default", "The name of this member."),
+  DATA_DIR(Section.MEMBER, OBEYED, TEXT, "", "The data directory; <name>.etcd if empty."),
+  WAL_DIR(
+      Section.MEMBER,
+      OBEYED,
+      TEXT,
+      "",
+      "The directory of the journal, if it is not to be in the data directory."),
+  SNAPSHOT_COUNT(
+      Section.MEMBER,
+      OBEYED,
+      NUMBER,
+      "10000",
+      "The minimum number of entries between two snapshots."),
+  HEARTBEAT_INTERVAL(Section.MEMBER, OBEYED, NUMBER, "100", "The time between heartbeats, in ms."),
   ELECTION_TIMEOUT(
-      Section.MEMBER, NUMBER, "1000", "Time without a leader before an election, in ms."),
+      Section.MEMBER,
+      OBEYED,
+      NUMBER,
+      "1000",
+      "The time without a leader after which an election starts, in ms."),
   LISTEN_PEER_URLS(
-      Section.MEMBER, URLS, Defaults.PEER_URLS, "URLs on which to listen for other members."),
+      Section.MEMBER,
+      OBEYED,
+      URLS,
+      Defaults.PEER_URLS,
+      "The URLs on which to listen for other members."),
   LISTEN_CLIENT_URLS(
-      Section.MEMBER, URLS, Defaults.CLIENT_URLS, "URLs on which to listen for clients."),
+      Section.MEMBER,
+      OBEYED,
+      URLS,
+      Defaults.CLIENT_URLS,
+      "The URLs on which to listen for clients."),
+  LISTEN_CLIENT_HTTP_URLS(
+      Section.MEMBER,
+      OBEYED,
+      URLS,
+      "",
+      "URLs that serve clients HTTP only. The client URLs then serve only gRPC."),
   LISTEN_METRICS_URLS(
-      Section.MEMBER, URLS, "", "URLs that serve only /metrics, /health, /livez and /readyz."),
+      Section.MEMBER,
+      OBEYED,
+      URLS,
+      "",
+      "URLs that serve only /metrics, /health, /livez and /readyz."),
   MAX_SNAPSHOTS(
-      Section.MEMBER, NUMBER, "5", "Snapshot files to keep, at least two; 0 keeps them all."),
-  MAX_WALS(Section.MEMBER, NUMBER, "5", "No effect: the snapshots decide how much journal stays."),
-  CORS(Section.MEMBER, TEXT, "", "Origins that browsers may come from, separated by commas."),
-  UI(Section.MEMBER, "on", "A page at /ui to look at keys and members.", "on", "off"),
-  V3(Section.MEMBER, "on", "Serve clients of etcd 3, too, on the same keys.", "on", "off"),
+      Section.MEMBER,
+      OBEYED,
+      NUMBER,
+      "5",
+      "The number of snapshot files to keep, at least two; 0 keeps all."),
+  MAX_WALS(
+      Section.MEMBER,
+      NO_EFFECT,
+      NUMBER,
+      "5",
+      "the snapshots determine how much of the journal is kept"),
+  CORS(
+      Section.MEMBER,
+      OBEYED,
+      TEXT,
+      "",
+      "The origins of the web pages that may write, separated by commas."),
+  UI(
+      Section.MEMBER,
+      OBEYED,
+      CHOICE,
+      "on,off",
+      "Whether to serve a page about keys and members at /ui."),
+  V3(
+      Section.MEMBER,
+      OBEYED,
+      CHOICE,
+      "on,off",
+      "Whether to serve the v3 API, on the same keys as v2."),
   WATCH_HISTORY(
-      Section.MEMBER, NUMBER, "1000", "Past events that a watch can go back to, at most."),
+      Section.MEMBER,
+      OBEYED,
+      NUMBER,
+      "1000",
+      "The maximum number of past events that a v2 watch can go back to."),
+  SOCKET_REUSE_PORT(
+      Section.MEMBER,
+      OBEYED_IF_VALID,
+      BOOLEAN,
+      "false",
+      "Whether to set SO_REUSEPORT on the listening sockets."),
+  SOCKET_REUSE_ADDRESS(
+      Section.MEMBER,
+      OBEYED_IF_VALID,
+      BOOLEAN,
+      "false",
+      "Whether to set SO_REUSEADDR on the listening sockets."),
 
-  MAX_TXN_OPS(Section.V3, NUMBER, "128", "Most operations in a transaction."),
-  MAX_REQUEST_BYTES(Section.V3, NUMBER, "10485760", "Largest request that writes keys."),
+  MAX_TXN_OPS(
+      Section.V3,
+      OBEYED_IF_VALID,
+      NUMBER,
+      "128",
+      "The maximum number of operations in a transaction."),
+  MAX_REQUEST_BYTES(
+      Section.V3,
+      OBEYED_IF_VALID,
+      NUMBER,
+      "10485760",
+      "The maximum size of a request that writes keys."),
   WATCH_PROGRESS_NOTIFY_INTERVAL(
-      Section.V3, DURATION, "10m", "Time between progress notifications of a quiet watch."),
-  EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL(
-      Section.V3, DURATION, "", "Old name of watch-progress-notify-interval."),
+      Section.V3,
+      OBEYED_IF_VALID,
+      DURATION,
+      "10m",
+      "The time between the progress notifications of a quiet watch.",
+      Defaults.EXPERIMENTAL),
   AUTH_TOKEN_TTL(
-      Section.V3, NUMBER, "3600", "Seconds after its last use at which a token expires."),
-  ENABLE_GRPC_GATEWAY(Section.V3, BOOLEAN, "true", "Serve the v3 API as JSON, too."),
+      Section.V3,
+      OBEYED,
+      NUMBER,
+      "3600",
+      "The seconds after its last use at which a simple token expires."),
+  ENABLE_GRPC_GATEWAY(
+      Section.V3, OBEYED, BOOLEAN, "true", "Whether to serve the v3 API as JSON, too."),
+  MAX_CONCURRENT_STREAMS(
+      Section.V3,
+      OBEYED_IF_VALID,
+      NUMBER,
+      "",
+      "The maximum number of concurrent calls on one connection."),
+  GRPC_KEEPALIVE_INTERVAL(
+      Section.V3,
+      OBEYED_IF_VALID,
+      DURATION,
+      "",
+      "The time of silence after which a client is pinged."),
+  GRPC_KEEPALIVE_TIMEOUT(
+      Section.V3,
+      OBEYED_IF_VALID,
+      DURATION,
+      "",
+      "The time within which a client must respond to a ping."),
+  GRPC_KEEPALIVE_MIN_TIME(
+      Section.V3,
+      OBEYED_IF_VALID,
+      DURATION,
+      "",
+      "The shortest time that a client must leave between its pings."),
+  QUOTA_BACKEND_BYTES(
+      Section.V3, UNSUPPORTED, NUMBER, "0", "the size of the heap (-Xmx) limits the keys"),
+  AUTO_COMPACTION_RETENTION(Section.V3, UNSUPPORTED, TEXT, "0", Defaults.HISTORY),
+  AUTO_COMPACTION_MODE(Section.V3, UNSUPPORTED, TEXT, "periodic", Defaults.HISTORY),
 
   INITIAL_ADVERTISE_PEER_URLS(
-      Section.CLUSTERING, URLS, Defaults.PEER_URLS, "This member's peer URLs, told to the others."),
+      Section.CLUSTERING,
+      OBEYED,
+      URLS,
+      Defaults.PEER_URLS,
+      "The URLs at which other members reach this one."),
   INITIAL_CLUSTER(
       Section.CLUSTERING,
+      OBEYED,
       TEXT,
-      InitialCluster.defaultFor("default"),
-      "Members that form the cluster: name=url,name=url..."),
+      "",
+      "The founding members: name=url,name=url... If it is not given, this member alone."),
   INITIAL_CLUSTER_STATE(
-      Section.CLUSTERING, "new", "Form a new cluster, or join one.", "new", "existing"),
+      Section.CLUSTERING,
+      OBEYED,
+      CHOICE,
+      "new,existing",
+      "Whether to found a new cluster or to join one."),
   INITIAL_CLUSTER_TOKEN(
-      Section.CLUSTERING, TEXT, "etcd-cluster", "Tells clusters with equal URLs apart."),
+      Section.CLUSTERING,
+      OBEYED,
+      TEXT,
+      "etcd-cluster",
+      "Distinguishes clusters that have the same URLs."),
   ADVERTISE_CLIENT_URLS(
-      Section.CLUSTERING, URLS, Defaults.CLIENT_URLS, "This member's URLs, told to clients."),
-  DISCOVERY(Section.CLUSTERING, TEXT, "", "URL of a discovery service."),
+      Section.CLUSTERING,
+      OBEYED,
+      URLS,
+      Defaults.CLIENT_URLS,
+      "The URLs at which clients reach this member."),
+  DISCOVERY(Section.CLUSTERING, OBEYED, TEXT, "", "The URL of a v2 discovery service."),
   DISCOVERY_FALLBACK(
-      Section.CLUSTERING, "proxy", "What to do if the cluster found is full.", "exit", "proxy"),
-  DISCOVERY_PROXY(Section.CLUSTERING, TEXT, "", "HTTP proxy on the way to the service."),
-  DISCOVERY_SRV(Section.CLUSTERING, TEXT, "", "DNS domain whose SRV records name the members."),
+      Section.CLUSTERING,
+      OBEYED,
+      CHOICE,
+      "proxy,exit",
+      "What to do if the discovered cluster is full."),
+  DISCOVERY_PROXY(
+      Section.CLUSTERING,
+      OBEYED,
+      TEXT,
+      "",
+      "An HTTP proxy through which to reach the discovery service."),
+  DISCOVERY_SRV(
+      Section.CLUSTERING, OBEYED, TEXT, "", "A DNS domain whose SRV records name the members."),
+  DISCOVERY_SRV_NAME(
+      Section.CLUSTERING,
+      OBEYED,
+      TEXT,
+      "",
+      "A suffix for the SRV service name, as in _etcd-server-ssl-SUFFIX."),
   RESTORE_FROM(
-      Section.CLUSTERING, TEXT, "", "Backup that a new cluster begins with; the same for all."),
+      Section.CLUSTERING,
+      OBEYED,
+      TEXT,
+      "",
+      "A backup from which a new cluster starts; the same for all its members."),
   DROP_V3_DATA(
-      Section.CLUSTERING, BOOLEAN, "false", "Let --restore-from leave out the v3 data of an etcd."),
+      Section.CLUSTERING,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Lets --restore-from leave out the v3 data of an etcd."),
   STRICT_RECONFIG_CHECK(
-      Section.CLUSTERING, BOOLEAN, "false", "Refuse changes that would leave no quorum started."),
-
-  PROXY(Section.PROXY, "off", "Forward to a cluster instead of being a member.", Defaults.PROXIES),
-  PROXY_FAILURE_WAIT(
-      Section.PROXY, NUMBER, "5000", "No effect: a failed endpoint is asked after the others."),
-  PROXY_REFRESH_INTERVAL(Section.PROXY, NUMBER, "5000", "Time between endpoint updates, in ms."),
-  PROXY_DIAL_TIMEOUT(Section.PROXY, NUMBER, "1000", "Longest wait for a connection, in ms."),
-  PROXY_WRITE_TIMEOUT(Section.PROXY, NUMBER, "5000", "Longest write, in ms."),
-  PROXY_READ_TIMEOUT(
-      Section.PROXY,
+      Section.CLUSTERING,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Whether to refuse changes of members that would leave no running quorum."),
+  MAX_LEARNERS(
+      Section.CLUSTERING,
+      OBEYED_IF_VALID,
       NUMBER,
-      "0",
-      "Longest silence of a member that is asked, in ms; 0 for no limit."),
+      "1",
+      "The maximum number of members that are added as learners and not yet promoted.",
+      Defaults.EXPERIMENTAL),
+  SET_MEMBER_LOCALADDR(
+      Section.CLUSTERING,
+      REFUSED,
+      BOOLEAN,
+      "false",
+      FeatureGate.LOCAL_ADDRESS_INSTEAD,
+      Defaults.EXPERIMENTAL),
+  DISCOVERY_ENDPOINTS(
+      Section.CLUSTERING,
+      REFUSED,
+      TEXT,
+      "",
+      "v3 discovery is not implemented; use --initial-cluster, --discovery-srv or --discovery"),
 
-  CA_FILE(Section.SECURITY, TEXT, "", "Old form of trusted-ca-file with client-cert-auth."),
-  CERT_FILE(Section.SECURITY, TEXT, "", "Certificate shown to clients."),
-  KEY_FILE(Section.SECURITY, TEXT, "", "Key of cert-file."),
-  CLIENT_CERT_AUTH(Section.SECURITY, BOOLEAN, "false", "Demand certificates of clients."),
+  PROXY(
+      Section.PROXY,
+      OBEYED,
+      CHOICE,
+      "off,readonly,on",
+      "Forwards requests to a cluster instead of being a member."),
+  PROXY_FAILURE_WAIT(
+      Section.PROXY,
+      NO_EFFECT,
+      NUMBER,
+      "5000",
+      "a failed endpoint is always tried after the others"),
+  PROXY_REFRESH_INTERVAL(
+      Section.PROXY, OBEYED, NUMBER, "5000", "The time between updates of the endpoints, in ms."),
+  PROXY_DIAL_TIMEOUT(
+      Section.PROXY, OBEYED, NUMBER, "1000", "The timeout of connecting to a member, in ms."),
+  PROXY_WRITE_TIMEOUT(
+      Section.PROXY, OBEYED, NUMBER, "5000", "The timeout of a write to a member, in ms."),
+  PROXY_READ_TIMEOUT(
+      Section.PROXY, OBEYED, NUMBER, "0", "The timeout of a member's response, in ms; 0 for none."),
+
+  ENABLE_V2(
+      Section.SECURITY,
+      OBEYED,
+      BOOLEAN,
+      "true",
+      "Whether to serve the v1 and v2 APIs. False also switches on etcd 3's conventions."),
+  V2_DEPRECATION(
+      Section.SECURITY,
+      OBEYED,
+      CHOICE,
+      "not-yet,write-only,write-only-drop-data,gone",
+      "Any phase after not-yet closes the v1 and v2 APIs. No data is dropped."),
+  HOST_WHITELIST(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "*",
+      "The host names that requests without TLS may name, separated by commas."),
+  AUTH_TOKEN(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "simple",
+      "The kind of v3 tokens: simple, or jwt with its options."),
+  BCRYPT_COST(
+      Section.SECURITY, OBEYED_IF_VALID, NUMBER, "10", "The cost of hashing new passwords."),
+  CA_FILE(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The old form of --trusted-ca-file with --client-cert-auth."),
+  CERT_FILE(Section.SECURITY, OBEYED, TEXT, "", "The certificate that is presented to clients."),
+  KEY_FILE(Section.SECURITY, OBEYED, TEXT, "", "The key of --cert-file."),
+  CLIENT_CERT_FILE(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The certificate for connections to client URLs, if it is not --cert-file."),
+  CLIENT_KEY_FILE(Section.SECURITY, OBEYED, TEXT, "", "The key of --client-cert-file."),
+  AUTO_TLS(
+      Section.SECURITY,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Presents a self-signed certificate to clients if --cert-file is not given."),
+  CLIENT_CERT_AUTH(
+      Section.SECURITY, OBEYED, BOOLEAN, "false", "Whether clients must present a certificate."),
   CLIENT_CERT_USERS(
-      Section.SECURITY, BOOLEAN, "false", "A client certificate's common name is a user's name."),
-  TRUSTED_CA_FILE(Section.SECURITY, TEXT, "", "Authority of the clients' certificates."),
-  CLIENT_CRL_FILE(Section.SECURITY, TEXT, "", "Clients' certificates that count no more."),
-  PEER_CA_FILE(Section.SECURITY, TEXT, "", "Old form of peer-trusted-ca-file with peer auth."),
-  PEER_CERT_FILE(Section.SECURITY, TEXT, "", "Certificate shown to other members."),
-  PEER_KEY_FILE(Section.SECURITY, TEXT, "", "Key of peer-cert-file."),
+      Section.SECURITY,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Whether the common name of a client certificate is the name of a user."),
+  CLIENT_CERT_ALLOWED_CN(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The common names that client certificates may have, separated by commas."),
+  CLIENT_CERT_ALLOWED_HOSTNAME(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The host names of which a client certificate must have one, separated by commas."),
+  TRUSTED_CA_FILE(
+      Section.SECURITY, OBEYED, TEXT, "", "The authority that signs the clients' certificates."),
+  CLIENT_CRL_FILE(Section.SECURITY, OBEYED, TEXT, "", "A list of revoked client certificates."),
+  PEER_CA_FILE(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The old form of --peer-trusted-ca-file with --peer-client-cert-auth."),
+  PEER_CERT_FILE(
+      Section.SECURITY, OBEYED, TEXT, "", "The certificate that is presented to other members."),
+  PEER_KEY_FILE(Section.SECURITY, OBEYED, TEXT, "", "The key of --peer-cert-file."),
+  PEER_CLIENT_CERT_FILE(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The certificate for connections to other members, if it is not --peer-cert-file."),
+  PEER_CLIENT_KEY_FILE(Section.SECURITY, OBEYED, TEXT, "", "The key of --peer-client-cert-file."),
+  PEER_AUTO_TLS(
+      Section.SECURITY,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Uses a self-signed certificate between members if --peer-cert-file is not given."),
   PEER_CLIENT_CERT_AUTH(
-      Section.SECURITY, BOOLEAN, "false", "Demand certificates of members who connect."),
-  PEER_TRUSTED_CA_FILE(Section.SECURITY, TEXT, "", "Authority of the members' certificates."),
-  PEER_CRL_FILE(Section.SECURITY, TEXT, "", "Members' certificates that count no more."),
+      Section.SECURITY,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Whether members that connect must present a certificate."),
+  PEER_CERT_ALLOWED_CN(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The common names that members' certificates may have, separated by commas."),
+  PEER_CERT_ALLOWED_HOSTNAME(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The host names of which a member's certificate must have one, separated by commas."),
+  PEER_SKIP_CLIENT_SAN_VERIFICATION(
+      Section.SECURITY,
+      OBEYED_IF_VALID,
+      BOOLEAN,
+      "false",
+      "Whether a member's certificate need not name the address from which it connects.",
+      Defaults.EXPERIMENTAL),
+  PEER_TRUSTED_CA_FILE(
+      Section.SECURITY, OBEYED, TEXT, "", "The authority that signs the members' certificates."),
+  PEER_CRL_FILE(Section.SECURITY, OBEYED, TEXT, "", "A list of revoked certificates of members."),
+  SELF_SIGNED_CERT_VALIDITY(
+      Section.SECURITY,
+      OBEYED_IF_VALID,
+      NUMBER,
+      "1",
+      "The years for which a self-signed certificate is valid."),
+  CIPHER_SUITES(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The cipher suites of TLS 1.2 by their names in Go, separated by commas."),
+  TLS_MIN_VERSION(
+      Section.SECURITY, OBEYED, TEXT, "TLS1.2", "The oldest version of TLS: TLS1.2 or TLS1.3."),
+  TLS_MAX_VERSION(
+      Section.SECURITY, OBEYED, TEXT, "", "The newest version of TLS: TLS1.2 or TLS1.3."),
 
-  DEBUG(Section.LOGGING, BOOLEAN, "false", "Log everything from DEBUG up."),
-  LOG_FORMAT(Section.LOGGING, "etcd", "Lines as etcd writes them, or JSON.", "etcd", "json"),
-  LOG_PACKAGE_LEVELS(Section.LOGGING, TEXT, "", "Levels of single packages: raft=DEBUG,*=INFO."),
+  DEBUG(Section.LOGGING, OBEYED, BOOLEAN, "false", "Logs everything from DEBUG up."),
+  LOG_LEVEL(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      CHOICE,
+      "info,debug,warn,error,dpanic,panic,fatal",
+      "The lowest level that is logged."),
+  LOG_OUTPUTS(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      TEXT,
+      "default",
+      "Where to log: default, stderr, stdout or files, separated by commas.",
+      "log-output"),
+  LOGGER(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      CHOICE,
+      "capnslog,zap",
+      "Zap selects the JSON lines of etcd 3."),
+  LOG_FORMAT(
+      Section.LOGGING, OBEYED, CHOICE, "etcd,json,console", "The format of the log's lines."),
+  LOG_PACKAGE_LEVELS(
+      Section.LOGGING, OBEYED, TEXT, "", "The levels of single packages: raft=DEBUG,*=INFO."),
+  ENABLE_LOG_ROTATION(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      BOOLEAN,
+      "false",
+      "Whether to rotate the file of --log-outputs."),
+  LOG_ROTATION_CONFIG_JSON(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      TEXT,
+      "",
+      "The sizes and ages for the rotation, as etcd's JSON object."),
+  WARNING_UNARY_REQUEST_DURATION(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      DURATION,
+      "",
+      "The duration from which a request is logged as slow.",
+      Defaults.EXPERIMENTAL),
+  WARNING_APPLY_DURATION(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      DURATION,
+      "",
+      "The duration from which applying a request is logged as slow.",
+      Defaults.EXPERIMENTAL),
+  METRICS(
+      Section.LOGGING,
+      OBEYED_IF_VALID,
+      CHOICE,
+      "basic,extensive",
+      "Extensive adds histograms of the duration of gRPC calls."),
   ENABLE_PPROF(
-      Section.LOGGING, BOOLEAN, "false", "No effect: profile with the JVM's Flight Recorder."),
+      Section.LOGGING, NO_EFFECT, BOOLEAN, "false", "profile with the JVM's Flight Recorder"),
+  ENABLE_DISTRIBUTED_TRACING(
+      Section.LOGGING,
+      UNSUPPORTED,
+      BOOLEAN,
+      "false",
+      "no traces are exported",
+      Defaults.EXPERIMENTAL),
 
   FORCE_NEW_CLUSTER(
-      Section.UNSAFE, BOOLEAN, "false", "Form a cluster of one from this member's data."),
+      Section.UNSAFE, OBEYED, BOOLEAN, "false", "Forms a cluster of one from this member's data."),
+  UNSAFE_NO_FSYNC(Section.UNSAFE, UNSUPPORTED, BOOLEAN, "false", "every write is synced to disk"),
 
   FEATURE_GATES(
       Section.EXPERIMENTAL,
+      OBEYED,
       GATES,
       "",
-      "The gates of etcd 3.6. The log says what applies in their place."),
-  EXPERIMENTAL_INITIAL_CORRUPT_CHECK(
-      Section.EXPERIMENTAL, BOOLEAN, "false", "No effect: every start verifies the checksums."),
-  EXPERIMENTAL_V3DEMO(Section.EXPERIMENTAL, BOOLEAN, "false", "Refused: see --v3."),
+      "The feature gates of etcd 3.6. The log says what applies in their place."),
+  EXPERIMENTAL_V3DEMO(
+      Section.EXPERIMENTAL,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Refused if true: the v3 API is served at the client URLs."),
   EXPERIMENTAL_GRPC_ADDR(
-      Section.EXPERIMENTAL, TEXT, "127.0.0.1:2378", "No effect: v3 is served at the client URLs."),
+      Section.EXPERIMENTAL,
+      NO_EFFECT,
+      TEXT,
+      "127.0.0.1:2378",
+      "the v3 API is served at the client URLs"),
   EXPERIMENTAL_AUTO_COMPACTION_RETENTION(
-      Section.EXPERIMENTAL, NUMBER, "0", "No effect: the history has a limit in bytes."),
+      Section.EXPERIMENTAL, NO_EFFECT, NUMBER, "0", Defaults.HISTORY),
+  EXPERIMENTAL_ENABLE_V2V3(
+      Section.EXPERIMENTAL,
+      UNSUPPORTED,
+      TEXT,
+      "",
+      "v2 and v3 always share the same keys, without a prefix"),
 
-  ADDR(Section.OLD, ADDRESS, "", "Old form of advertise-client-urls: ip:port."),
-  BIND_ADDR(Section.OLD, ADDRESS, "", "Old form of listen-client-urls: ip:port."),
-  PEER_ADDR(Section.OLD, ADDRESS, "", "Old form of initial-advertise-peer-urls: ip:port."),
-  PEER_BIND_ADDR(Section.OLD, ADDRESS, "", "Old form of listen-peer-urls: ip:port."),
-  PEERS(Section.OLD, REMOVED, "", "No longer there; see initial-cluster."),
-  PEERS_FILE(Section.OLD, REMOVED, "", "No longer there; see initial-cluster."),
-  CLUSTER_ACTIVE_SIZE(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  CLUSTER_REMOVE_DELAY(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  CLUSTER_SYNC_INTERVAL(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  CONFIG(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  FORCE(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  MAX_RESULT_BUFFER(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  MAX_RETRY_ATTEMPTS(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  PEER_HEARTBEAT_INTERVAL(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  PEER_ELECTION_TIMEOUT(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  RETRY_INTERVAL(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  SNAPSHOT(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  V(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
-  VV(Section.OLD, IGNORED, "", Defaults.NO_EFFECT),
+  BACKEND_BBOLT_FREELIST_TYPE(
+      Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.NO_BBOLT, Defaults.EXPERIMENTAL),
+  BACKEND_BATCH_INTERVAL(Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.NO_BBOLT),
+  BACKEND_BATCH_LIMIT(Section.INTERNALS, NO_EFFECT, NUMBER, "", Defaults.NO_BBOLT),
+  BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES(
+      Section.INTERNALS, NO_EFFECT, NUMBER, "", Defaults.NO_BBOLT, Defaults.EXPERIMENTAL),
+  MEMORY_MLOCK(Section.INTERNALS, NO_EFFECT, BOOLEAN, "", Defaults.NO_BBOLT, Defaults.EXPERIMENTAL),
+  COMPACTION_BATCH_LIMIT(
+      Section.INTERNALS, NO_EFFECT, NUMBER, "", Defaults.NO_BBOLT, Defaults.EXPERIMENTAL),
+  COMPACTION_SLEEP_INTERVAL(
+      Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.NO_BBOLT, Defaults.EXPERIMENTAL),
+  EXPERIMENTAL_TXN_MODE_WRITE_WITH_SHARED_BUFFER(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", Defaults.NO_BBOLT),
+  EXPERIMENTAL_STOP_GRPC_SERVICE_ON_DEFRAG(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", Defaults.NO_BBOLT),
+  PRE_VOTE(Section.INTERNALS, NO_EFFECT, BOOLEAN, "", "elections always begin with a pre-vote"),
+  INITIAL_ELECTION_TICK_ADVANCE(
+      Section.INTERNALS,
+      NO_EFFECT,
+      BOOLEAN,
+      "",
+      "members decide by themselves when to hold their first election"),
+  RAFT_READ_TIMEOUT(Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.PEER_TIMEOUTS),
+  RAFT_WRITE_TIMEOUT(Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.PEER_TIMEOUTS),
+  SNAPSHOT_CATCHUP_ENTRIES(
+      Section.INTERNALS,
+      NO_EFFECT,
+      NUMBER,
+      "",
+      "the log that is kept for slow followers is limited by its size",
+      Defaults.EXPERIMENTAL,
+      "experimental-snapshot-catch-up-entries"),
+  EXPERIMENTAL_WAIT_CLUSTER_READY_TIMEOUT(
+      Section.INTERNALS,
+      NO_EFFECT,
+      DURATION,
+      "",
+      "the ports open at once, and requests wait until the member has recovered"),
+  DOWNGRADE_CHECK_TIME(
+      Section.INTERNALS,
+      NO_EFFECT,
+      DURATION,
+      "",
+      "etcd's downgrade procedure does not apply",
+      Defaults.EXPERIMENTAL),
+  EXPERIMENTAL_INITIAL_CORRUPT_CHECK(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.START_CHECK_INSTEAD),
+  CORRUPT_CHECK_TIME(
+      Section.INTERNALS,
+      NO_EFFECT,
+      DURATION,
+      "",
+      FeatureGate.HASH_CHECK_INSTEAD,
+      Defaults.EXPERIMENTAL),
+  EXPERIMENTAL_COMPACT_HASH_CHECK_ENABLED(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.HASH_CHECK_INSTEAD),
+  COMPACT_HASH_CHECK_TIME(
+      Section.INTERNALS,
+      NO_EFFECT,
+      DURATION,
+      "",
+      FeatureGate.HASH_CHECK_INSTEAD,
+      Defaults.EXPERIMENTAL),
+  EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.LEASES_INSTEAD),
+  EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT_PERSIST(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.LEASES_INSTEAD),
+  DISTRIBUTED_TRACING_ADDRESS(
+      Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.NO_TRACES, Defaults.EXPERIMENTAL),
+  DISTRIBUTED_TRACING_SERVICE_NAME(
+      Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.NO_TRACES, Defaults.EXPERIMENTAL),
+  DISTRIBUTED_TRACING_INSTANCE_ID(
+      Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.NO_TRACES, Defaults.EXPERIMENTAL),
+  DISTRIBUTED_TRACING_SAMPLING_RATE(
+      Section.INTERNALS, NO_EFFECT, NUMBER, "", Defaults.NO_TRACES, Defaults.EXPERIMENTAL),
+  DISCOVERY_TOKEN(Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_DIAL_TIMEOUT(Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_REQUEST_TIMEOUT(Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_KEEPALIVE_TIME(Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_KEEPALIVE_TIMEOUT(Section.INTERNALS, NO_EFFECT, DURATION, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_INSECURE_TRANSPORT(Section.INTERNALS, NO_EFFECT, BOOLEAN, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_INSECURE_SKIP_TLS_VERIFY(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_CERT(Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_KEY(Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_CACERT(Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_USER(Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.V3_DISCOVERY),
+  DISCOVERY_PASSWORD(Section.INTERNALS, NO_EFFECT, TEXT, "", Defaults.V3_DISCOVERY),
 
-  VERSION(Section.OTHER, BOOLEAN, "false", "Print the version and exit.");
+  ADDR(Section.OLD, OBEYED, ADDRESS, "", "The old form of --advertise-client-urls."),
+  BIND_ADDR(Section.OLD, OBEYED, ADDRESS, "", "The old form of --listen-client-urls."),
+  PEER_ADDR(Section.OLD, OBEYED, ADDRESS, "", "The old form of --initial-advertise-peer-urls."),
+  PEER_BIND_ADDR(Section.OLD, OBEYED, ADDRESS, "", "The old form of --listen-peer-urls."),
+  PEERS(Section.OLD, REFUSED, REMOVED, "", "use --initial-cluster"),
+  PEERS_FILE(Section.OLD, REFUSED, REMOVED, "", "use --initial-cluster"),
+  CLUSTER_ACTIVE_SIZE(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  CLUSTER_REMOVE_DELAY(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  CLUSTER_SYNC_INTERVAL(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  CONFIG(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  FORCE(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  MAX_RESULT_BUFFER(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  MAX_RETRY_ATTEMPTS(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  PEER_HEARTBEAT_INTERVAL(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  PEER_ELECTION_TIMEOUT(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  RETRY_INTERVAL(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  SNAPSHOT(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  V(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+  VV(Section.OLD, NO_EFFECT, IGNORED, "", Defaults.REMOVED_IN_2),
+
+  VERSION(Section.OTHER, OBEYED, BOOLEAN, "false", "Prints the version and exits.");
 
   /** Groups of the help text. */
   enum Section {
@@ -157,11 +648,13 @@ public enum Flag {
     CLUSTERING("Clustering"),
     PROXY("Proxy"),
     SECURITY("Security"),
-    LOGGING("Logging"),
-    UNSAFE("Unsafe: can break the promises that the cluster gave"),
+    LOGGING("Logging and monitoring"),
+    UNSAFE("Unsafe"),
     EXPERIMENTAL("Experimental"),
     OTHER("Other"),
-    OLD("From before 2.0");
+    /** Any value is accepted for these, even a malformed one. */
+    INTERNALS("Parts of etcd 3 that Conclave does not have"),
+    OLD("From before etcd 2.0");
 
     private final String title;
 
@@ -178,60 +671,92 @@ public enum Flag {
   private static final class Defaults {
     static final String PEER_URLS = "http://localhost:2380,http://localhost:7001";
     static final String CLIENT_URLS = "http://localhost:2379,http://localhost:4001";
-    static final String[] PROXIES = {"off", "readonly", "on"};
-    static final String NO_EFFECT = "No effect.";
+
+    /** As an old name, this stands for the flag's name with this prefix. */
+    static final String EXPERIMENTAL = "experimental-";
+
+    static final String HISTORY = "the history is limited by its size, not by age or revisions";
+    static final String NO_BBOLT = "the keys are not stored in bbolt";
+    static final String NO_TRACES = "no traces are exported";
+    static final String PEER_TIMEOUTS = "connections between members have their own timeouts";
+    static final String V3_DISCOVERY = "it belongs to --discovery-endpoints";
+    static final String REMOVED_IN_2 = "etcd 2.0 removed it";
   }
 
-  private static final Map<String, Flag> BY_NAME =
-      Arrays.stream(values()).collect(Collectors.toMap(Flag::flagName, Function.identity()));
+  private static final Map<String, Flag> BY_NAME = new HashMap<>();
+
+  static {
+    for (Flag flag : values()) {
+      flag.names.forEach(name -> BY_NAME.put(name, flag));
+    }
+  }
 
   private final Section section;
+  private final FlagOutcome outcome;
   private final FlagKind kind;
   private final String defaultText;
   private final String description;
   private final List<String> choices;
-  private final String flagName;
+  private final List<String> names;
 
-  Flag(Section section, FlagKind kind, String defaultText, String description) {
-    this(section, kind, defaultText, description, List.of());
-  }
-
-  Flag(Section section, String defaultText, String description, String... choices) {
-    this(section, CHOICE, defaultText, description, List.of(choices));
-  }
-
+  /**
+   * @param values the default; for a choice, all its words separated by commas, the default first
+   * @param description a sentence if the flag is obeyed, and otherwise the reason why it is not
+   * @param oldNames other names that etcd has had for the flag
+   */
   Flag(
       Section section,
+      FlagOutcome outcome,
       FlagKind kind,
-      String defaultText,
+      String values,
       String description,
-      List<String> choices) {
+      String... oldNames) {
     this.section = section;
+    this.outcome = outcome;
     this.kind = kind;
-    this.defaultText = defaultText;
+    this.choices = kind == CHOICE ? List.of(values.split(",")) : List.of();
+    this.defaultText = kind == CHOICE ? choices.getFirst() : values;
     this.description = description;
-    this.choices = choices;
-    this.flagName =
+    String name =
         name().toLowerCase(Locale.ROOT).replace('_', '-').replace("grpc-addr", "gRPC-addr");
+    this.names =
+        Stream.concat(
+                Stream.of(name),
+                Stream.of(oldNames)
+                    .map(old -> old.equals(Defaults.EXPERIMENTAL) ? old + name : old))
+            .toList();
   }
 
-  /** The flag of that name, without dashes. */
-  static Optional<Flag> named(String flagName) {
-    return Optional.ofNullable(BY_NAME.get(flagName));
+  /** Returns the flag that has this current or old name, without dashes. */
+  static Optional<Flag> named(String name) {
+    return Optional.ofNullable(BY_NAME.get(name));
+  }
+
+  /** Returns the environment variable that stands for the flag of this name. */
+  static String variableOf(String name) {
+    return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
   /** Returns the name as written on the command line, without the leading dashes. */
   public String flagName() {
-    return flagName;
+    return names.getFirst();
   }
 
-  /** The environment variable that can stand in for the flag. */
+  /** Returns the current name, followed by the old ones. */
+  List<String> names() {
+    return names;
+  }
+
   String variable() {
-    return "ETCD_" + name();
+    return variableOf(flagName());
   }
 
   Section section() {
     return section;
+  }
+
+  FlagOutcome outcome() {
+    return outcome;
   }
 
   FlagKind kind() {
@@ -242,7 +767,37 @@ public enum Flag {
     return defaultText;
   }
 
-  public String description() {
+  /** Returns the default under {@linkplain FlagValues#followsEtcd3 etcd 3's conventions}. */
+  String etcd3DefaultText() {
+    return switch (this) {
+      case LISTEN_PEER_URLS, INITIAL_ADVERTISE_PEER_URLS -> "http://localhost:2380";
+      case LISTEN_CLIENT_URLS, ADVERTISE_CLIENT_URLS -> "http://localhost:2379";
+      case STRICT_RECONFIG_CHECK -> "true";
+      default -> defaultText;
+    };
+  }
+
+  /**
+   * Whether the flag or its variable applies beside a configuration file that does not set it. etcd
+   * ignores them all then, but those that restrict access, and our own, must not be ignored.
+   */
+  boolean appliesBesideFile() {
+    return switch (this) {
+      case AUTH_TOKEN_TTL,
+          ENABLE_GRPC_GATEWAY,
+          CONFIG_FILE,
+          UI,
+          V3,
+          WATCH_HISTORY,
+          RESTORE_FROM,
+          DROP_V3_DATA ->
+          true;
+      default -> section == Section.SECURITY;
+    };
+  }
+
+  /** Returns what the flag does, or the reason why it is not obeyed. */
+  String description() {
     return description;
   }
 

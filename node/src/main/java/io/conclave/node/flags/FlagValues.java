@@ -7,10 +7,11 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
- * The values of the flags from the command line and the environment. Each has passed its syntax
- * check.
+ * The values of the flags from the command line, the environment or a configuration file. Each has
+ * passed its syntax check.
  */
 public final class FlagValues {
   private final Map<Flag, String> given;
@@ -48,7 +49,28 @@ public final class FlagValues {
   }
 
   public String text(Flag flag) {
-    return given.getOrDefault(flag, flag.defaultText());
+    return given.getOrDefault(flag, followsEtcd3() ? flag.etcd3DefaultText() : flag.defaultText());
+  }
+
+  /**
+   * Whether etcd 3's conventions apply where they differ from those of etcd 2. Only an installation
+   * of etcd 3 has a configuration file or switches the v2 API off.
+   */
+  public boolean followsEtcd3() {
+    return hasConfigFile()
+        || !GoText.bool(given.getOrDefault(Flag.ENABLE_V2, "true")).orElseThrow();
+  }
+
+  boolean hasConfigFile() {
+    return !given.getOrDefault(Flag.CONFIG_FILE, "").isEmpty();
+  }
+
+  /** Returns the items of a list that is separated by commas, without blanks and empty items. */
+  public List<String> list(Flag flag) {
+    return Stream.of(text(flag).split(","))
+        .map(String::strip)
+        .filter(item -> !item.isEmpty())
+        .toList();
   }
 
   public boolean isOn(Flag flag) {

@@ -23,12 +23,7 @@ record GoArguments(
   static final String UNKNOWN = "flag provided but not defined: -";
 
   static GoArguments read(List<String> arguments) {
-    return read(
-        arguments,
-        name ->
-            Flag.named(name)
-                .map(flag -> flag.kind().isBoolean())
-                .or(() -> Etcd3Flags.standsAlone(name)));
+    return read(arguments, name -> Flag.named(name).map(flag -> flag.kind().isBoolean()));
   }
 
   /**

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The members that form a cluster, from {@code --initial-cluster}.
@@ -23,9 +24,9 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
   }
 
   /** Returns the flag's default value for a member called {@code name}. */
-  static String defaultFor(String name) {
+  static String ofOne(String name, List<MemberUrl> peerUrls) {
     String own = name.isEmpty() ? Flag.NAME.defaultText() : name;
-    return own + "=http://localhost:2380," + own + "=http://localhost:7001";
+    return peerUrls.stream().map(url -> own + "=" + url).collect(Collectors.joining(","));
   }
 
   /** Returns why {@code text} is invalid, in the words of etcd 2.3.8, or empty if it is valid. */

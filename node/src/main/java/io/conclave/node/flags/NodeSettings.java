@@ -5,7 +5,6 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.node.log.StartupLog;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -125,11 +124,11 @@ public record NodeSettings(
         advertiseClientUrls,
         (int) Math.min(SNAPSHOTS_MAX, values.number(Flag.MAX_SNAPSHOTS)),
         watchHistory(values),
-        origins(values.text(Flag.CORS)),
+        values.list(Flag.CORS),
         values.text(Flag.UI).equals("on"),
         values.text(Flag.V3).equals("on"),
         V3Flags.settings(values, log),
-        initialCluster(values),
+        initialCluster(values, advertisePeerUrls),
         values.isGiven(Flag.INITIAL_CLUSTER),
         values.text(Flag.INITIAL_CLUSTER_TOKEN),
         values.text(Flag.INITIAL_CLUSTER_STATE).equals("existing"),
@@ -242,6 +241,7 @@ public record NodeSettings(
             || values.isGiven(Flag.DISCOVERY)
                 && values.text(Flag.DISCOVERY_FALLBACK).equals("proxy");
     if (!mayBecomeProxy
+        && !values.hasConfigFile() // etcd checks this only for flags
         && values.isGiven(Flag.LISTEN_CLIENT_URLS)
         && !values.isGiven(Flag.ADVERTISE_CLIENT_URLS)) {
       throw StartRefused.flags(
@@ -290,23 +290,17 @@ public record NodeSettings(
     return path;
   }
 
-  /** If only the name was given, the cluster is that member alone. */
-  private static InitialCluster initialCluster(FlagValues values) throws StartRefused {
+  /** Without {@code --initial-cluster}, the cluster is this member alone. */
+  private static InitialCluster initialCluster(FlagValues values, List<MemberUrl> ownUrls)
+      throws StartRefused {
     String text =
         values.isGiven(Flag.INITIAL_CLUSTER)
             ? values.text(Flag.INITIAL_CLUSTER)
-            : InitialCluster.defaultFor(values.text(Flag.NAME));
+            : InitialCluster.ofOne(values.text(Flag.NAME), ownUrls);
     Optional<String> problem = InitialCluster.problem(text);
     if (problem.isPresent()) {
       throw StartRefused.because("error setting up initial cluster: %s", problem.get());
     }
     return InitialCluster.parse(text);
-  }
-
-  private static List<String> origins(String list) {
-    return Arrays.stream(list.split(","))
-        .map(String::strip)
-        .filter(origin -> !origin.isEmpty())
-        .toList();
   }
 }

@@ -18,11 +18,7 @@ public final class V3Flags {
 
   private V3Flags() {}
 
-  /**
-   * Returns the values of the flags that were given, by their keys in the configuration.
-   *
-   * @throws StartRefused if the two spellings of the progress interval contradict each other
-   */
+  /** Returns the values of the flags that were given, by their keys in the configuration. */
   static Map<String, Object> settings(FlagValues values, StartupLog log) throws StartRefused {
     if (values.text(Flag.V3).equals("off")) {
       warnOfNoEffect(values, "--v3 is off", log);
@@ -34,7 +30,7 @@ public final class V3Flags {
     if (values.isGiven(Flag.MAX_REQUEST_BYTES)) {
       settings.put("conclave.http.request-bytes-max", requestBytesMax(values, log));
     }
-    Flag progress = progressFlag(values);
+    Flag progress = Flag.WATCH_PROGRESS_NOTIFY_INTERVAL;
     // Zero selects the default, here and for the token TTL, as in etcd.
     if (values.isGiven(progress) && values.duration(progress).isPositive()) {
       settings.put("conclave.http.progress-interval", progressInterval(values, progress, log));
@@ -46,6 +42,7 @@ public final class V3Flags {
     if (values.isGiven(Flag.ENABLE_GRPC_GATEWAY)) {
       settings.put("conclave.http.gateway", values.isOn(Flag.ENABLE_GRPC_GATEWAY));
     }
+    settings.put("conclave.http.etcd3-conventions", values.followsEtcd3());
     return Map.copyOf(settings);
   }
 
@@ -76,19 +73,6 @@ public final class V3Flags {
               .formatted(wanted, Sizes.VALUE_MAX));
     }
     return (int) Math.min(wanted, Sizes.VALUE_MAX);
-  }
-
-  private static Flag progressFlag(FlagValues values) throws StartRefused {
-    Flag current = Flag.WATCH_PROGRESS_NOTIFY_INTERVAL;
-    Flag old = Flag.EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL;
-    if (!values.isGiven(old)) {
-      return current;
-    }
-    if (values.isGiven(current) && !values.duration(current).equals(values.duration(old))) {
-      throw StartRefused.flags(
-          "Set only one of flags -%s and -%s".formatted(current.flagName(), old.flagName()));
-    }
-    return old;
   }
 
   private static Duration progressInterval(FlagValues values, Flag flag, StartupLog log) {

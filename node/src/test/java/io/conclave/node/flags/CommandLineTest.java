@@ -68,14 +68,6 @@ final class CommandLineTest {
   }
 
   @Test
-  void noFlagOfOursIsTakenForOneOfEtcd3() throws StartRefused {
-    assertEquals("json", values(Map.of(), "--log-format=json").text(Flag.LOG_FORMAT));
-    for (Flag flag : Flag.values()) {
-      assertEquals(Optional.empty(), Etcd3Flags.standsAlone(flag.flagName()), flag.flagName());
-    }
-  }
-
-  @Test
   void theLastOfSeveralCountsButAllAreChecked() throws StartRefused {
     assertEquals("c", values(Map.of(), "--name", "a", "-name=b", "--name", "c").text(Flag.NAME));
     assertEquals(
@@ -141,52 +133,6 @@ final class CommandLineTest {
       })
   void misuseIsAnsweredInOneLine(String argument, String problem) throws StartRefused {
     assertEquals(problem, misused(argument));
-  }
-
-  @Test
-  void flagsOfEtcd3ThatChangeNothingHereAreTaken() throws StartRefused {
-    String[] arguments = {
-      "--enable-v2=true",
-      "--enable-v2",
-      "--quota-backend-bytes",
-      "8589934592",
-      "--auto-compaction-retention=1",
-      "--logger=zap",
-      "--auto-tls=false",
-      "--host-whitelist=*",
-      "--cipher-suites=",
-      "--name=a"
-    };
-    assertEquals("a", values(Map.of(), arguments).text(Flag.NAME));
-    assertEquals("I | node: --enable-v2 is of etcd 3 and has no effect", log.lines().getFirst());
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "--enable-v2=false | --enable-v2=false is of etcd 3 and not supported: the v2 API is always"
-            + " served",
-        "--peer-auto-tls | --peer-auto-tls=true is of etcd 3 and not supported: certificates come"
-            + " from --cert-file and --peer-cert-file",
-        "--config-file=/etc/etcd.yml | --config-file=/etc/etcd.yml is of etcd 3 and not supported:"
-            + " give each setting as a flag, or as a variable such as ETCD_DATA_DIR",
-      })
-  void flagsOfEtcd3ThatWouldChangeSomethingAreRefused(String argument, String problem)
-      throws StartRefused {
-    assertEquals(problem, misused(argument));
-  }
-
-  @Test
-  void variablesOfEtcd3NeverKeepAMemberFromStarting() throws StartRefused {
-    values(Map.of("ETCD_ENABLE_V2", "true"));
-    values(Map.of("ETCD_AUTO_TLS", "true"));
-    assertEquals(
-        List.of(
-            "I | node: environment variable ETCD_ENABLE_V2 is of etcd 3 and has no effect",
-            "W | node: environment variable ETCD_AUTO_TLS is ignored: --auto-tls=true is of etcd 3"
-                + " and not supported: certificates come from --cert-file and --peer-cert-file"),
-        log.lines());
   }
 
   /** A file for docker's --env-file that was written for a shell. */

@@ -33,7 +33,9 @@ final class NodeSettingsTest {
         "http://localhost:2379,http://localhost:4001", MemberUrl.join(settings.listenClientUrls()));
     assertEquals(
         "http://localhost:2380,http://localhost:7001", MemberUrl.join(settings.listenPeerUrls()));
-    assertEquals(InitialCluster.defaultFor("default"), settings.initialCluster().toString());
+    assertEquals(
+        "default=http://localhost:2380,default=http://localhost:7001",
+        settings.initialCluster().toString());
     assertEquals(1000, settings.watchHistory());
     assertEquals(List.of(), settings.corsOrigins());
     assertEquals(Optional.empty(), settings.journalDirectory());
@@ -63,7 +65,8 @@ final class NodeSettingsTest {
   void theNameNamesTheDirectoryAndTheCluster() throws StartRefused {
     NodeSettings settings = settings("--name", "x");
     assertEquals(Path.of("x.etcd"), settings.dataDirectory());
-    assertEquals(InitialCluster.defaultFor("x"), settings.initialCluster().toString());
+    assertEquals(
+        "x=http://localhost:2380,x=http://localhost:7001", settings.initialCluster().toString());
   }
 
   @Test

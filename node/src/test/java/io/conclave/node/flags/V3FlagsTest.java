@@ -1,7 +1,6 @@
 package io.conclave.node.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.ConfigFactory;
 import io.conclave.net.http.HttpSettings;
@@ -32,7 +31,7 @@ final class V3FlagsTest {
   @Test
   void flagsAndVariablesBecomeSettings() throws StartRefused {
     var expected =
-        new V3Settings(1024, 100_000, Duration.ofSeconds(5), Duration.ofMinutes(1), false);
+        new V3Settings(1024, 100_000, Duration.ofSeconds(5), Duration.ofMinutes(1), false, false);
     assertEquals(
         expected,
         settings(
@@ -88,13 +87,11 @@ final class V3FlagsTest {
   }
 
   @Test
-  void aMalformedOrContradictoryIntervalIsRefused() throws StartRefused {
+  void aMalformedIntervalIsWarnedOfAndAContradictoryOneRefused() throws StartRefused {
     String flag = "--watch-progress-notify-interval";
-    assertEquals(
-        Request.Misused.class,
-        CommandLine.read(List.of(flag + "=5"), Map.of(), log.log()).getClass());
-    assertThrows(
-        StartRefused.class,
-        () -> settings(flag + "=5s", "--experimental-watch-progress-notify-interval=6s"));
+    assertEquals(DEFAULTS, settings(flag + "=5"));
+    assertEquals(1, log.lines().stream().filter(line -> line.startsWith("W |")).count());
+    List<String> both = List.of(flag + "=5s", "--experimental-watch-progress-notify-interval=6s");
+    assertEquals(Request.Misused.class, CommandLine.read(both, Map.of(), log.log()).getClass());
   }
 }

@@ -1,0 +1,266 @@
+package io.conclave.node.flags;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.dataformat.yaml.YAMLAnchorReplayingFactory;
+import io.conclave.node.log.StartupLog;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+
+/**
+ * Reads etcd's configuration file, in YAML or JSON, and translates its keys to {@link Flag}s. Most
+ * keys are named like their flags; those of TLS stand in one section for clients and one for peers.
+ * An empty value counts as not set, and an unknown key causes only a warning.
+ */
+final class ConfigFile {
+  private static final int BYTES_MAX = 1 << 20;
+
+  private static final String CLIENT_TLS = "client-transport-security";
+  private static final String PEER_TLS = "peer-transport-security";
+  private static final String SOCKETS = "socket-options";
+  private static final String DISCOVERY = "discovery-config";
+  private static final Set<String> SECTIONS = Set.of(CLIENT_TLS, PEER_TLS, SOCKETS, DISCOVERY);
+
+  /** Tools that generate these files write large numbers like {@code 8.589934592e+09}. */
+  private static final Pattern FLOAT =
+      Pattern.compile("[0-9]{1,19}(\\.[0-9]{1,19})?([eE]\\+?[0-9]{1,2})?");
+
+  private final Path path;
+  private final StartupLog log;
+
+  /** The entries by their keys. Of a repeated key the last one counts, as in etcd. */
+  private final Map<String, Entry> entries = new LinkedHashMap<>();
+
+  /**
+   * @param section the section that the key stands in, or "" at the top level
+   * @param text the value as it is written; the items of a list are joined with commas
+   */
+  private record Entry(String section, String key, String text, int line) {
+    String name() {
+      return section.isEmpty() ? key : section + "." + key;
+    }
+  }
+
+  private ConfigFile(Path path, StartupLog log) {
+    this.path = path;
+    this.log = log;
+  }
+
+  /**
+   * Returns the settings in the file.
+   *
+   * @throws StartRefused if it cannot be read or is malformed, with the line and the cause
+   */
+  static GivenFlags read(Path path, StartupLog log) throws StartRefused {
+    ConfigFile file = new ConfigFile(path, log);
+    file.parse(file.text());
+    return file.settings();
+  }
+
+  private String text() throws StartRefused {
+    byte[] bytes;
+    try (InputStream in = Files.newInputStream(path)) {
+      bytes = in.readNBytes(BYTES_MAX + 1);
+    } catch (IOException e) {
+      throw StartRefused.because(
+          "cannot read the configuration file %s: %s", path, StartRefused.problemOf(e));
+    }
+    if (bytes.length > BYTES_MAX) {
+      throw StartRefused.because(
+          "%s is larger than %d bytes, so it is not a configuration file: check --config-file",
+          path, BYTES_MAX);
+    }
+    // UTF-16, as PowerShell writes it, begins with the bytes FF FE or FE FF.
+    boolean isUtf16 = bytes.length >= 2 && (bytes[0] ^ bytes[1]) == 1 && (bytes[0] | 1) == -1;
+    return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+        .replaceFirst("^\uFEFF", "");
+  }
+
+  /** JSON is YAML too, but may be indented with tabs, which the YAML parser refuses. */
+  private void parse(String text) throws StartRefused {
+    if (text.stripLeading().startsWith("{")) {
+      try {
+        parse(new JsonFactory(), text);
+        return;
+      } catch (StartRefused notJson) {
+        entries.clear();
+        try {
+          parse(new YAMLAnchorReplayingFactory(), text);
+        } catch (StartRefused notYamlEither) {
+          throw notJson;
+        }
+      }
+    } else {
+      parse(new YAMLAnchorReplayingFactory(), text);
+    }
+  }
+
+  private void parse(JsonFactory format, String text) throws StartRefused {
+    try (JsonParser parser = format.createParser(text)) {
+      for (JsonToken document = parser.nextToken();
+          document != null;
+          document = parser.nextToken()) {
+        if (document == JsonToken.START_OBJECT) {
+          readMapping(parser, "");
+        } else if (!isEmpty(parser)) {
+          throw malformed(line(parser), "expected lines of the form 'key: value'");
+        }
+      }
+    } catch (JsonProcessingException e) {
+      if (e.getCause() instanceof MarkedYAMLException yaml && yaml.getProblemMark() != null) {
+        String context =
+            yaml.getContextMark() == null
+                ? ""
+                : " (%s in line %d)"
+                    .formatted(yaml.getContext(), yaml.getContextMark().getLine() + 1);
+        throw malformed(yaml.getProblemMark().getLine() + 1, yaml.getProblem() + context);
+      }
+      int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
+      throw malformed(line, e.getOriginalMessage().lines().findFirst().orElse("not YAML or JSON"));
+    } catch (IOException e) {
+      throw malformed(1, e.getMessage());
+    }
+  }
+
+  private void readMapping(JsonParser parser, String section) throws IOException, StartRefused {
+    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+      String key = parser.currentName().toLowerCase(Locale.ROOT); // Go ignores the case of keys
+      int line = line(parser);
+      JsonToken value = parser.nextToken();
+      if (section.isEmpty() && SECTIONS.contains(key)) {
+        if (value == JsonToken.START_OBJECT) {
+          readMapping(parser, key);
+        } else if (!isEmpty(parser)) {
+          throw malformed(line, key + " must be a section of indented keys");
+        }
+      } else if (flagOf(section, key).isEmpty()) {
+        parser.skipChildren();
+        add(new Entry(section, key, "", line));
+      } else {
+        add(new Entry(section, key, readValue(parser, key), line));
+      }
+    }
+  }
+
+  private void add(Entry entry) {
+    entries.put(entry.name(), entry);
+  }
+
+  private String readValue(JsonParser parser, String key) throws IOException, StartRefused {
+    if (parser.currentToken() != JsonToken.START_ARRAY) {
+      return readScalar(parser, key);
+    }
+    List<String> items = new ArrayList<>();
+    while (parser.nextToken() != JsonToken.END_ARRAY) {
+      items.add(readScalar(parser, key));
+    }
+    items.removeIf(String::isEmpty);
+    return String.join(",", items);
+  }
+
+  private String readScalar(JsonParser parser, String key) throws IOException, StartRefused {
+    if (!parser.currentToken().isScalarValue()) {
+      throw malformed(line(parser), key + " must be a single value or a list of values");
+    }
+    return isEmpty(parser) ? "" : parser.getText().strip();
+  }
+
+  private GivenFlags settings() throws StartRefused {
+    GivenFlags given = new GivenFlags(log);
+    for (Entry entry : entries.values()) {
+      Optional<Flag> flag = flagOf(entry.section(), entry.key());
+      if (flag.isEmpty()) {
+        log.warn(
+            "%s, line %d: the key %s is unknown and has no effect"
+                .formatted(path, entry.line(), entry.name()));
+      } else if (!entry.text().isEmpty()) {
+        Optional<String> problem =
+            given.add(flag.get(), entry.name(), asFlagText(flag.get(), entry.text()));
+        if (problem.isPresent()) {
+          throw malformed(
+              entry.line(),
+              "invalid value \"%s\" for %s: %s"
+                  .formatted(entry.text(), entry.name(), problem.get()));
+        }
+      }
+    }
+    return given;
+  }
+
+  /**
+   * Returns the flag for a key. A section also accepts the full names of flags. etcd ignores them
+   * there, and the TLS flags at the top level, but they were written to restrict access.
+   */
+  private static Optional<Flag> flagOf(String section, String key) {
+    List<String> prefixes =
+        switch (section) {
+          case CLIENT_TLS -> List.of("", "client-", "client-cert-");
+          case PEER_TLS -> List.of("peer-", "peer-cert-", "");
+          case SOCKETS -> List.of("socket-");
+          default -> List.of("");
+        };
+    return prefixes.stream()
+        .flatMap(prefix -> Flag.named(prefix + key).stream())
+        .filter(flag -> flag != Flag.CONFIG_FILE && flag != Flag.VERSION)
+        .findFirst();
+  }
+
+  /** Converts the spellings of YAML to those of the command line. */
+  private static String asFlagText(Flag flag, String text) {
+    return switch (flag.kind()) {
+      case BOOLEAN ->
+          switch (text.toLowerCase(Locale.ROOT)) {
+            case "yes", "y", "on" -> "true";
+            case "no", "n", "off" -> "false";
+            default -> text;
+          };
+      case NUMBER -> integer(text).orElse(text);
+      case DURATION -> integer(text).map(nanos -> nanos + "ns").orElse(text); // as Go stores it
+      // A long list is often folded over several lines.
+      default ->
+          flag.kind() == FlagKind.URLS || flag == Flag.INITIAL_CLUSTER ? withoutSpaces(text) : text;
+    };
+  }
+
+  private static String withoutSpaces(String list) {
+    return Stream.of(list.split(",")).map(String::strip).collect(Collectors.joining(","));
+  }
+
+  private static Optional<String> integer(String text) {
+    return Optional.of(text.replace("_", ""))
+        .filter(digits -> FLOAT.matcher(digits).matches())
+        .map(digits -> new BigDecimal(digits).stripTrailingZeros())
+        .filter(number -> number.scale() <= 0)
+        .map(BigDecimal::toPlainString);
+  }
+
+  private static boolean isEmpty(JsonParser parser) throws IOException {
+    return parser.currentToken() == JsonToken.VALUE_NULL
+        || parser.currentToken() == JsonToken.VALUE_STRING && parser.getText().isBlank();
+  }
+
+  private static int line(JsonParser parser) {
+    return parser.currentTokenLocation().getLineNr();
+  }
+
+  private StartRefused malformed(int line, String cause) {
+    return StartRefused.because("%s, line %d: %s", path, line, cause);
+  }
+}

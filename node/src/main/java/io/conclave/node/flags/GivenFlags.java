@@ -1,0 +1,98 @@
+package io.conclave.node.flags;
+
+import io.conclave.go.GoText;
+import io.conclave.node.log.StartupLog;
+import java.util.EnumMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Collects the settings of one source: the command line, the environment or a configuration file.
+ * All three pass their settings through {@link #add}, so that each has the same {@link FlagOutcome}
+ * whatever its source.
+ */
+final class GivenFlags {
+  private final Map<Flag, String> values = new EnumMap<>(Flag.class);
+
+  /** The name by which each flag was set, which may be an old one. */
+  private final Map<Flag, String> names = new EnumMap<>(Flag.class);
+
+  private final StartupLog log;
+
+  GivenFlags(StartupLog log) {
+    this.log = log;
+  }
+
+  /**
+   * Adds a setting, which replaces an earlier one of the same name.
+   *
+   * @param name the setting's name as its source spells it, for messages
+   * @return the reason if the start must be refused
+   */
+  Optional<String> add(Flag flag, String name, String text) {
+    boolean isTolerant =
+        flag.outcome() == FlagOutcome.OBEYED_IF_VALID
+            || flag.outcome() == FlagOutcome.UNSUPPORTED
+            || flag.section() == Flag.Section.INTERNALS;
+    String value =
+        isTolerant && flag.kind() == FlagKind.CHOICE ? text.toLowerCase(Locale.ROOT) : text;
+    Optional<String> problem = flag.kind().problemOf(flag, value);
+    if (problem.isPresent() && !isTolerant) {
+      return problem;
+    }
+    switch (flag.outcome()) {
+      case OBEYED, OBEYED_IF_VALID -> {
+        if (problem.isEmpty()) {
+          return put(flag, name, value);
+        }
+        log.warn(
+            "%s=%s is invalid, so the default applies: %s".formatted(name, text, problem.get()));
+      }
+      case NO_EFFECT -> {
+        if (flag.kind() == FlagKind.IGNORED) {
+          log.warn("flag \"-%s\" is no longer supported - ignoring.".formatted(flag.flagName()));
+        } else {
+          log.info("%s has no effect: %s".formatted(name, flag.description()));
+        }
+      }
+      case UNSUPPORTED -> {
+        if (!isDefault(flag, text)) {
+          log.warn("%s=%s has no effect: %s".formatted(name, text, flag.description()));
+        }
+      }
+      case REFUSED -> {
+        if (!isDefault(flag, text)) {
+          return Optional.of("not supported: " + flag.description());
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the values of the settings that are obeyed. The map is this object's own. */
+  Map<Flag, String> values() {
+    return values;
+  }
+
+  /** Returns the name by which a setting among the {@link #values} was given. */
+  String nameOf(Flag flag) {
+    return names.get(flag);
+  }
+
+  private Optional<String> put(Flag flag, String name, String value) {
+    String otherName = names.put(flag, name);
+    String otherValue = values.put(flag, value);
+    return otherName == null || otherName.equals(name) || otherValue.equals(value)
+        ? Optional.empty()
+        : Optional.of(
+            "it contradicts %s=%s; set only one of them".formatted(otherName, otherValue));
+  }
+
+  private static boolean isDefault(Flag flag, String text) {
+    return text.isEmpty()
+        || text.equals(flag.defaultText())
+        || flag.kind() == FlagKind.BOOLEAN
+            && GoText.bool(text).equals(GoText.bool(flag.defaultText()));
+  }
+}
