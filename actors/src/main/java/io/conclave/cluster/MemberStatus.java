@@ -65,7 +65,11 @@ public record MemberStatus(
     SYNCS("syncs"),
     SYNC_MICROS("syncMicros"),
     /** The time until the first of the member's certificates expires; absent without TLS. */
-    CERTIFICATE_SECONDS("certificateSeconds");
+    CERTIFICATE_SECONDS("certificateSeconds"),
+    /** 1 if a CA for clients is set, but clients need no certificate. */
+    CLIENT_CA_UNENFORCED("clientCaUnenforced"),
+    /** 1 if a CA for peers is set, but peers need no certificate. */
+    PEER_CA_UNENFORCED("peerCaUnenforced");
 
     private final String key;
 

@@ -47,6 +47,8 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     ifKnown.accept(Figure.KEY_BYTES, metrics.treeBytes.current().min());
     ifKnown.accept(Figure.KEY_BYTES_MAX, metrics.treeLimitBytes.current().min());
     ifKnown.accept(Figure.CERTIFICATE_SECONDS, metrics.certificateExpiry.current().min());
+    ifKnown.accept(Figure.CLIENT_CA_UNENFORCED, metrics.caUnenforced.current("client"));
+    ifKnown.accept(Figure.PEER_CA_UNENFORCED, metrics.caUnenforced.current("peer"));
     figures.put(Figure.WRITES, metrics.storeWrites.current().sum());
     figures.put(
         Figure.REQUESTS,

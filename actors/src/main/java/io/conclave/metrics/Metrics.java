@@ -219,6 +219,11 @@ public final class Metrics implements Extension {
           "etcd_tls_certificate_expiry_seconds",
           "Seconds until this member's certificate expires.",
           "side");
+  public final Value caUnenforced =
+      gauge(
+          "etcd_tls_trusted_ca_unenforced",
+          "1 if a trusted CA is set, but connections need no certificate.",
+          "side");
   public final Value tlsRefused =
       total(
           "etcd_tls_refused_total",
@@ -341,6 +346,12 @@ public final class Metrics implements Extension {
       LongStream.Builder all = LongStream.builder();
       collect((value, _) -> all.add((long) value));
       return all.build();
+    }
+
+    /** Returns the current value for one label; empty if it has no supplier. */
+    public OptionalLong current(String label) {
+      LongSupplier value = values.get(label);
+      return value == null ? OptionalLong.empty() : OptionalLong.of(value.getAsLong());
     }
 
     private void collect(Listener callback) {

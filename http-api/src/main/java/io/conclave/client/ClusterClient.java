@@ -2,6 +2,7 @@ package io.conclave.client;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.TlsPolicy;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
@@ -43,6 +44,7 @@ public final class ClusterClient {
    * @param readTimeout the read timeout while receiving a response; zero waits for ever
    * @param responseBytesMax the largest response body that {@link #send} accepts
    * @param tls the context for {@code https} endpoints; if empty, this machine's CAs are trusted
+   * @param tlsPolicy the TLS versions and cipher suites to offer
    * @param credentials the credentials to send to each endpoint
    */
   public record Settings(
@@ -50,7 +52,18 @@ public final class ClusterClient {
       Duration readTimeout,
       int responseBytesMax,
       Optional<SSLContext> tls,
+      TlsPolicy tlsPolicy,
       Optional<Credentials> credentials) {
+
+    /** Creates settings with the default TLS versions and cipher suites. */
+    public Settings(
+        Duration connectTimeout,
+        Duration readTimeout,
+        int responseBytesMax,
+        Optional<SSLContext> tls,
+        Optional<Credentials> credentials) {
+      this(connectTimeout, readTimeout, responseBytesMax, tls, TlsPolicy.DEFAULT, credentials);
+    }
 
     /** Returns settings with one timeout for everything, default TLS and no credentials. */
     public static Settings plain(Duration timeout, int responseBytesMax) {

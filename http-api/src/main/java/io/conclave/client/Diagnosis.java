@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
  * @param state the state of the cluster as a whole
  * @param headline a sentence on how many members are reachable, and how many more may fail
  * @param findings the problems with their remedies, the most urgent first
- * @param notes the running members that could not be checked fully, which is no problem in itself
+ * @param notes remarks that do not make the cluster unhealthy: members that could not be checked
+ *     fully, and settings that protect less than they seem to
  */
 public record Diagnosis(State state, String headline, List<String> findings, List<String> notes) {
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
@@ -68,7 +69,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     List<String> notes =
         voters.stream()
             .filter(MemberReport::runs)
-            .flatMap(member -> member.gap().map(gap -> note(member, gap)).stream())
+            .flatMap(member -> notes(member).stream())
             .distinct()
             .toList();
     String count = "%d of %d members reachable".formatted(running, voters.size());
@@ -111,6 +112,24 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
         .status()
         .map(known -> " Its last status is %d s old.".formatted(known.age().toSeconds()))
         .orElse("");
+  }
+
+  private static List<String> notes(MemberReport member) {
+    List<String> notes = new ArrayList<>();
+    member.gap().ifPresent(gap -> notes.add(note(member, gap)));
+    if (member.current(Figure.CLIENT_CA_UNENFORCED).orElse(0) > 0) {
+      notes.add(
+          ("%s has a trusted CA, but accepts clients without a certificate: to require one, use"
+                  + " https client URLs and --client-cert-auth.")
+              .formatted(member.title()));
+    }
+    if (member.current(Figure.PEER_CA_UNENFORCED).orElse(0) > 0) {
+      notes.add(
+          ("%s has a trusted CA, but accepts peers without a certificate: to require one, use"
+                  + " https peer URLs and --peer-client-cert-auth.")
+              .formatted(member.title()));
+    }
+    return notes;
   }
 
   private static String note(MemberReport member, StatusGap gap) {

@@ -257,7 +257,7 @@ public final class Exchange implements AutoCloseable {
                 .getSocketFactory()
                 .createSocket(socket, server.host(), server.portNumber().orElse(0), true);
     SSLParameters parameters = secured.getSSLParameters();
-    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    settings.tlsPolicy().configureClient(parameters);
     secured.setSSLParameters(parameters);
     socket = secured;
     secured.startHandshake();

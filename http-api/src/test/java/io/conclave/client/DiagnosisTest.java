@@ -91,6 +91,17 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aTrustedCaThatIsNotEnforcedGetsANote() {
+    Map<Figure, Long> figures =
+        Map.of(Figure.CLIENT_CA_UNENFORCED, 1L, Figure.PEER_CA_UNENFORCED, 0L);
+    var open = new MemberStatus(Role.FOLLOWER, "1", figures, Map.of());
+    Diagnosis diagnosis = Diagnosis.of(with(well(2), running(3, open, 0)));
+    assertEquals(List.of(), diagnosis.findings());
+    assertEquals(1, diagnosis.notes().size());
+    assertTrue(diagnosis.notes().getFirst().contains("accepts clients without a certificate"));
+  }
+
+  @Test
   void anOldStatusIsNotJudged() {
     MemberStatus lost = status(Role.NO_LEADER, 100, 100, Map.of());
     assertEquals(1, Diagnosis.of(with(well(2), running(3, lost, 1))).findings().size());

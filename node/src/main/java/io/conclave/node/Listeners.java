@@ -13,6 +13,7 @@ import io.conclave.net.transport.MemberLoops;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
+import io.conclave.node.flags.TlsSide;
 import io.conclave.node.peerport.AddressUnavailable;
 import io.conclave.node.peerport.FrameGuard;
 import io.conclave.node.peerport.PeerPort;
@@ -108,10 +109,10 @@ final class Listeners {
       return CompletableFuture.failedFuture(changed);
     }
     system.getWhenTerminated().thenRun(certificates::close);
-    if (certificates.peers().isEmpty()) { // the certificate is still presented to https peers
-      String side = settings.peerTls().side();
-      member.peerTls().ifPresent(tls -> metrics.certificateExpiry.read(side, tls::secondsLeft));
-    }
+    // PeerTls also covers the certificate for outgoing connections, and members with http URLs.
+    member
+        .peerTls()
+        .ifPresent(tls -> metrics.certificateExpiry.read(TlsSide.PEER.text(), tls::secondsLeft));
     return HttpServer.start(
             system, http, List.of(), Optional.empty(), handlers.peers(), Optional.empty())
         .thenCompose(
@@ -169,11 +170,14 @@ final class Listeners {
 
     private static Optional<ServerTls> open(
         TlsSettings settings, List<MemberUrl> urls, Metrics metrics) throws UnusableFile {
+      String side = settings.side().text();
+      long unenforced = settings.leavesCaUnenforced(urls) ? 1 : 0;
+      metrics.caUnenforced.read(side, () -> unenforced);
       if (urls.stream().noneMatch(MemberUrl::isHttps)) {
         return Optional.empty();
       }
-      ServerTls tls = ServerTls.open(settings.files(), settings.demandsCertificate());
-      String side = settings.side();
+      ServerTls tls =
+          ServerTls.open(settings.files(), settings.demandsCertificate(), settings.policy());
       metrics.certificateExpiry.read(side, tls::secondsLeft);
       metrics.tlsRefused.read(side, tls::refused);
       return Optional.of(tls);

@@ -133,7 +133,8 @@ public final class Main {
       log.warn("--listen-metrics-urls has no effect: a proxy does not listen there");
     }
     V3Flags.warnOfNoEffect(values, "a proxy stores no keys and only forwards requests", log);
-    settings.clientTls().check(settings.listenClientUrls(), log);
+    settings.clientTls().prepare(settings.listenClientUrls(), log);
+    settings.peerTls().provideSelfSigned(List.of(), log);
     DescriptorBudget.check();
     ListenCheck.check(settings.listenClientUrls());
     List<PeerPort.Listen> listen = new ArrayList<>();

@@ -159,9 +159,9 @@ public final class RunningMember implements AutoCloseable {
       throws ClusterIsFull, StartRefused {
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
-    settings.peerTls().check(settings.listenPeerUrls(), log);
-    TlsSettings.checkNames(settings.advertisePeerUrls());
-    settings.clientTls().check(settings.clientAndMetricsUrls(), log);
+    settings.peerTls().prepare(settings.listenPeerUrls(), log);
+    settings.peerTls().checkNames(settings.advertisePeerUrls());
+    settings.clientTls().prepare(settings.clientAndMetricsUrls(), log);
     DescriptorBudget.check();
     boolean anew = content == DataDirectory.Content.MEMBER && values.startsAnew();
     if (anew) {
@@ -272,13 +272,19 @@ public final class RunningMember implements AutoCloseable {
   private static Optional<PeerTls> peerTls(NodeSettings settings, StartupLog log)
       throws StartRefused {
     TlsSettings tls = settings.peerTls();
-    if (tls.files().isEmpty()) {
+    if (tls.outgoingFiles().isEmpty()) {
       return Optional.empty();
     }
     List<MemberUrl> urls = settings.listenPeerUrls();
     try {
       boolean takesPlain = !urls.stream().allMatch(MemberUrl::isHttps);
-      return Optional.of(PeerTls.open(tls.files(), tls.demandsCertificate(), takesPlain));
+      return Optional.of(
+          PeerTls.open(
+              tls.files(),
+              tls.outgoing().isEmpty() ? Optional.empty() : Optional.of(tls.outgoingFiles()),
+              tls.policy(),
+              tls.demandsCertificate(),
+              takesPlain));
     } catch (UnusableFile unusable) {
       if (urls.stream().anyMatch(MemberUrl::isHttps)) {
         throw StartRefused.because("%s", unusable.getMessage());

@@ -277,7 +277,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
           tls.context().createSSLEngine(endpoint.url().host(), endpoint.address().getPort());
       engine.setUseClientMode(true);
       SSLParameters parameters = engine.getSSLParameters();
-      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      settings.peerTls().policy().configureClient(parameters);
       parameters.setApplicationProtocols(new String[] {protocol});
       engine.setSSLParameters(parameters);
       return engine;

@@ -10,7 +10,6 @@ import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.FlagValues;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.node.flags.TlsSettings;
 import io.conclave.node.log.CapturedLog;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,9 +27,9 @@ final class RunningMemberTest {
     FlagValues values = values(arguments);
     NodeSettings settings = NodeSettings.from(values, log.log());
     RunningMember.refuse(values, content);
-    settings.peerTls().check(settings.listenPeerUrls(), log.log());
-    TlsSettings.checkNames(settings.advertisePeerUrls());
-    settings.clientTls().check(settings.listenClientUrls(), log.log());
+    settings.peerTls().prepare(settings.listenPeerUrls(), log.log());
+    settings.peerTls().checkNames(settings.advertisePeerUrls());
+    settings.clientTls().prepare(settings.listenClientUrls(), log.log());
   }
 
   private String refused(Content content, String... arguments) {
@@ -71,10 +70,10 @@ final class RunningMemberTest {
   }
 
   @Test
-  void aRevocationListThatNobodyIsJudgedByIsRefused() {
+  void aRevocationListWithoutClientCertificatesIsRefused() {
     assertEquals(
-        "error verifying flags, --client-crl-file needs --client-cert-auth: nobody is asked for a"
-            + " certificate. See 'etcd --help'.",
+        "error verifying flags, --client-crl-file needs --client-cert-auth: without it,"
+            + " clients are not asked for a certificate. See 'etcd --help'.",
         refused(
             Content.NOTHING,
             clientUrls("--cert-file", "c", "--key-file", "k", "--client-crl-file", "r")));
@@ -84,7 +83,8 @@ final class RunningMemberTest {
   void certificatesForHttpAreOnlyWarnedOf() throws StartRefused {
     refuse(Content.NOTHING, "--peer-cert-file", "/nosuch", "--peer-key-file", "/nosuch");
     assertEquals(
-        "W | node: the peer URLs are http: nobody shows a certificate there",
+        "W | node: the peer URLs are http, so connections to them are not encrypted and need no"
+            + " certificate",
         log.lines().getLast());
   }
 
@@ -92,7 +92,7 @@ final class RunningMemberTest {
   @Test
   void hostsThatNoCertificateCanNameAreRefusedForHttps() {
     String problem = refused(Content.NOTHING, "--initial-advertise-peer-urls", "https://etcd_1:1");
-    assertTrue(problem.startsWith("https://etcd_1:1: no certificate can be checked"), problem);
+    assertTrue(problem.startsWith("https://etcd_1:1: a certificate cannot be verified"), problem);
   }
 
   private static String[] clientUrls(String... more) {

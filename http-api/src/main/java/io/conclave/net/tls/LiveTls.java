@@ -18,9 +18,11 @@ import org.slf4j.LoggerFactory;
  * @param <C> the kind of context: {@code SSLContext}, or Netty's {@code SslContext}
  */
 public final class LiveTls<C> implements AutoCloseable {
+  /** How long before its end a certificate is due for renewal. */
+  public static final Duration WARN_BEFORE = Duration.ofDays(30);
+
   private static final Logger LOG = LoggerFactory.getLogger(LiveTls.class);
   private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
-  private static final Duration WARN_BEFORE = Duration.ofDays(30);
   private static final Duration WARN_EVERY = Duration.ofDays(1);
 
   private final TlsFiles files;

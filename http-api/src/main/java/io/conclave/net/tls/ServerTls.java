@@ -28,13 +28,8 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
-import javax.naming.NamingException;
-import javax.naming.directory.Attribute;
-import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -47,19 +42,6 @@ import org.slf4j.LoggerFactory;
  * {@link LiveTls} reloads the files when they change. Thread-safe.
  */
 public final class ServerTls implements AutoCloseable {
-  /** Cipher suites with forward secrecy and no padding, which clients have had for ten years. */
-  private static final List<String> CIPHERS =
-      List.of(
-          "TLS_AES_128_GCM_SHA256",
-          "TLS_AES_256_GCM_SHA384",
-          "TLS_CHACHA20_POLY1305_SHA256",
-          "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
-          "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
-          "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
-          "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
-          "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
-          "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
-
   /**
    * The ALPN protocols. HTTP/1.1 is preferred, because HTTP/2 serves only gRPC, whose clients offer
    * nothing else.
@@ -82,6 +64,7 @@ public final class ServerTls implements AutoCloseable {
   private final LongAdder refused = new LongAdder();
   private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
   private final boolean demandsCertificate;
+  private final TlsPolicy policy;
   private final LiveTls<SslContext> live;
 
   /** The previous context, kept because a connection that fetched it just now may still need it. */
@@ -89,8 +72,10 @@ public final class ServerTls implements AutoCloseable {
 
   private SslContext present;
 
-  private ServerTls(TlsFiles files, boolean demandsCertificate) throws UnusableFile {
+  private ServerTls(TlsFiles files, boolean demandsCertificate, TlsPolicy policy)
+      throws UnusableFile {
     this.demandsCertificate = demandsCertificate;
+    this.policy = policy;
     this.live = LiveTls.open(files, this::replace);
   }
 
@@ -100,8 +85,9 @@ public final class ServerTls implements AutoCloseable {
    * @param demandsCertificate whether clients must present a certificate that {@code files} trust
    * @throws UnusableFile for the first problem in any of the files
    */
-  public static ServerTls open(TlsFiles files, boolean demandsCertificate) throws UnusableFile {
-    return new ServerTls(files, demandsCertificate);
+  public static ServerTls open(TlsFiles files, boolean demandsCertificate, TlsPolicy policy)
+      throws UnusableFile {
+    return new ServerTls(files, demandsCertificate, policy);
   }
 
   /** Adds TLS at the front of a new connection's pipeline. */
@@ -130,14 +116,15 @@ public final class ServerTls implements AutoCloseable {
   }
 
   /**
-   * Records the client's common name after the handshake. Validity is checked again, because the
-   * certificate of a resumed session may have expired since it was accepted.
+   * Records the client's common name after the handshake. Validity and names are checked again,
+   * because a resumed session does not pass through {@link Trust}.
    */
   private void verifyClient(Channel connection, SSLSession session) {
     try {
       X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
       certificate.checkValidity();
-      connection.attr(COMMON_NAME).set(commonName(certificate));
+      policy.allowedNames().check(certificate);
+      connection.attr(COMMON_NAME).set(AllowedNames.commonName(certificate));
     } catch (SSLPeerUnverifiedException | CertificateException refusal) {
       failed(connection.remoteAddress(), refusal);
       // Discard any request that arrived with the end of the handshake, or it would be executed.
@@ -152,22 +139,6 @@ public final class ServerTls implements AutoCloseable {
     public void channelRead(ChannelHandlerContext context, Object message) {
       ReferenceCountUtil.release(message);
     }
-  }
-
-  /** Returns the subject's common name: the last one if there are several, as in Go. */
-  private static String commonName(X509Certificate certificate) {
-    String name = "";
-    try {
-      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-        Attribute common = part.toAttributes().get("CN");
-        if (common != null && common.get() instanceof String text) {
-          name = text;
-        }
-      }
-    } catch (NamingException nobody) {
-      LOG.atDebug().setCause(nobody).log("could not read the name in a client certificate");
-    }
-    return name;
   }
 
   /** Returns the number of connections whose TLS handshake or certificate check has failed. */
@@ -216,11 +187,12 @@ public final class ServerTls implements AutoCloseable {
       SslContextBuilder builder =
           SslContextBuilder.forServer(material.key().orElseThrow(), material.chain())
               .sslProvider(engineFor(material.chain().getFirst()))
-              .protocols("TLSv1.3", "TLSv1.2")
-              .ciphers(CIPHERS)
+              .protocols(policy.versions())
+              .ciphers(
+                  policy.cipherSuites().isEmpty() ? CipherSuites.DEFAULT : policy.cipherSuites())
               .applicationProtocolConfig(PROTOCOLS);
       if (demandsCertificate) {
-        builder.trustManager(material.trust()).clientAuth(ClientAuth.REQUIRE);
+        builder.trustManager(material.trust(policy.allowedNames())).clientAuth(ClientAuth.REQUIRE);
       }
       SslContext next = builder.build();
       ReferenceCountUtil.release(replaced);

@@ -41,9 +41,18 @@ public record TlsMaterial(
    * name verification itself: {@code setEndpointIdentificationAlgorithm("HTTPS")}.
    */
   public SSLContext context() {
+    return context(TlsPolicy.DEFAULT);
+  }
+
+  /**
+   * Creates a JDK context that checks certificates as {@code policy} says. Versions and cipher
+   * suites are set for each connection; see {@link TlsPolicy#configureClient}.
+   */
+  public SSLContext context(TlsPolicy policy) {
+    TrustManager trust = policy.verifiesServers() ? trust(policy.allowedNames()) : new AnyServer();
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keyManagers(), new TrustManager[] {trust()}, null);
+      context.init(keyManagers(), new TrustManager[] {trust}, null);
       return context;
     } catch (GeneralSecurityException | IOException broken) {
       throw new IllegalStateException("the JVM does not support TLS", broken);
@@ -64,8 +73,8 @@ public record TlsMaterial(
   }
 
   /** Returns the trust manager that verifies the other side's certificates. */
-  X509TrustManager trust() {
-    return new Trust(authorities.isEmpty() ? SystemAuthorities.all() : authorities, revoked);
+  X509TrustManager trust(AllowedNames names) {
+    return new Trust(authorities.isEmpty() ? SystemAuthorities.all() : authorities, revoked, names);
   }
 
   private KeyManager[] keyManagers() throws GeneralSecurityException, IOException {

@@ -44,10 +44,12 @@ final class Trust implements X509TrustManager {
 
   private final List<X509Certificate> authorities;
   private final List<X509CRL> revoked;
+  private final AllowedNames allowedNames;
 
-  Trust(List<X509Certificate> authorities, List<X509CRL> revoked) {
+  Trust(List<X509Certificate> authorities, List<X509CRL> revoked, AllowedNames allowedNames) {
     this.authorities = authorities;
     this.revoked = revoked;
+    this.allowedNames = allowedNames;
   }
 
   @Override
@@ -100,6 +102,7 @@ final class Trust implements X509TrustManager {
             "%s is not valid for %s: see its extendedKeyUsage".formatted(name(one), whom));
       }
     }
+    allowedNames.check(presented[0]);
   }
 
   private static String name(X509Certificate certificate) {

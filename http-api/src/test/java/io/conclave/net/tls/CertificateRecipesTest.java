@@ -144,7 +144,7 @@ final class CertificateRecipesTest {
   private static String outcome(
       TlsFiles served, boolean demandsCertificate, SSLContext client, String host)
       throws Exception {
-    try (ServerTls tls = ServerTls.open(served, demandsCertificate)) {
+    try (ServerTls tls = ServerTls.open(served, demandsCertificate, TlsPolicy.DEFAULT)) {
       Channel listening = listen(tls);
       try (Socket socket = new Socket()) {
         socket.setSoTimeout(PATIENCE_MILLIS);

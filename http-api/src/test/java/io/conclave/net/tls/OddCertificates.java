@@ -76,7 +76,10 @@ final class OddCertificates {
     SSLContext context(String authority) throws Exception {
       TlsMaterial trust = TlsFiles.of("", "", authority).read();
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {new Always(this)}, new TrustManager[] {trust.trust()}, null);
+      context.init(
+          new KeyManager[] {new Always(this)},
+          new TrustManager[] {trust.trust(AllowedNames.ANY)},
+          null);
       return context;
     }
   }

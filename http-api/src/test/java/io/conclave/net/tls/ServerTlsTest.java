@@ -120,7 +120,7 @@ final class ServerTlsTest {
     }
 
     static Served by(boolean demandsCertificate, Certificates own) throws UnusableFile {
-      ServerTls tls = ServerTls.open(filesIn(own), demandsCertificate);
+      ServerTls tls = ServerTls.open(filesIn(own), demandsCertificate, TlsPolicy.DEFAULT);
       AtomicInteger handled = new AtomicInteger();
       HttpServer http =
           HttpServer.start(
@@ -261,10 +261,12 @@ final class ServerTlsTest {
   void aRevokedAuthorityIsNotBelieved() throws Exception {
     List<String> revoked = List.of(made.file("revoked.crl"));
     var both = new TlsFiles("", "", List.of(made.file("ca.crt"), made.file("carol.crt")), revoked);
-    assertEquals(1, both.read().trust().getAcceptedIssuers().length);
+    assertEquals(1, both.read().trust(AllowedNames.ANY).getAcceptedIssuers().length);
     var one = new TlsFiles("", "", List.of(made.file("carol.crt")), revoked).read();
     X509Certificate[] chain = one.authorities().toArray(X509Certificate[]::new);
-    assertThrows(CertificateException.class, () -> one.trust().checkClientTrusted(chain, "RSA"));
+    assertThrows(
+        CertificateException.class,
+        () -> one.trust(AllowedNames.ANY).checkClientTrusted(chain, "RSA"));
   }
 
   @Test

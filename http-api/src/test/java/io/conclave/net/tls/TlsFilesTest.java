@@ -147,7 +147,7 @@ final class TlsFilesTest {
     TlsMaterial material = new TlsMaterial(List.of(), Optional.empty(), over, List.of());
     assertTrue(material.expiry().isBefore(Instant.now()));
     X509Certificate[] chain = over.toArray(X509Certificate[]::new);
-    var trust = material.trust();
+    var trust = material.trust(AllowedNames.ANY);
     String refused =
         assertThrows(CertificateException.class, () -> trust.checkClientTrusted(chain, "EC"))
             .getMessage();

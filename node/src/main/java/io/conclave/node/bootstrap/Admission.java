@@ -56,7 +56,7 @@ final class Admission {
     this.apiClient =
         new RemoteCluster.Client(
             RESPONSE_TIMEOUT,
-            own.isEmpty() ? settings.peerTls() : own.trustingItself(),
+            own.isEmpty() ? settings.peerTls().forwardingFor(own) : own.asClientOfMembers(),
             problems::add);
   }
 

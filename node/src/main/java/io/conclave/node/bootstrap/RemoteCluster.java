@@ -99,7 +99,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
               ? Optional.of(tls.outgoingContext())
               : Optional.empty();
       return new ClusterClient.Settings(
-          timeout, timeout, RESPONSE_BYTES_MAX, context, Optional.empty());
+          timeout, timeout, RESPONSE_BYTES_MAX, context, tls.policy(), Optional.empty());
     }
   }
 

@@ -411,7 +411,7 @@ public enum Flag {
       OBEYED_IF_VALID,
       BOOLEAN,
       "false",
-      "Whether a member's certificate need not name the address from which it connects.",
+      "Always in effect: a member's certificate need not name the address it connects from.",
       Defaults.EXPERIMENTAL),
   PEER_TRUSTED_CA_FILE(
       Section.SECURITY, OBEYED, TEXT, "", "The authority that signs the members' certificates."),

@@ -2,6 +2,7 @@ package io.conclave.node.flags;
 
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.TlsPolicy;
 import io.conclave.node.log.StartupLog;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,8 +95,10 @@ public record NodeSettings(
    */
   public static NodeSettings from(FlagValues values, StartupLog log) throws StartRefused {
     refuseTwoWaysToBootstrap(values);
-    var peerTls = TlsSettings.ofPeers(values);
-    var clientTls = TlsSettings.ofClients(values);
+    Path dataDirectory = dataDirectory(values, log);
+    TlsPolicy protocols = TlsProtocolFlags.read(values, log);
+    var peerTls = TlsSettings.of(TlsSide.PEER, values, protocols, dataDirectory, log);
+    var clientTls = TlsSettings.of(TlsSide.CLIENT, values, protocols, dataDirectory, log);
     List<MemberUrl> listenPeerUrls =
         listenUrls(values, Flag.LISTEN_PEER_URLS, Flag.PEER_BIND_ADDR, Flag.PEER_ADDR, peerTls);
     List<MemberUrl> advertisePeerUrls =
@@ -109,7 +112,7 @@ public record NodeSettings(
     FeatureGate.explain(values, log);
     return new NodeSettings(
         values.text(Flag.NAME),
-        dataDirectory(values, log),
+        dataDirectory,
         path(values, Flag.WAL_DIR),
         values.number(Flag.SNAPSHOT_COUNT) == 0
             ? SNAPSHOT_COUNT_DEFAULT

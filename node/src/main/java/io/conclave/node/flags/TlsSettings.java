@@ -1,10 +1,13 @@
 package io.conclave.node.flags;
 
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.AllowedNames;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsMaterial;
+import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.log.StartupLog;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SNIHostName;
@@ -13,125 +16,290 @@ import javax.net.ssl.SSLContext;
 /**
  * The TLS flags of the client side or the peer side. File names are empty if they were not given.
  *
- * @param side {@code client} or {@code peer}, for messages
+ * @param own the certificate for incoming connections, and by default for outgoing ones
+ * @param outgoing the separate certificate for outgoing connections; may be empty
+ * @param autoTls present if {@code own} is self-signed
+ * @param demandsCertificate whether incoming connections must present a certificate
+ * @param clientCertUsers whether the common name of a client's certificate is its user
  */
 public record TlsSettings(
-    String side,
-    String certFile,
-    String keyFile,
+    TlsSide side,
+    KeyPairFiles own,
+    KeyPairFiles outgoing,
+    Optional<AutoTls> autoTls,
     String caFile,
     String trustedCaFile,
     String crlFile,
     boolean clientCertAuth,
-    boolean clientCertUsers) {
-  private static final String PEER = "peer";
-
-  static TlsSettings ofClients(FlagValues values) {
-    return new TlsSettings(
-        "client",
-        values.text(Flag.CERT_FILE),
-        values.text(Flag.KEY_FILE),
-        values.text(Flag.CA_FILE),
-        values.text(Flag.TRUSTED_CA_FILE),
-        values.text(Flag.CLIENT_CRL_FILE),
-        values.isOn(Flag.CLIENT_CERT_AUTH),
-        values.isOn(Flag.CLIENT_CERT_USERS));
+    boolean demandsCertificate,
+    boolean clientCertUsers,
+    TlsPolicy policy) {
+  /** The names of the files with a certificate and with its private key. */
+  public record KeyPairFiles(String certificate, String key) {
+    public boolean isEmpty() {
+      return certificate.isEmpty() && key.isEmpty();
+    }
   }
 
-  static TlsSettings ofPeers(FlagValues values) {
+  /**
+   * Reads the flags of one side.
+   *
+   * @param protocols the versions and cipher suites, which both sides share
+   * @throws StartRefused if the flags contradict each other
+   */
+  static TlsSettings of(
+      TlsSide side, FlagValues values, TlsPolicy protocols, Path dataDirectory, StartupLog log)
+      throws StartRefused {
+    var given = new KeyPairFiles(values.text(side.cert), values.text(side.key));
+    var outgoing = new KeyPairFiles(values.text(side.outgoingCert), values.text(side.outgoingKey));
+    if (outgoing.certificate().isEmpty() != outgoing.key().isEmpty()) {
+      throw StartRefused.flags(
+          "%s and %s must both be present or both absent"
+              .formatted(name(side.outgoingCert), name(side.outgoingKey)));
+    }
+    Optional<AutoTls> auto = Optional.empty();
+    if (values.isOn(side.autoTls) && given.isEmpty()) {
+      Path directory = dataDirectory.resolve("fixtures").resolve(side.text());
+      auto = Optional.of(new AutoTls(directory, values.number(Flag.SELF_SIGNED_CERT_VALIDITY)));
+    } else if (values.isOn(side.autoTls)) {
+      log.warn("%s is ignored, because %s is given".formatted(name(side.autoTls), name(side.cert)));
+    }
+    boolean hasCa = !values.text(side.ca).isEmpty() || !values.text(side.trustedCa).isEmpty();
+    boolean verifiesServers = auto.isEmpty() || hasCa;
+    AllowedNames names = allowedNames(side, values);
+    if (side == TlsSide.PEER && names.restricts() && !verifiesServers) {
+      throw selfSignedPeersCannotBeVerified();
+    }
+    Flag skipsSan = Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION;
+    if (side == TlsSide.PEER && hasCa && values.isGiven(skipsSan) && !values.isOn(skipsSan)) {
+      log.warn(
+          "%s=false has no effect: a peer's address is never compared with its certificate; use %s"
+              .formatted(name(skipsSan), name(side.allowedHostname)));
+    }
+    // The old flag --ca-file implies --client-cert-auth.
+    boolean authenticates = values.isOn(side.certAuth) || !values.text(side.ca).isEmpty();
+    boolean caSuffices =
+        values.followsEtcd3()
+            || names.restricts()
+            || side == TlsSide.PEER && !values.text(side.crl).isEmpty();
+    boolean namesUsers =
+        values.isGiven(Flag.CLIENT_CERT_USERS)
+            ? values.isOn(Flag.CLIENT_CERT_USERS)
+            : values.followsEtcd3() && authenticates;
     return new TlsSettings(
-        PEER,
-        values.text(Flag.PEER_CERT_FILE),
-        values.text(Flag.PEER_KEY_FILE),
-        values.text(Flag.PEER_CA_FILE),
-        values.text(Flag.PEER_TRUSTED_CA_FILE),
-        values.text(Flag.PEER_CRL_FILE),
-        values.isOn(Flag.PEER_CLIENT_CERT_AUTH),
-        false);
+        side,
+        auto.map(tls -> new KeyPairFiles(tls.certificate().toString(), tls.key().toString()))
+            .orElse(given),
+        outgoing,
+        auto,
+        values.text(side.ca),
+        values.text(side.trustedCa),
+        values.text(side.crl),
+        values.isOn(side.certAuth),
+        authenticates || hasCa && caSuffices,
+        side == TlsSide.CLIENT && namesUsers,
+        protocols.checking(names, verifiesServers));
   }
 
-  /** Whether neither a certificate nor a key is given. */
+  private static AllowedNames allowedNames(TlsSide side, FlagValues values) throws StartRefused {
+    var names = new AllowedNames(values.list(side.allowedCn), values.list(side.allowedHostname));
+    if (!names.commonNames().isEmpty() && !names.hosts().isEmpty()) {
+      throw StartRefused.flags(
+          "%s and %s are mutually exclusive"
+              .formatted(name(side.allowedCn), name(side.allowedHostname)));
+    }
+    return names;
+  }
+
+  private static StartRefused selfSignedPeersCannotBeVerified() {
+    return StartRefused.flags(
+        "--peer-auto-tls creates self-signed certificates, which other members cannot verify",
+        "Give --peer-cert-file and --peer-key-file, or remove the flags that ask for verification:"
+            + " --peer-client-cert-auth, --peer-trusted-ca-file and the allowed names.");
+  }
+
+  private static String name(Flag flag) {
+    return "--" + flag.flagName();
+  }
+
+  /** Whether this side has neither a certificate nor a key for incoming connections. */
   public boolean isEmpty() {
-    return certFile.isEmpty() && keyFile.isEmpty();
+    return own.isEmpty();
   }
 
-  /**
-   * Returns these settings, but trusting this side's own certificate if no authority is named. That
-   * suits machines that share one certificate.
-   */
-  public TlsSettings trustingItself() {
-    return caFile.isEmpty() && trustedCaFile.isEmpty()
-        ? new TlsSettings(
-            side, certFile, keyFile, certFile, "", crlFile, clientCertAuth, clientCertUsers)
-        : this;
+  private boolean hasCa() {
+    return !caFile.isEmpty() || !trustedCaFile.isEmpty();
   }
 
+  /** Returns the files for incoming connections. */
   public TlsFiles files() {
-    return new TlsFiles(certFile, keyFile, List.of(caFile, trustedCaFile), List.of(crlFile));
+    return filesWith(own);
   }
 
-  /**
-   * Whether incoming connections must present a certificate. This follows etcd
-   * (pkg/transport/listener.go), but is also true for peers if an authority and a revocation list
-   * are given.
-   */
-  public boolean demandsCertificate() {
-    return clientCertAuth
-        || !caFile.isEmpty()
-        || side.equals(PEER) && !trustedCaFile.isEmpty() && !crlFile.isEmpty();
+  /** Returns the files for outgoing connections, which trust the same CAs. */
+  public TlsFiles outgoingFiles() {
+    return filesWith(outgoing.isEmpty() ? own : outgoing);
   }
 
-  /**
-   * Returns the context for outgoing connections, which presents this side's certificate and trusts
-   * the same authorities.
-   */
+  private TlsFiles filesWith(KeyPairFiles pair) {
+    return new TlsFiles(
+        pair.certificate(), pair.key(), List.of(caFile, trustedCaFile), List.of(crlFile));
+  }
+
+  /** Reads the files and returns the context for outgoing connections. */
   public SSLContext outgoingContext() throws StartRefused {
-    return read().context();
+    return read(outgoingFiles()).context(policy);
   }
 
   /**
-   * Checks that the URLs can be served with these settings, and warns of insecure combinations.
+   * Returns the client side's settings for requests to the client URLs of other members. Without a
+   * CA they trust this member's own certificate, which suits machines that share one. The allowed
+   * names describe clients, so they do not apply.
+   */
+  public TlsSettings asClientOfMembers() {
+    return connecting(
+        outgoing,
+        hasCa() ? caFile : own.certificate(),
+        policy.checking(AllowedNames.ANY, policy.verifiesServers()));
+  }
+
+  /**
+   * Returns the peer side's settings with which a proxy forwards requests to client URLs. As in
+   * etcd, {@code --client-cert-file} and {@code --auto-tls} apply there, and the peers' allowed
+   * names apply only if the proxy has no certificate of the client side.
+   */
+  public TlsSettings forwardingFor(TlsSettings clients) {
+    AllowedNames names = clients.isEmpty() ? policy.allowedNames() : AllowedNames.ANY;
+    boolean verifies = hasCa() || policy.verifiesServers() && clients.autoTls.isEmpty();
+    return connecting(
+        clients.outgoing.isEmpty() ? outgoing : clients.outgoing,
+        caFile,
+        policy.checking(names, verifies));
+  }
+
+  private TlsSettings connecting(KeyPairFiles presented, String ca, TlsPolicy rules) {
+    return new TlsSettings(
+        side,
+        own,
+        presented,
+        autoTls,
+        ca,
+        trustedCaFile,
+        crlFile,
+        clientCertAuth,
+        demandsCertificate,
+        clientCertUsers,
+        rules);
+  }
+
+  /** Whether a CA is named, although none of these listen URLs asks for a certificate. */
+  public boolean leavesCaUnenforced(List<MemberUrl> urls) {
+    return hasCa() && !(demandsCertificate && urls.stream().anyMatch(MemberUrl::isHttps));
+  }
+
+  /**
+   * Checks that the listen URLs can be served with these settings, warns of insecure combinations,
+   * and creates the self-signed certificate if one is needed.
    *
    * @throws StartRefused if the flags are inconsistent, or a URL is https and the files are
    *     unusable; in etcd's words where it has any
    */
-  public void check(List<MemberUrl> urls, StartupLog log) throws StartRefused {
+  public void prepare(List<MemberUrl> urls, StartupLog log) throws StartRefused {
     if (!isEmpty()) {
       log.info(toString());
     }
-    if (clientCertUsers && !demandsCertificate()) {
-      throw StartRefused.flags(
-          "--client-cert-users needs --client-cert-auth: nobody is asked for a certificate");
-    }
-    if (!crlFile.isEmpty() && !demandsCertificate()) {
-      throw StartRefused.flags(
-          side.equals(PEER)
-              ? "--peer-crl-file needs --peer-trusted-ca-file: nobody is asked for a certificate"
-              : "--client-crl-file needs --client-cert-auth: nobody is asked for a certificate");
-    }
     Optional<MemberUrl> https = urls.stream().filter(MemberUrl::isHttps).findFirst();
+    refuseIneffectiveChecks(https.isPresent());
+    provideSelfSigned(urls, log);
     if (https.isEmpty()) {
-      if (!isEmpty() || clientCertAuth) {
-        log.warn("the %s URLs are http: nobody shows a certificate there".formatted(side));
+      if (!isEmpty() || clientCertAuth || hasCa()) {
+        log.warn(
+            "the %s URLs are http, so connections to them are not encrypted and need no certificate"
+                .formatted(side.text()));
       }
       return;
     }
     if (isEmpty()) {
-      String listener = side.equals(PEER) ? https.get().toString() : "given listener";
+      String listener = side == TlsSide.PEER ? https.get().toString() : "given listener";
       throw StartRefused.because(
           "cannot listen on TLS for %s: KeyFile and CertFile are not presented", listener);
     }
-    if (demandsCertificate() && caFile.isEmpty() && trustedCaFile.isEmpty()) {
+    warnOfOpenAccess(urls, log);
+    if (side == TlsSide.PEER && !policy.versions().contains(TlsPolicy.TLS_1_3)) {
       log.warn(
-          "whoever has a certificate of any authority that this machine trusts gets in: name yours with %s"
-              .formatted(side.equals(PEER) ? "--peer-trusted-ca-file" : "--trusted-ca-file"));
+          "--tls-max-version applies to HTTPS and gRPC: members exchange their own messages over"
+              + " TLS 1.3");
     }
-    if (side.equals(PEER) && !demandsCertificate()) {
+    read(files());
+    if (!outgoing.isEmpty()) {
+      read(outgoingFiles());
+    }
+  }
+
+  /** Creates the self-signed certificate for these URLs, if this side uses one and has none yet. */
+  public void provideSelfSigned(List<MemberUrl> urls, StartupLog log) throws StartRefused {
+    if (autoTls.isPresent()) {
+      autoTls.get().provide(urls, log);
+    }
+  }
+
+  /** Refuses settings that examine certificates if no certificate would ever be examined. */
+  private void refuseIneffectiveChecks(boolean hasHttps) throws StartRefused {
+    if (side == TlsSide.PEER && autoTls.isPresent() && hasHttps && (hasCa() || clientCertAuth)) {
+      throw selfSignedPeersCannotBeVerified();
+    }
+    if (clientCertUsers) {
+      requireCertificates(Flag.CLIENT_CERT_USERS, side.certAuth);
+    }
+    if (!crlFile.isEmpty()) {
+      requireCertificates(side.crl, side == TlsSide.PEER ? side.trustedCa : side.certAuth);
+    }
+    if (policy.allowedNames().restricts()) {
+      requireCertificates(allowedNamesFlag(), side.trustedCa);
+      if (!hasHttps) {
+        throw StartRefused.flags(
+            "%s needs an https URL to listen on: connections over http have no certificate"
+                .formatted(name(allowedNamesFlag())));
+      }
+    }
+  }
+
+  private void requireCertificates(Flag flag, Flag remedy) throws StartRefused {
+    if (!demandsCertificate) {
+      throw StartRefused.flags(
+          "%s needs %s: without it, %ss are not asked for a certificate"
+              .formatted(name(flag), name(remedy), side.text()));
+    }
+  }
+
+  private Flag allowedNamesFlag() {
+    return policy.allowedNames().hosts().isEmpty() ? side.allowedCn : side.allowedHostname;
+  }
+
+  private void warnOfOpenAccess(List<MemberUrl> urls, StartupLog log) {
+    if (demandsCertificate && !hasCa()) {
       log.warn(
-          "whoever reaches the peer URLs can speak as a member: --peer-client-cert-auth with"
-              + " --peer-trusted-ca-file lets only those in who have a certificate");
+          "a certificate of any CA that this machine trusts is accepted: name your CA with "
+              + name(side.trustedCa));
     }
-    read();
+    if (leavesCaUnenforced(urls)) {
+      log.warn(
+          "%s is set, but %ss without a certificate are accepted%s: add %s to require one"
+              .formatted(
+                  name(side.trustedCa),
+                  side.text(),
+                  side == TlsSide.PEER ? " and can act as members" : "",
+                  name(side.certAuth)));
+    } else if (side == TlsSide.PEER && !demandsCertificate) {
+      log.warn(
+          "anyone who can reach the peer URLs can act as a member: to prevent that, use"
+              + " certificates of your CA with --peer-trusted-ca-file and --peer-client-cert-auth");
+    }
+    if (policy.allowedNames().restricts() && !urls.stream().allMatch(MemberUrl::isHttps)) {
+      log.warn(
+          "%s does not protect the %s URLs without TLS"
+              .formatted(name(allowedNamesFlag()), side.text()));
+    }
   }
 
   /**
@@ -139,24 +307,24 @@ public record TlsSettings(
    *
    * @throws StartRefused if not, because no connection would ever succeed
    */
-  public static void checkNames(List<MemberUrl> urls) throws StartRefused {
+  public void checkNames(List<MemberUrl> urls) throws StartRefused {
     for (MemberUrl url : urls) {
       try {
-        if (url.isHttps() && !url.host().contains(":")) {
+        if (policy.verifiesServers() && url.isHttps() && !url.host().contains(":")) {
           var ignored = new SNIHostName(url.host().replaceFirst("\\.$", ""));
         }
       } catch (IllegalArgumentException unusual) {
         throw StartRefused.because(
-            "%s: no certificate can be checked for a host of that name: take one of letters, digits"
-                + " and hyphens",
+            "%s: a certificate cannot be verified for this host name: use only letters, digits,"
+                + " hyphens and dots in it",
             url);
       }
     }
   }
 
-  private TlsMaterial read() throws StartRefused {
+  private static TlsMaterial read(TlsFiles files) throws StartRefused {
     try {
-      return files().read();
+      return files.read();
     } catch (UnusableFile unusable) {
       throw StartRefused.because("%s", unusable.getMessage());
     }
@@ -166,6 +334,7 @@ public record TlsSettings(
   @Override
   public String toString() {
     return "%sTLS: cert = %s, key = %s, ca = %s, trusted-ca = %s, client-cert-auth = %s"
-        .formatted(side, certFile, keyFile, caFile, trustedCaFile, clientCertAuth);
+        .formatted(
+            side.text(), own.certificate(), own.key(), caFile, trustedCaFile, clientCertAuth);
   }
 }

@@ -289,7 +289,11 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
         if (!handshake.isSuccess()) {
           throw new SSLException(handshake.cause());
         }
-        PeerTls.checkMember(channel.pipeline().get(SslHandler.class).engine().getSession());
+        port.targets()
+            .secured()
+            .orElseThrow()
+            .tls()
+            .checkMember(channel.pipeline().get(SslHandler.class).engine().getSession());
       } catch (SSLException untrusted) {
         failed(ResetReason.TLS, String.valueOf(untrusted.getMessage()));
         refused = true;

@@ -53,9 +53,13 @@ final class PeerEngine extends SSLEngine {
    *
    * @param acceptsPlain whether plain text is allowed
    * @param lookUp finds the connection that sent a ClientHello; returns null if it is unknown
+   * @param owner checks the peer's certificate
    */
   private record Server(
-      boolean acceptsPlain, FrameGuard guard, Function<ByteBuffer, PeerTls.Incoming> lookUp) {}
+      boolean acceptsPlain,
+      FrameGuard guard,
+      Function<ByteBuffer, PeerTls.Incoming> lookUp,
+      PeerTls owner) {}
 
   private PeerEngine(SSLEngine tls, Optional<Server> server, Optional<Boolean> isPlain) {
     this.tls = tls;
@@ -71,8 +75,9 @@ final class PeerEngine extends SSLEngine {
       SSLEngine tls,
       boolean acceptsPlain,
       FrameGuard guard,
-      Function<ByteBuffer, PeerTls.Incoming> lookUp) {
-    Server server = new Server(acceptsPlain, guard, lookUp);
+      Function<ByteBuffer, PeerTls.Incoming> lookUp,
+      PeerTls owner) {
+    Server server = new Server(acceptsPlain, guard, lookUp, owner);
     return new PeerEngine(tls, Optional.of(server), Optional.empty());
   }
 
@@ -142,7 +147,7 @@ final class PeerEngine extends SSLEngine {
 
   private void verifyPeer() throws SSLException {
     if (!peerVerified) {
-      PeerTls.checkMember(tls.getSession());
+      server.orElseThrow().owner().checkMember(tls.getSession());
       peerVerified = true;
     }
   }

@@ -3,9 +3,11 @@ package io.conclave.node.peerport;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.conclave.member.peer.PeerAddress;
+import io.conclave.net.tls.AllowedNames;
 import io.conclave.net.tls.LiveTls;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsMaterial;
+import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.SslHandler;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -37,8 +40,11 @@ import scala.Option;
  * is reached. Thread-safe.
  */
 public final class PeerTls implements AutoCloseable {
-  /** The enabled TLS versions. All members run Conclave, so none needs an older one. */
-  private static final String[] VERSIONS = {"TLSv1.3"};
+  /**
+   * The enabled TLS versions, whatever the policy says. All members run Conclave, and its earlier
+   * releases accept no other version here.
+   */
+  private static final String[] VERSIONS = {TlsPolicy.TLS_1_3};
 
   /**
    * The ALPN protocol name (RFC 7301) that selects Artery. Clients that offer no member protocol
@@ -68,7 +74,14 @@ public final class PeerTls implements AutoCloseable {
   private static final int HANDSHAKE_BYTES_MAX = 1 << 18;
   private static final int HANDSHAKE_STEPS_MAX = 1000;
 
-  private final LiveTls<SSLContext> live;
+  private final LiveTls<SSLContext> accepting;
+
+  /**
+   * The same object as {@link #accepting}, unless outgoing connections have their own certificate.
+   */
+  private final LiveTls<SSLContext> connecting;
+
+  private final AllowedNames allowedNames;
   private final boolean demandsCertificate;
   private final boolean acceptsPlain;
   private final Map<ByteBuffer, Incoming> incoming = new ConcurrentHashMap<>();
@@ -91,9 +104,15 @@ public final class PeerTls implements AutoCloseable {
     void failed(PeerPort.ResetReason why, String reason);
   }
 
-  private PeerTls(TlsFiles files, boolean demandsCertificate, boolean acceptsPlain)
-      throws UnusableFile {
-    this.live = LiveTls.open(files, TlsMaterial::context);
+  private PeerTls(
+      LiveTls<SSLContext> accepting,
+      LiveTls<SSLContext> connecting,
+      AllowedNames allowedNames,
+      boolean demandsCertificate,
+      boolean acceptsPlain) {
+    this.accepting = accepting;
+    this.connecting = connecting;
+    this.allowedNames = allowedNames;
     this.demandsCertificate = demandsCertificate;
     this.acceptsPlain = acceptsPlain;
   }
@@ -101,12 +120,29 @@ public final class PeerTls implements AutoCloseable {
   /**
    * Loads the certificates and keys in {@code files}.
    *
+   * @param outgoing the files for outgoing connections, if these have their own certificate
+   * @param policy the certificate checks for both directions
    * @param demandsCertificate whether peers must present a certificate that {@code files} trust
    * @param acceptsPlain whether one of this member's peer URLs is {@code http}
    */
-  public static PeerTls open(TlsFiles files, boolean demandsCertificate, boolean acceptsPlain)
+  public static PeerTls open(
+      TlsFiles files,
+      Optional<TlsFiles> outgoing,
+      TlsPolicy policy,
+      boolean demandsCertificate,
+      boolean acceptsPlain)
       throws UnusableFile {
-    return new PeerTls(files, demandsCertificate, acceptsPlain);
+    Function<TlsMaterial, SSLContext> context = material -> material.context(policy);
+    LiveTls<SSLContext> accepting = LiveTls.open(files, context);
+    try {
+      LiveTls<SSLContext> connecting =
+          outgoing.isPresent() ? LiveTls.open(outgoing.get(), context) : accepting;
+      return new PeerTls(
+          accepting, connecting, policy.allowedNames(), demandsCertificate, acceptsPlain);
+    } catch (UnusableFile unusable) {
+      accepting.close();
+      throw unusable;
+    }
   }
 
   /**
@@ -142,18 +178,25 @@ public final class PeerTls implements AutoCloseable {
   }
 
   /**
-   * Rejects a certificate that is not currently valid, or is meant only for clients. One CA often
-   * signs for both clients and members. Members also act as servers, so their certificates allow
-   * server authentication; a client certificate must not pass as a member's.
+   * Rejects a certificate that is not currently valid, has no allowed name, or is meant only for
+   * clients. One CA often signs for both clients and members. Members also act as servers, so their
+   * certificates allow server authentication; a client certificate must not pass as a member's.
+   * That rule is dropped if members are identified by allowed names, or connect with separate
+   * client certificates.
    *
    * @param session a session in which the peer has presented its certificate, if one is required
    */
-  static void checkMember(SSLSession session) throws SSLException {
+  void checkMember(SSLSession session) throws SSLException {
     try {
       X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
       certificate.checkValidity(); // a resumed session was verified only at its start
+      allowedNames.check(certificate);
+      boolean needsServerAuth = connecting == accepting && !allowedNames.restricts();
       List<String> uses = certificate.getExtendedKeyUsage();
-      if (uses != null && !uses.contains(SERVER_AUTH) && !uses.contains(ANY_USE)) {
+      if (needsServerAuth
+          && uses != null
+          && !uses.contains(SERVER_AUTH)
+          && !uses.contains(ANY_USE)) {
         throw new SSLException(
             "the peer presented a client certificate: its extendedKeyUsage lacks serverAuth");
       }
@@ -246,18 +289,19 @@ public final class PeerTls implements AutoCloseable {
     return false;
   }
 
-  /** Returns the seconds until this member's peer certificate expires. */
+  /** Returns the seconds until the first of this member's peer certificates expires. */
   public long secondsLeft() {
-    return live.secondsLeft();
+    return Math.min(accepting.secondsLeft(), connecting.secondsLeft());
   }
 
   @Override
   public void close() {
-    live.close();
+    accepting.close();
+    connecting.close();
   }
 
   private SSLEngine engine(String host, int port, boolean client, byte[] protocol) {
-    SSLEngine engine = live.context().createSSLEngine(host, port);
+    SSLEngine engine = (client ? connecting : accepting).context().createSSLEngine(host, port);
     engine.setUseClientMode(client);
     SSLParameters parameters = engine.getSSLParameters();
     parameters.setProtocols(VERSIONS);
@@ -304,7 +348,8 @@ public final class PeerTls implements AutoCloseable {
           engine(host, port, false, PROTOCOL),
           acceptsPlain,
           new FrameGuard(frames),
-          hello -> incoming.get(random(hello)));
+          hello -> incoming.get(random(hello)),
+          PeerTls.this);
     }
 
     @Override

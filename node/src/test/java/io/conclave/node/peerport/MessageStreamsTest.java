@@ -12,6 +12,7 @@ import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.raft.core.LogPosition;
@@ -218,7 +219,12 @@ final class MessageStreamsTest {
     Path own = directory.resolve(certificate);
     List<String> trusted = List.of(own.resolveSibling("ca.crt").toString());
     return keep(
-        PeerTls.open(new TlsFiles(own + ".crt", own + ".key", trusted, List.of()), true, false));
+        PeerTls.open(
+            new TlsFiles(own + ".crt", own + ".key", trusted, List.of()),
+            Optional.empty(),
+            TlsPolicy.DEFAULT,
+            true,
+            false));
   }
 
   private interface Fact {

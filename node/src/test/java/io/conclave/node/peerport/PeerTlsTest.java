@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.net.tls.AllowedNames;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.net.tls.TlsPolicy;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -77,7 +79,13 @@ final class PeerTlsTest {
       throws IOException {
     List<String> trusted = List.of(authority.resolve("ca.crt").toString());
     List<String> revoked = List.of(authority.resolve("revoked.crl").toString());
-    PeerTls tls = PeerTls.open(new TlsFiles(certificate, key, trusted, revoked), true, !https);
+    PeerTls tls =
+        PeerTls.open(
+            new TlsFiles(certificate, key, trusted, revoked),
+            Optional.empty(),
+            TlsPolicy.DEFAULT,
+            true,
+            !https);
     opened.add(tls);
     return tls;
   }
@@ -117,6 +125,35 @@ final class PeerTlsTest {
   }
 
   @Test
+  void aPeerWithAnotherCommonNameIsRefused() throws Exception {
+    var names = new AllowedNames(List.of("m1"), List.of());
+    PeerTls member = tls(Optional.empty(), TlsPolicy.DEFAULT.checking(names, true));
+    assertRefused(member, tls("ours/m2", true), "allowed common names");
+  }
+
+  @Test
+  void aSeparateClientCertificateNeedsNoServerAuth() throws Exception {
+    PeerTls separate = tls(Optional.of(files("alice")), TlsPolicy.DEFAULT);
+    assertRefused(separate, "serverAuth"); // by a member without such a certificate
+    ArteryMember one = ArteryMember.with(separate, true);
+    members.add(one);
+    ArteryMember other = ArteryMember.with(separate, true);
+    members.add(other);
+    assertHears(one, other, "hello");
+  }
+
+  private PeerTls tls(Optional<TlsFiles> outgoing, TlsPolicy policy) throws IOException {
+    PeerTls tls = PeerTls.open(files("m1"), outgoing, policy, true, false);
+    opened.add(tls);
+    return tls;
+  }
+
+  private static TlsFiles files(String name) {
+    Path ours = directory.resolve("ours");
+    return TlsFiles.of(ours + "/" + name + ".crt", ours + "/" + name + ".key", ours + "/ca.crt");
+  }
+
+  @Test
   void aMemberKnowsBeforehandWhetherOthersWillRefuseIt() throws Exception {
     assertEquals(Optional.empty(), tls("ours/m1", true).selfTestFailure("127.0.0.2"));
     assertTrue(
@@ -134,8 +171,12 @@ final class PeerTlsTest {
   }
 
   private void assertRefused(PeerTls stranger, String reason) throws IOException {
-    SSLEngine server =
-        tls("ours/m1", true).engines(ArteryMember.FRAMES).createServerSSLEngine("", 0);
+    assertRefused(tls("ours/m1", true), stranger, reason);
+  }
+
+  private static void assertRefused(PeerTls member, PeerTls stranger, String reason)
+      throws IOException {
+    SSLEngine server = member.engines(ArteryMember.FRAMES).createServerSSLEngine("", 0);
     SSLEngine client = stranger.engines(ArteryMember.FRAMES).createClientSSLEngine("127.0.0.2", 1);
     ByteBuffer word = ByteBuffer.wrap(PLAIN_FRAME);
     ByteBuffer nothing = ByteBuffer.allocate(0);
