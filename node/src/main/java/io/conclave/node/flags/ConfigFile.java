@@ -56,6 +56,10 @@ final class ConfigFile {
     String name() {
       return section.isEmpty() ? key : section + "." + key;
     }
+
+    boolean isSectionKey() {
+      return !section.isEmpty() && !key.startsWith("peer-");
+    }
   }
 
   private ConfigFile(Path path, StartupLog log) {
@@ -184,11 +188,21 @@ final class ConfigFile {
 
   private GivenFlags settings() throws StartRefused {
     GivenFlags given = new GivenFlags(log);
+    // A key in a place where etcd ignores it gives way to the key that etcd reads.
+    Set<Flag> setInSections =
+        entries.values().stream()
+            .filter(entry -> entry.isSectionKey() && !entry.text().isEmpty())
+            .flatMap(entry -> flagOf(entry.section(), entry.key()).stream())
+            .collect(Collectors.toSet());
     for (Entry entry : entries.values()) {
       Optional<Flag> flag = flagOf(entry.section(), entry.key());
       if (flag.isEmpty()) {
         log.warn(
             "%s, line %d: the key %s is unknown and has no effect"
+                .formatted(path, entry.line(), entry.name()));
+      } else if (!entry.isSectionKey() && setInSections.contains(flag.get())) {
+        log.warn(
+            "%s, line %d: %s has no effect, because a section sets it too"
                 .formatted(path, entry.line(), entry.name()));
       } else if (!entry.text().isEmpty()) {
         Optional<String> problem =
@@ -217,7 +231,7 @@ final class ConfigFile {
           default -> List.of("");
         };
     return prefixes.stream()
-        .flatMap(prefix -> Flag.named(prefix + key).stream())
+        .flatMap(prefix -> Flag.namedIgnoringCase(prefix + key).stream())
         .filter(flag -> flag != Flag.CONFIG_FILE && flag != Flag.VERSION)
         .findFirst();
   }
@@ -261,6 +275,6 @@ final class ConfigFile {
   }
 
   private StartRefused malformed(int line, String cause) {
-    return StartRefused.because("%s, line %d: %s", path, line, cause);
+    return StartRefused.because("%s, line %d: %s", path, line, cause.replaceAll("\\R", " "));
   }
 }

@@ -306,7 +306,7 @@ public enum Flag {
       Section.SECURITY,
       OBEYED,
       CHOICE,
-      "not-yet,write-only,write-only-drop-data,gone",
+      "not-yet,write-only,write-only-skip-check,write-only-drop-data,gone",
       "Any phase after not-yet closes the v1 and v2 APIs. No data is dropped."),
   HOST_WHITELIST(
       Section.SECURITY,
@@ -568,6 +568,8 @@ public enum Flag {
       DURATION,
       "",
       "the ports open at once, and requests wait until the member has recovered"),
+  NEXT_CLUSTER_VERSION_COMPATIBLE(
+      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", "etcd's downgrade procedure does not apply"),
   DOWNGRADE_CHECK_TIME(
       Section.INTERNALS,
       NO_EFFECT,
@@ -687,7 +689,7 @@ public enum Flag {
 
   static {
     for (Flag flag : values()) {
-      flag.names.forEach(name -> BY_NAME.put(name, flag));
+      flag.names.forEach(name -> BY_NAME.put(name.toLowerCase(Locale.ROOT), flag));
     }
   }
 
@@ -729,7 +731,11 @@ public enum Flag {
 
   /** Returns the flag that has this current or old name, without dashes. */
   static Optional<Flag> named(String name) {
-    return Optional.ofNullable(BY_NAME.get(name));
+    return namedIgnoringCase(name).filter(flag -> flag.names.contains(name));
+  }
+
+  static Optional<Flag> namedIgnoringCase(String name) {
+    return Optional.ofNullable(BY_NAME.get(name.toLowerCase(Locale.ROOT)));
   }
 
   /** Returns the environment variable that stands for the flag of this name. */

@@ -1,0 +1,123 @@
+package io.conclave.node.flags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.node.flags.CommandLine.Request;
+import io.conclave.node.log.CapturedLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The rules that hold for every row of {@link Flag}. */
+final class FlagTableTest {
+  private static final Path MANUAL = Path.of("..", "docs", "configuration.md");
+  private static final String GENERATED =
+      "<!-- The tables below are generated from Flag.java: ./dev rewrite -->\n";
+
+  @TempDir private Path directory;
+
+  /** Returns "refused", or the flag's value and the number of warnings. */
+  private static String outcome(Flag flag, List<String> arguments, Map<String, String> variables) {
+    var log = new CapturedLog();
+    try {
+      return CommandLine.read(arguments, variables, log.log())
+              instanceof Request.Start(FlagValues values)
+          ? (values.isGiven(flag) ? values.text(flag) : "not set")
+              + ", warnings: "
+              + log.lines().stream().filter(line -> line.startsWith("W |")).count()
+          : "refused";
+    } catch (StartRefused refused) {
+      return "refused";
+    }
+  }
+
+  @Test
+  void aFlagItsVariableAndItsKeyHaveTheSameOutcome() throws IOException {
+    Path file = directory.resolve("etcd.yml");
+    for (Flag flag : Flag.values()) {
+      for (String name :
+          flag == Flag.CONFIG_FILE || flag == Flag.VERSION ? List.<String>of() : flag.names()) {
+        for (String value : List.of("true", "false", "7s", "http://a:1", "nonsense", "0x10")) {
+          // Two flags, because a lone -v would be read as a command line of etcd 0.1.
+          String asFlag =
+              outcome(flag, List.of("--" + name + "=" + value, "--config-file="), Map.of());
+          String setting = name + "=" + value;
+          assertEquals(
+              asFlag, outcome(flag, List.of(), Map.of(Flag.variableOf(name), value)), setting);
+          Files.writeString(file, name + ": " + value);
+          assertEquals(asFlag, outcome(flag, List.of("--config-file=" + file), Map.of()), setting);
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "backend-batch-limit | nonsense | not set, warnings: 0",
+        "quota-backend-bytes | 0 | not set, warnings: 0",
+        "unsafe-no-fsync | true | not set, warnings: 1",
+        "log-level | nonsense | not set, warnings: 1",
+        "log-level | WARN | warn, warnings: 0",
+        "experimental-max-learners | 2 | 2, warnings: 0",
+        "enable-v2 | nonsense | refused",
+        "discovery-endpoints | a:2379 | refused",
+        "experimental-set-member-localaddr | false | not set, warnings: 0",
+      })
+  void aSettingIsObeyedAcceptedOrRefused(String name, String value, String expected) {
+    Flag flag = Flag.named(name).orElseThrow();
+    assertEquals(expected, outcome(flag, List.of("--" + name + "=" + value), Map.of()));
+  }
+
+  @Test
+  void anEnvironmentFileFromWindowsChangesNothing() throws IOException {
+    assertEquals(
+        "false, warnings: 0",
+        outcome(Flag.ENABLE_V2, List.of(), Map.of("\uFEFFETCD_ENABLE_V2", "false\r")));
+    String used = Files.createDirectory(directory.resolve("data\r")).toString();
+    assertEquals(
+        used + ", warnings: 0", outcome(Flag.DATA_DIR, List.of(), Map.of("ETCD_DATA_DIR", used)));
+  }
+
+  @Test
+  void aPasswordInTheEnvironmentIsNotLogged() throws StartRefused {
+    var log = new CapturedLog();
+    CommandLine.read(
+        List.of(),
+        Map.of("ETCD_ROOT_PASSWORD", "hunter2", "ETCD_DISCOVERY_PASSWORD", "hunter2"),
+        log.log());
+    assertEquals(2, log.lines().size());
+    assertFalse(log.lines().toString().contains("hunter2"));
+  }
+
+  @Test
+  void theProxiesOfEtcd3AreRefusedWithTheAlternative() {
+    StartRefused refused =
+        assertThrows(
+            StartRefused.class,
+            () ->
+                CommandLine.read(
+                    List.of("grpc-proxy", "start"), Map.of(), new CapturedLog().log()));
+    assertTrue(refused.getMessage().contains("--proxy on"));
+  }
+
+  @Test
+  void theManualShowsTheTable() throws IOException {
+    String page = Files.readString(MANUAL);
+    String expected = page.substring(0, page.indexOf(GENERATED)) + GENERATED + FlagHelp.tables();
+    if (Boolean.getBoolean("conclave.rewrite")) {
+      Files.writeString(MANUAL, expected);
+    }
+    assertEquals(expected, Files.readString(MANUAL), "run ./dev rewrite");
+  }
+}
