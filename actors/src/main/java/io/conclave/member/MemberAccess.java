@@ -86,7 +86,12 @@ public final class MemberAccess {
   /** Proposes a configuration change; see {@link Request.Propose}. */
   public CompletionStage<MemberReply<Outcome>> change(
       Membership.Change change, long deadlineNanos) {
-    return propose(new Proposal.Change(change), deadlineNanos, () -> false);
+    return change(new Proposal.Change(change), deadlineNanos);
+  }
+
+  /** Proposes a configuration change that may ask the leader for the strict check. */
+  public CompletionStage<MemberReply<Outcome>> change(Proposal.Change change, long deadlineNanos) {
+    return propose(change, deadlineNanos, () -> false);
   }
 
   private CompletionStage<MemberReply<Outcome>> propose(

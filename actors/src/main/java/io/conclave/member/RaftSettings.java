@@ -2,6 +2,7 @@ package io.conclave.member;
 
 import com.typesafe.config.Config;
 import io.conclave.member.loop.MemberLoop;
+import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftOptions;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
@@ -112,6 +113,7 @@ public record RaftSettings(
             reader.bytes("snapshot.catch-up-bytes-max", 0, BYTES_MAX),
             reader.bytesOrShare("log-bytes-max", LOG_BYTES_MIN, BYTES_MAX));
     boolean strict = reader.flag("strict-reconfig-check");
+    int standbysMax = reader.integer("max-learners", 0, Membership.MEMBERS_MAX);
     MemberAccess.Limits pending =
         new MemberAccess.Limits(
             reader.integer("pending.proposals-max", 1, ENTRIES_MAX),
@@ -123,7 +125,7 @@ public record RaftSettings(
     reader.finish();
     return new RaftSettings(
         tick,
-        new RaftOptions(timing, batching, compaction, strict),
+        new RaftOptions(timing, batching, compaction, strict, standbysMax),
         pending,
         restarts,
         noteInterval);

@@ -133,8 +133,13 @@ final class ReachabilityMonitor {
   /** Logs the members of a new configuration. */
   void changed(KnownState known, Membership membership) {
     var line = LOG.atInfo().addKeyValue("voters", known.names(membership.voters()));
-    if (!membership.learners().isEmpty()) {
-      line = line.addKeyValue("joining", known.names(membership.learners()));
+    List<MemberId> joining =
+        membership.learners().stream().filter(id -> !membership.isStandby(id)).toList();
+    if (!joining.isEmpty()) {
+      line = line.addKeyValue("joining", known.names(joining));
+    }
+    if (!membership.standbys().isEmpty()) {
+      line = line.addKeyValue("learners", known.names(membership.standbys()));
     }
     line.log("the cluster has these members");
   }

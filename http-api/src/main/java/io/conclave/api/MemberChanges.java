@@ -2,11 +2,14 @@ package io.conclave.api;
 
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
 import io.conclave.member.StrictReconfiguration;
 import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
+import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
@@ -34,6 +37,13 @@ public final class MemberChanges {
      */
     record TooFew(String problem) implements Result {}
 
+    /**
+     * The removal was refused because too few of the remaining voters respond.
+     *
+     * @param problem a message with the quorum arithmetic (divergence 8)
+     */
+    record Unhealthy(String problem) implements Result {}
+
     record Refused(Refusal why) implements Result {}
 
     /** The outcome is unknown, or the change cannot be made now. */
@@ -49,19 +59,44 @@ public final class MemberChanges {
     return new Change.Add(new Membership.Member(id, "", peerUrls, true));
   }
 
+  /** Returns the change that adds a learner which stays one until its promotion is requested. */
+  public static Change.Add addingStandby(List<String> peerUrls) {
+    return new Change.Add(Membership.Member.standby(adding(peerUrls).id(), peerUrls));
+  }
+
   public CompletionStage<Result> make(Change change) {
+    return make(new Proposal.Change(change));
+  }
+
+  /**
+   * Removes a member unless too few of the remaining voters respond to the leader. Older leaders
+   * cannot be asked for this check, so during an upgrade only the leader's own flag enables it.
+   */
+  public CompletionStage<Result> removeStrictly(Change.Remove removal) {
+    boolean supported = gateways.commandVersion() >= KeySpaceBatch.STANDBY_VERSION;
+    return make(new Proposal.Change(removal, supported));
+  }
+
+  private CompletionStage<Result> make(Proposal.Change proposal) {
+    Change change = proposal.change();
     Optional<String> problem = gateways.strictReconfigCheck() ? problem(change) : Optional.empty();
     return problem.isPresent()
         ? CompletableFuture.completedFuture(new Result.TooFew(problem.get()))
         : gateways
             .member()
-            .change(change, gateways.deadlineNanos())
+            .change(proposal, gateways.deadlineNanos())
             .thenApply(reply -> result(change, reply));
   }
 
   private Optional<String> problem(Change change) {
-    List<ClusterMember> members = gateways.published().tree().get().members();
+    KeySpace tree = gateways.published().tree().get();
+    Membership membership = tree.membership();
+    // Standbys are no part of any quorum.
+    List<ClusterMember> members =
+        tree.members().stream().filter(member -> !membership.isStandby(member.id())).toList();
     return switch (change) {
+      case Change.Add add when add.member().standby() -> Optional.empty();
+      case Change.Remove remove when membership.isStandby(remove.id()) -> Optional.empty();
       case Change.Add add -> StrictReconfiguration.problemOfAdding(members);
       case Change.Remove remove -> StrictReconfiguration.problemOfRemoving(members, remove.id());
       case Change.UpdatePeerUrls update -> Optional.empty();
@@ -75,7 +110,12 @@ public final class MemberChanges {
       case MemberReply.Failed(Failure.Refused(Refusal why)) -> {
         Membership membership = gateways.published().tree().get().membership();
         Optional<String> tooFew = StrictReconfiguration.explain(why, membership, change.id());
-        yield tooFew.isPresent() ? new Result.TooFew(tooFew.get()) : new Result.Refused(why);
+        if (tooFew.isEmpty()) {
+          yield new Result.Refused(why);
+        }
+        yield why == Refusal.QUORUM_LOST
+            ? new Result.Unhealthy(tooFew.get())
+            : new Result.TooFew(tooFew.get());
       }
       case MemberReply.Failed(Failure why) -> new Result.Undecided(why.cause());
     };

@@ -157,7 +157,7 @@ public final class Probes implements RequestHandler {
       case NON_LEARNER ->
           membership().isVoter(published.view().get().self())
               ? PASSED
-              : "this member does not vote yet";
+              : "this member is a learner and does not vote";
       case DISK_SPACE ->
           gateways.hasDiskSpace().getAsBoolean()
               ? PASSED

@@ -106,7 +106,7 @@ public final class ApplyingMember {
 
   private void take(Request request) {
     switch (request) {
-      case Request.Propose(Proposal.Change(var change), long _, var proposer) ->
+      case Request.Propose(Proposal.Change(var change, boolean _), long _, var proposer) ->
           change(change, proposer);
       case Request.Propose(Proposal.Command(var command), long _, var proposer) -> {
         var outcome = apply(CommandCodec.decode(command));

@@ -55,6 +55,12 @@ public final class KeySpaceBatch {
    */
   public static final int REVISION_VERSION = 6;
 
+  /**
+   * From this command version on, every leader keeps standbys, checks a requested promotion, and
+   * reads the request for a strict removal.
+   */
+  public static final int STANDBY_VERSION = 6;
+
   private final KeyWrites writes;
   private final V2Writes v2;
   private ClusterState cluster;

@@ -22,8 +22,8 @@ public sealed interface Request {
    * member has applied it. It is forwarded to the leader if necessary, and proposed again only if
    * it certainly can't have been committed. A change waits for an earlier one that is in progress.
    *
-   * @param content a command, or a change that adds a learner, removes a member or replaces its
-   *     peer URLs; the leader promotes learners by itself
+   * @param content a command, or a change that adds or promotes a learner, removes a member or
+   *     replaces its peer URLs
    * @param deadlineNanos the time at which the request fails, possibly with an unknown outcome
    */
   record Propose(Proposal.Content content, long deadlineNanos, Proposer proposer)

@@ -4,10 +4,12 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.Origin;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker;
 import io.conclave.raft.core.ProposalTracker.Attached;
@@ -62,14 +64,29 @@ final class Requests {
       return;
     }
     Optional<String> refusal =
-        request.content() instanceof Proposal.Command(Bytes command)
-            ? CommandCodec.refusal(command, tree)
-            : Optional.empty();
+        switch (request.content()) {
+          case Proposal.Command(Bytes command) -> CommandCodec.refusal(command, tree);
+          case Proposal.Change change -> refusal(change, tree);
+        };
     if (refusal.isPresent()) {
       request.failed(new Failure.NotYet(refusal.get()));
     } else if (!proposals.propose(request.content(), request.proposer(), request.deadlineNanos())) {
       request.failed(TOO_MANY);
     }
+  }
+
+  /**
+   * Returns why {@code proposed} has to wait for an upgrade: an older leader would mishandle it.
+   */
+  private static Optional<String> refusal(Proposal.Change proposed, KeySpace tree) {
+    boolean isNew =
+        proposed.strict()
+            || proposed.change() instanceof Membership.Change.Promote
+            || proposed.change() instanceof Membership.Change.Add(Membership.Member added)
+                && added.standby();
+    return isNew && tree.commandVersion() < KeySpaceBatch.STANDBY_VERSION
+        ? Optional.of(tree.unsupportedVersionMessage(KeySpaceBatch.STANDBY_VERSION))
+        : Optional.empty();
   }
 
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */

@@ -20,6 +20,13 @@ public final class MembershipCodec {
   /** Minimum encoded size of a member: its id, name length, learner flag and URL count. */
   private static final int MEMBER_BYTES_MIN = 11;
 
+  /**
+   * Marks a standby, in the name field that is otherwise empty for a learner. An older program can
+   * therefore still decode the entry, and stops with the right advice at the command version before
+   * it. A new flag would look like damage to that program.
+   */
+  private static final String STANDBY = "standby";
+
   private MembershipCodec() {}
 
   public static void write(BinaryWriter out, Membership membership) {
@@ -84,7 +91,7 @@ public final class MembershipCodec {
 
   private static void write(BinaryWriter out, Membership.Member member) {
     out.writeLong(member.id().value())
-        .writeText(member.name())
+        .writeText(member.standby() ? STANDBY : member.name())
         .writeBoolean(member.learner())
         .writeTexts(member.peerUrls());
   }
@@ -96,6 +103,8 @@ public final class MembershipCodec {
     }
     String name = in.readText();
     boolean learner = in.readBoolean();
-    return new Membership.Member(id, name, in.readTexts(), learner);
+    return learner && name.equals(STANDBY)
+        ? Membership.Member.standby(id, in.readTexts())
+        : new Membership.Member(id, name, in.readTexts(), learner);
   }
 }

@@ -52,6 +52,7 @@ public final class PeerMessageCodec {
   private static final int FORWARD_REFUSED = 13;
   private static final int READ_INDEX_REQUEST = 14;
   private static final int READ_INDEX_RESPONSE = 15;
+  private static final int FORWARDED_STRICT_CHANGE = 16;
 
   /** Maximum size of a message that holds only numbers, and of the header of any other. */
   private static final int HEAD_BYTES_MAX = 64;
@@ -161,13 +162,14 @@ public final class PeerMessageCodec {
       case REQUEST_VOTE_RESPONSE -> new RequestVoteResponse(term, in.readBoolean());
       case TIMEOUT_NOW -> new TimeoutNow(term);
       case FORWARDED_PROPOSALS -> readForwardedProposals(in, term);
-      case FORWARDED_CHANGE ->
+      case FORWARDED_CHANGE, FORWARDED_STRICT_CHANGE ->
           new ForwardedProposals(
               term,
               List.of(
                   new Proposal(
                       EntryCodec.readRequestId(in),
-                      new Proposal.Change(MembershipCodec.readChange(in)))));
+                      new Proposal.Change(
+                          MembershipCodec.readChange(in), kind == FORWARDED_STRICT_CHANGE))));
       case FORWARD_REFUSED -> readForwardRefused(in, term);
       case READ_INDEX_REQUEST -> new ReadIndexRequest(term, in.readVarint());
       case READ_INDEX_RESPONSE -> new ReadIndexResponse(term, in.readVarint(), in.readNatural());
@@ -206,16 +208,17 @@ public final class PeerMessageCodec {
   private static int encodedBytesMax(Proposal.Content content) {
     return switch (content) {
       case Proposal.Command(Bytes bytes) -> bytes.length();
-      case Proposal.Change(Membership.Change change) -> MembershipCodec.encodedBytes(change);
+      case Proposal.Change(Membership.Change change, boolean _) ->
+          MembershipCodec.encodedBytes(change);
     };
   }
 
   /** Writes forwarded proposals. A membership change has its own message kind. */
   private static void write(BinaryWriter out, ForwardedProposals forwarded) {
-    if (forwarded.proposals().getFirst().content() instanceof Proposal.Change(var change)) {
-      EntryCodec.write(
-          begin(out, FORWARDED_CHANGE, forwarded.term()), forwarded.proposals().getFirst().id());
-      MembershipCodec.write(out, change);
+    if (forwarded.proposals().getFirst().content() instanceof Proposal.Change proposed) {
+      int kind = proposed.strict() ? FORWARDED_STRICT_CHANGE : FORWARDED_CHANGE;
+      EntryCodec.write(begin(out, kind, forwarded.term()), forwarded.proposals().getFirst().id());
+      MembershipCodec.write(out, proposed.change());
       return;
     }
     begin(out, FORWARDED_PROPOSALS, forwarded.term()).writeVarint(forwarded.proposals().size());

@@ -24,7 +24,7 @@ final class Leader extends RoleRules {
   private final Replication replication;
   private final LeadershipTransfer transfer;
   private final Reconfiguration reconfiguration;
-  private final StrictRemoval removal;
+  private final HeldChange held;
   private final ReadIndexQueue reads;
   private int ticksSinceHeartbeat;
   private int ticksSinceQuorumCheck;
@@ -36,7 +36,7 @@ final class Leader extends RoleRules {
     this.replication = new Replication(member);
     this.transfer = new LeadershipTransfer(member, replication);
     this.reconfiguration = new Reconfiguration(member, replication);
-    this.removal = new StrictRemoval(member);
+    this.held = new HeldChange(member);
     this.reads = new ReadIndexQueue();
   }
 
@@ -74,9 +74,8 @@ final class Leader extends RoleRules {
       heartbeatDue = true;
       replication.endHeartbeatInterval();
       reconfiguration.tick(timing.heartbeatTicks());
-      removal
-          .takeExpired(timing.heartbeatTicks())
-          .ifPresent(request -> refuse(request, Refusal.QUORUM_LOST));
+      held.takeExpired(timing.heartbeatTicks())
+          .ifPresent(request -> refuse(request, request.refusalAfterTimeout()));
     }
     if (!member.diskHasSpace || member.disk.ticksWaited() >= timing.electionTicks()) {
       transfer.begin(MemberId.NONE); // a full or stalled disk must not stall the cluster
@@ -117,8 +116,8 @@ final class Leader extends RoleRules {
   private Optional<Progress> recordResponse(MemberId from) {
     Optional<Progress> progress = replication.of(from);
     progress.ifPresent(Progress::markActive);
-    removal.responded(from);
-    removal.takeReady().ifPresent(this::appendChecked);
+    held.responded(from);
+    held.takeReady().ifPresent(this::appendChecked);
     return progress;
   }
 
@@ -178,8 +177,8 @@ final class Leader extends RoleRules {
   private Optional<Refusal> append(MemberId from, Proposal proposal) {
     return switch (proposal.content()) {
       case Proposal.Command(Bytes command) -> append(proposal.id(), command);
-      case Proposal.Change(Membership.Change change) ->
-          append(new StrictRemoval.Request(proposal.id(), from, change));
+      case Proposal.Change(Membership.Change change, boolean strict) ->
+          append(new HeldChange.Request(proposal.id(), from, change, strict));
     };
   }
 
@@ -209,23 +208,23 @@ final class Leader extends RoleRules {
     return transfer.isUnderWay() ? Optional.of(Refusal.TRANSFERRING) : Optional.empty();
   }
 
-  private Optional<Refusal> append(StrictRemoval.Request request) {
+  private Optional<Refusal> append(HeldChange.Request request) {
     Optional<Refusal> refusal = refusalOf(request.change());
     if (refusal.isEmpty()) {
-      removal.hold(request);
-      removal.takeReady().ifPresentOrElse(this::appendChecked, () -> heartbeatDue = true);
+      held.hold(request);
+      held.takeReady().ifPresentOrElse(this::appendChecked, () -> heartbeatDue = true);
     }
     return refusal;
   }
 
   private Optional<Refusal> refusalOf(Membership.Change change) {
-    if (removal.isWaiting()) {
+    if (held.isWaiting()) {
       return Optional.of(Refusal.CHANGE_IN_PROGRESS);
     }
     return generalRefusal().or(() -> reconfiguration.refusal(change));
   }
 
-  private void appendChecked(StrictRemoval.Request request) {
+  private void appendChecked(HeldChange.Request request) {
     Optional<Refusal> refusal = refusalOf(request.change());
     if (refusal.isPresent()) {
       refuse(request, refusal.get());
@@ -236,7 +235,7 @@ final class Leader extends RoleRules {
     advanceCommit(); // a smaller majority may already be reached
   }
 
-  private void refuse(StrictRemoval.Request request, Refusal why) {
+  private void refuse(HeldChange.Request request, Refusal why) {
     long term = member.term();
     if (request.from().equals(member.self)) {
       member.emit(new Effect.ProposalRefused(request.id(), term, why));

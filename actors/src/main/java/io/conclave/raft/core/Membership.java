@@ -31,11 +31,24 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
    *     publishes its name as an attribute in the key space)
    * @param peerUrls its peer URLs; sorted, not empty
    * @param learner whether it does not vote yet
+   * @param standby whether it is a learner that the leader promotes only on request
    */
-  public record Member(MemberId id, String name, List<String> peerUrls, boolean learner) {
+  public record Member(
+      MemberId id, String name, List<String> peerUrls, boolean learner, boolean standby) {
     public Member {
       require(!id.isNone(), "a member has no id");
+      require(!standby || learner && name.isEmpty(), "standby %s is not an added learner", id);
       peerUrls = peerUrls.stream().sorted().toList();
+    }
+
+    /** Creates a voter, or a learner that the leader promotes as soon as it has caught up. */
+    public Member(MemberId id, String name, List<String> peerUrls, boolean learner) {
+      this(id, name, peerUrls, learner, false);
+    }
+
+    /** Returns a learner that stays one until its promotion is requested. */
+    public static Member standby(MemberId id, List<String> peerUrls) {
+      return new Member(id, "", peerUrls, true, true);
     }
   }
 
@@ -94,6 +107,11 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     return member != null && member.learner();
   }
 
+  public boolean isStandby(MemberId id) {
+    Member member = members.get(id);
+    return member != null && member.standby();
+  }
+
   public boolean isRemoved(MemberId id) {
     return removed.contains(id);
   }
@@ -106,6 +124,11 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
   /** Ids of all learners, ascending. */
   public List<MemberId> learners() {
     return members.values().stream().filter(Member::learner).map(Member::id).toList();
+  }
+
+  /** Ids of the learners that are promoted only on request, ascending. */
+  public List<MemberId> standbys() {
+    return members.values().stream().filter(Member::standby).map(Member::id).toList();
   }
 
   /** Number of voters that form a majority. */
@@ -129,7 +152,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     return switch (change) {
       case Change.Add(Member added) -> refusalToAdd(added);
       case Change.Promote(MemberId id) ->
-          isLearner(id) ? Optional.empty() : Optional.of(Refusal.MEMBER_UNKNOWN);
+          isVoter(id) ? Optional.of(Refusal.NOT_A_LEARNER) : refusalOfUnknown(id);
       case Change.Remove(MemberId id) ->
           refusalOfUnknown(id)
               .or(
@@ -188,7 +211,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
       }
       case Change.UpdatePeerUrls(MemberId id, List<String> peerUrls) -> {
         Member old = existing(id);
-        next.put(id, new Member(id, old.name(), peerUrls, old.learner()));
+        next.put(id, new Member(id, old.name(), peerUrls, old.learner(), old.standby()));
       }
     }
     return new Membership(next, gone);

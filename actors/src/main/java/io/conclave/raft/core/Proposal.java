@@ -24,8 +24,17 @@ public record Proposal(RequestId id, Content content) {
     }
   }
 
-  /** A single-step change of the configuration. */
-  public record Change(Membership.Change change) implements Content {}
+  /**
+   * A single-step change of the configuration.
+   *
+   * @param strict whether the leader must refuse to remove a voter unless a quorum of the remaining
+   *     voters responds, whatever its own options are
+   */
+  public record Change(Membership.Change change, boolean strict) implements Content {
+    public Change(Membership.Change change) {
+      this(change, false);
+    }
+  }
 
   /** Creates the proposal of a command. */
   public Proposal(RequestId id, Bytes command) {

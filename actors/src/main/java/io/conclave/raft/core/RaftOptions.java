@@ -2,9 +2,25 @@ package io.conclave.raft.core;
 
 import static io.conclave.base.Require.require;
 
-/** All limits and intervals of the core. Every queue inside it is bounded by one of them. */
+/**
+ * All limits and intervals of the core. Every queue inside it is bounded by one of them.
+ *
+ * @param strictReconfiguration whether this member, as leader, treats every removal as {@link
+ *     Proposal.Change#strict}
+ * @param standbysMax number of standbys at which this member, as leader, refuses another one
+ */
 public record RaftOptions(
-    Timing timing, Batching batching, Compaction compaction, boolean strictReconfiguration) {
+    Timing timing,
+    Batching batching,
+    Compaction compaction,
+    boolean strictReconfiguration,
+    int standbysMax) {
+
+  /** Creates options that allow one standby, like etcd's default. */
+  public RaftOptions(
+      Timing timing, Batching batching, Compaction compaction, boolean strictReconfiguration) {
+    this(timing, batching, compaction, strictReconfiguration, 1);
+  }
 
   /** The defaults, which give etcd's intervals with a tick of 10 ms. */
   public static final RaftOptions DEFAULT =

@@ -8,9 +8,10 @@ import java.util.Optional;
 
 /**
  * Makes the leader's configuration changes, one server at a time (thesis §4.1), and promotes
- * learners. A change has to wait until the previous one is committed and the leader has committed
- * an entry of its own term. Without the second condition, two leaders could each change a different
- * old configuration by one server and have disjoint majorities (Ongaro's correction of 2015).
+ * learners that are not standbys. A change has to wait until the previous one is committed and the
+ * leader has committed an entry of its own term. Without the second condition, two leaders could
+ * each change a different old configuration by one server and have disjoint majorities (Ongaro's
+ * correction of 2015).
  */
 final class Reconfiguration {
   /**
@@ -37,7 +38,28 @@ final class Reconfiguration {
     if (!mayChange()) {
       return Optional.of(Refusal.CHANGE_IN_PROGRESS);
     }
-    return member.membership().refusal(change);
+    return member.membership().refusal(change).or(() -> learnerRefusal(change));
+  }
+
+  private Optional<Refusal> learnerRefusal(Change change) {
+    return switch (change) {
+      case Change.Promote(MemberId id) when !hasCaughtUp(id) ->
+          Optional.of(Refusal.LEARNER_NOT_READY);
+      case Change.Add(Membership.Member added)
+          when added.standby()
+              && member.membership().standbys().size() >= member.options.standbysMax() ->
+          Optional.of(Refusal.TOO_MANY_LEARNERS);
+      default -> Optional.empty();
+    };
+  }
+
+  /**
+   * Whether a learner has published its attributes, and reached within an election timeout the
+   * commit index from the start of its round (thesis §4.2.1).
+   */
+  private boolean hasCaughtUp(MemberId id) {
+    CatchUp catchUp = learners.get(id);
+    return catchUp != null && catchUp.quick && member.published.contains(id);
   }
 
   /** Whether the previous change and an entry of this term are committed. */
@@ -54,19 +76,15 @@ final class Reconfiguration {
     replication.configure(next, entry.index());
   }
 
-  /**
-   * Measures how learners keep up. Promotes one that is active, has published its attributes, and
-   * reached within an election timeout the commit index from the start of its round (thesis
-   * §4.2.1).
-   */
+  /** Measures how learners keep up. Promotes an active one that has caught up, unless a standby. */
   void tick(int ticksPassed) {
     learners.keySet().retainAll(member.membership().learners());
     for (MemberId id : member.membership().learners()) {
       CatchUp catchUp = learners.computeIfAbsent(id, learner -> newRound(new CatchUp()));
       measure(catchUp, ticksPassed, replication.of(id).map(Progress::match).orElse(0L));
       Change promotion = new Change.Promote(id);
-      boolean ready = catchUp.quick && replication.isActive(id) && member.published.contains(id);
-      if (ready && refusal(promotion).isEmpty()) {
+      boolean due = !member.membership().isStandby(id) && replication.isActive(id);
+      if (due && refusal(promotion).isEmpty()) {
         append(RequestId.NONE, promotion);
         return;
       }

@@ -30,7 +30,14 @@ public enum Refusal {
   /** The cluster already has the maximum number of members. */
   TOO_MANY_MEMBERS("too many members", false),
   /** The in-memory log is full until a snapshot is saved. Never sent to another member. */
-  LOG_FULL(Refusal.TIMED_OUT, true);
+  LOG_FULL(Refusal.TIMED_OUT, true),
+  /** The member to promote is a voter already. */
+  NOT_A_LEARNER("etcdserver: can only promote a learner member", false),
+  /** The learner to promote has not caught up, or does not respond. */
+  LEARNER_NOT_READY(
+      "etcdserver: can only promote a learner member which is in sync with leader", false),
+  /** The cluster already has the maximum number of standbys. */
+  TOO_MANY_LEARNERS("etcdserver: too many learner members in cluster", false);
 
   static final String TIMED_OUT = "etcdserver: request timed out";
   private static final String TOO_FEW_MEMBERS =

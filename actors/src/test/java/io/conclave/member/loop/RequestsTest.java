@@ -16,6 +16,7 @@ import io.conclave.raft.core.Input;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stamp;
@@ -23,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Writes that wait for the founders of a new cluster. */
+/** Proposals that wait for the founders of a new cluster, or for an upgrade. */
 final class RequestsTest {
   private static final MemberId SELF = new MemberId(1);
 
@@ -37,6 +38,34 @@ final class RequestsTest {
     public void failed(Failure why) {
       failures.add(why);
     }
+  }
+
+  @Test
+  void changesThatAnOlderLeaderWouldMishandleAreRefusedUntilTheUpgrade() {
+    KeySpaceBatch batch = KeySpace.initial(10).batch();
+    var member = new Membership.Member(SELF, "one", List.of("http://a:2380"), false);
+    batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
+    batch.apply(
+        new Command.Publish(SELF, "one", List.of(), KeySpaceBatch.STANDBY_VERSION - 1), Stamp.ZERO);
+    KeySpace old = batch.seal();
+    Requests requests =
+        new Requests(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1), 1 << 20, 0);
+    MemberId other = new MemberId(2);
+    List<Failure> failures = new ArrayList<>();
+    for (Proposal.Change change :
+        List.of(
+            new Proposal.Change(
+                new Membership.Change.Add(
+                    Membership.Member.standby(other, List.of("http://b:2380")))),
+            new Proposal.Change(new Membership.Change.Promote(other)),
+            new Proposal.Change(new Membership.Change.Remove(other), true),
+            new Proposal.Change(new Membership.Change.Remove(other)))) {
+      requests.propose(new Request.Propose(change, 100, new Client(false, failures)), old);
+    }
+
+    Failure notYet =
+        new Failure.NotYet(old.unsupportedVersionMessage(KeySpaceBatch.STANDBY_VERSION));
+    assertEquals(List.of(notYet, notYet, notYet), failures);
   }
 
   @Test

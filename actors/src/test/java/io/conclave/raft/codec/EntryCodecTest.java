@@ -66,6 +66,9 @@ final class EntryCodecTest {
         "restored",
         new JournalEvent.Restored(
             new HardState(4, TWO, 10_000), (SnapshotMeta) samples.get("snapshot-meta")));
+    samples.put(
+        "entry-add-standby",
+        change(new Membership.Change.Add(Membership.Member.standby(TWO, List.of("http://b:1")))));
     return samples;
   }
 

@@ -69,6 +69,13 @@ final class PeerMessageCodecTest {
             7, 6, List.of(REQUEST, RequestId.NONE), Refusal.TOO_MANY_MEMBERS));
     samples.put("read-index-request", new RaftMessage.ReadIndexRequest(6, -1));
     samples.put("read-index-response", new RaftMessage.ReadIndexResponse(6, -1, 70_003));
+    samples.put(
+        "forwarded-strict-change",
+        new RaftMessage.ForwardedProposals(
+            6,
+            List.of(
+                new Proposal(
+                    REQUEST, new Proposal.Change(new Membership.Change.Remove(ONE), true)))));
     return samples;
   }
 
@@ -110,8 +117,12 @@ final class PeerMessageCodecTest {
             "PEER_URL_EXISTS",
             "LAST_VOTER",
             "QUORUM_LOST",
-            "TOO_MANY_MEMBERS"),
-        Arrays.stream(Refusal.values()).limit(12).map(Enum::name).toList());
+            "TOO_MANY_MEMBERS",
+            "LOG_FULL",
+            "NOT_A_LEARNER",
+            "LEARNER_NOT_READY",
+            "TOO_MANY_LEARNERS"),
+        Arrays.stream(Refusal.values()).limit(16).map(Enum::name).toList());
   }
 
   @Test

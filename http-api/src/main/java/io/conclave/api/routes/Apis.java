@@ -157,7 +157,7 @@ public final class Apis {
             watchCalls,
             new LockCalls(gateway, limits, watchCalls, v3Access, header),
             new ElectionCalls(gateway, limits, watchCalls, v3Access, header),
-            new ClusterCalls(gateways, v3Access, header),
+            new ClusterCalls(gateways, v3Access, header, settings.v3Api().strictRemoval()),
             maintenance,
             new AuthCalls(gateways, v3Access, header));
     this.v3 = settings.v3();

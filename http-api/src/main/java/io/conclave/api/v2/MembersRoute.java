@@ -180,6 +180,7 @@ public final class MembersRoute {
                 switch (result) {
                   case Result.Done() -> new Attempt.Decided(done);
                   case Result.TooFew(String problem) -> new Attempt.Decided(error(500, problem));
+                  case Result.Unhealthy(String problem) -> new Attempt.Decided(error(500, problem));
                   case Result.Refused(Refusal why) -> new Attempt.Decided(refused(change, why));
                   case Result.Undecided(String cause) -> new Attempt.Undecided(cause);
                 });

@@ -15,7 +15,6 @@ import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -24,17 +23,26 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Implements the v3 service {@code Cluster}, which lists and changes the members. */
 public final class ClusterCalls implements Calls {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterCalls.class);
   private static final String NOT_FOUND = "etcdserver: member not found";
 
   private final MemberGateways gateways;
   private final V3Access access;
   private final ReplyHeader header;
   private final MemberChanges changes;
+  private final boolean strictRemoval;
 
-  public ClusterCalls(MemberGateways gateways, V3Access access, ReplyHeader header) {
+  /**
+   * @param strictRemoval whether to refuse a removal that would cost the quorum
+   */
+  public ClusterCalls(
+      MemberGateways gateways, V3Access access, ReplyHeader header, boolean strictRemoval) {
+    this.strictRemoval = strictRemoval;
     this.gateways = gateways;
     this.access = access;
     this.header = header;
@@ -48,13 +56,19 @@ public final class ClusterCalls implements Calls {
           request.flag("linearizable")
               ? afterLinearizableRead(_ -> Reply.now(Reply.of(members(call))))
               : Reply.now(Reply.of(members(call)));
-      case "MemberAdd" -> withUrls(request, urls -> change(call, MemberChanges.adding(urls), from));
+      case "MemberAdd" -> withUrls(request, urls -> change(call, adding(request, urls), from));
       case "MemberUpdate" ->
           withUrls(
               request, urls -> change(call, new Change.UpdatePeerUrls(id(request), urls), from));
       case "MemberRemove" -> change(call, new Change.Remove(id(request)), from);
-      default -> asRoot(from, tree -> Reply.now(promote(call, id(request), tree.membership())));
+      default -> change(call, new Change.Promote(id(request)), from);
     };
+  }
+
+  private static Change adding(Message request, List<String> urls) {
+    return request.flag("isLearner")
+        ? MemberChanges.addingStandby(urls)
+        : MemberChanges.adding(urls);
   }
 
   private static MemberId id(Message request) {
@@ -92,7 +106,13 @@ public final class ClusterCalls implements Calls {
   }
 
   private CompletionStage<Reply> change(EtcdApi.Call call, Change change, Credentials from) {
-    return asRoot(from, _ -> changes.make(change).thenApply(result -> reply(call, change, result)));
+    return asRoot(from, _ -> make(change).thenApply(result -> reply(call, change, result)));
+  }
+
+  private CompletionStage<Result> make(Change change) {
+    return strictRemoval && change instanceof Change.Remove removal
+        ? changes.removeStrictly(removal)
+        : changes.make(change);
   }
 
   /**
@@ -129,6 +149,11 @@ public final class ClusterCalls implements Calls {
       case Result.Done() -> Reply.of(changed(call, change));
       case Result.TooFew(String problem) ->
           Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: " + problem);
+      case Result.Unhealthy(String problem) -> {
+        // Clients recognize this error by its exact text, so the numbers go to the log.
+        LOG.atWarn().addKeyValue("cause", problem).log("refused to remove a member");
+        yield Reply.failed(Code.UNAVAILABLE, "etcdserver: unhealthy cluster");
+      }
       case Result.Refused(Refusal why) -> refused(why);
       case Result.Undecided(String cause) -> Reply.failed(Code.UNAVAILABLE, cause);
     };
@@ -153,32 +178,13 @@ public final class ClusterCalls implements Calls {
       case PEER_URL_EXISTS ->
           Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists");
       case MEMBER_UNKNOWN, MEMBER_REMOVED -> Reply.failed(Code.NOT_FOUND, NOT_FOUND);
+      case NOT_A_LEARNER, LEARNER_NOT_READY, TOO_MANY_LEARNERS ->
+          Reply.failed(Code.FAILED_PRECONDITION, why.cause());
       case TOO_MANY_MEMBERS ->
           Reply.failed(
               Code.FAILED_PRECONDITION,
               "etcdserver: a cluster has at most %d members".formatted(Membership.MEMBERS_MAX));
       default -> Reply.failed(Code.UNAVAILABLE, "etcdserver: " + why);
     };
-  }
-
-  /**
-   * The leader promotes a learner by itself as soon as it has caught up. Clients such as kubeadm
-   * repeat this call until it succeeds, so it succeeds for a voter that may have been a learner.
-   */
-  private Reply promote(EtcdApi.Call call, MemberId id, Membership membership) {
-    if (membership.member(id).isEmpty()) {
-      return Reply.failed(Code.NOT_FOUND, NOT_FOUND);
-    }
-    if (!membership.isVoter(id)) {
-      return Reply.failed(
-          Code.FAILED_PRECONDITION,
-          "etcdserver: can only promote a learner member which is in sync with leader");
-    }
-    // The cluster id is a hash of the ids of the founders, which never were learners.
-    boolean allAreFounders =
-        MemberIds.ofCluster(membership.voters()) == gateways.published().view().get().clusterId();
-    return allAreFounders
-        ? Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: can only promote a learner member")
-        : Reply.of(members(call));
   }
 }

@@ -15,6 +15,7 @@ import java.time.Duration;
  * @param tokenTtl time after its last use at which an authentication token expires
  * @param gateway whether the calls are also served as JSON over HTTP/1.1
  * @param etcd3Conventions whether etcd 3's behaviour applies where it differs from etcd 2's
+ * @param strictRemoval whether {@code MemberRemove} refuses a removal that would cost the quorum
  */
 public record V3Settings(
     int txnOperationsMax,
@@ -22,7 +23,8 @@ public record V3Settings(
     Duration progressInterval,
     Duration tokenTtl,
     boolean gateway,
-    boolean etcd3Conventions) {
+    boolean etcd3Conventions,
+    boolean strictRemoval) {
   /** The shortest progress interval, as in etcd. */
   public static final Duration PROGRESS_INTERVAL_MIN = Duration.ofMillis(100);
 
@@ -39,7 +41,8 @@ public record V3Settings(
         http.duration("progress-interval", PROGRESS_INTERVAL_MIN, DURATION_MAX),
         http.duration("token-ttl", Duration.ofSeconds(1), DURATION_MAX),
         http.flag("gateway"),
-        http.flag("etcd3-conventions"));
+        http.flag("etcd3-conventions"),
+        http.flag("strict-removal"));
   }
 
   /** The limit on every request message, including reads and the messages of streams. */

@@ -3,6 +3,7 @@ package io.conclave.node.flags;
 import io.conclave.go.GoText;
 import io.conclave.net.http.V3Settings;
 import io.conclave.node.log.StartupLog;
+import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Sizes;
 import java.time.Duration;
 import java.util.HashMap;
@@ -41,6 +42,14 @@ public final class V3Flags {
     }
     if (values.isGiven(Flag.ENABLE_GRPC_GATEWAY)) {
       settings.put("conclave.http.gateway", values.isOn(Flag.ENABLE_GRPC_GATEWAY));
+    }
+    if (values.isGiven(Flag.STRICT_RECONFIG_CHECK)) {
+      settings.put("conclave.http.strict-removal", values.isOn(Flag.STRICT_RECONFIG_CHECK));
+    }
+    if (values.isGiven(Flag.MAX_LEARNERS)) {
+      // No cluster has more members, so a larger value means the same.
+      long learners = Math.clamp(values.number(Flag.MAX_LEARNERS), 0, Membership.MEMBERS_MAX);
+      settings.put("conclave.raft.max-learners", learners);
     }
     settings.put("conclave.http.etcd3-conventions", values.followsEtcd3());
     return Map.copyOf(settings);

@@ -31,7 +31,8 @@ final class V3FlagsTest {
   @Test
   void flagsAndVariablesBecomeSettings() throws StartRefused {
     var expected =
-        new V3Settings(1024, 100_000, Duration.ofSeconds(5), Duration.ofMinutes(1), false, false);
+        new V3Settings(
+            1024, 100_000, Duration.ofSeconds(5), Duration.ofMinutes(1), false, false, true);
     assertEquals(
         expected,
         settings(
@@ -66,6 +67,14 @@ final class V3FlagsTest {
   void theLogNamesTheFlagsThatHaveNoEffectWithoutV3() throws StartRefused {
     settings("--v3=off", "--max-txn-ops=1024");
     assertEquals(List.of("W | node: --max-txn-ops has no effect: --v3 is off"), log.lines());
+  }
+
+  @Test
+  void onlyAnExplicitFlagAllowsARemovalThatCostsTheQuorum() throws StartRefused {
+    assertEquals(
+        List.of(true, false),
+        List.of(
+            settings().strictRemoval(), settings("--strict-reconfig-check=false").strictRemoval()));
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.conclave.testkit.scenario;
 
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftOptions;
@@ -70,6 +71,11 @@ public final class ScenarioRunner {
       case "read" -> member.read();
       case "add" ->
           member.change(new Change.Add(CoreCluster.voter(id(arguments, 1).value(), true)));
+      case "standby" -> {
+        Membership.Member added = CoreCluster.voter(id(arguments, 1).value(), true);
+        member.change(new Change.Add(Membership.Member.standby(added.id(), added.peerUrls())));
+      }
+      case "promote" -> member.change(new Change.Promote(id(arguments, 1)));
       case "remove" -> member.change(new Change.Remove(id(arguments, 1)));
       case "transfer" -> member.step(new Input.TransferLeadership(id(arguments, 1)));
       case "suspect" -> member.step(new Input.LeaderSuspected());

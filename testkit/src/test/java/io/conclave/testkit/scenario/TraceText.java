@@ -50,7 +50,8 @@ final class TraceText {
       case RequestVoteResponse response -> granted(response.granted());
       case TimeoutNow ignored -> "";
       case ForwardedProposals forwarded ->
-          forwarded.proposals().getFirst().content() instanceof Proposal.Change(var change)
+          forwarded.proposals().getFirst().content()
+                  instanceof Proposal.Change(var change, boolean _)
               ? " " + of(change)
               : " count=" + forwarded.proposals().size();
       case ForwardRefused refused ->

@@ -5,26 +5,35 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Implements the strict reconfiguration check for removals. The removal of a voter is held until a
- * quorum of the remaining voters has responded after the request arrived, so that a member that
+ * Holds a requested configuration change until the members that the next quorum needs have
+ * responded. A strict removal of a voter waits for a quorum of the remaining voters, and a
+ * promotion waits for the learner. Only responses after the request count, so that a member that
  * died shortly before is not counted. A member that does not respond within an election timeout
  * counts as down.
  */
-final class StrictRemoval {
+final class HeldChange {
   /**
    * A configuration change that was proposed to the leader.
    *
    * @param from the leader itself, or the member that forwarded the change and is notified of a
    *     refusal
+   * @param strict see {@link Proposal.Change#strict}
    */
-  record Request(RequestId id, MemberId from, Membership.Change change) {}
+  record Request(RequestId id, MemberId from, Membership.Change change, boolean strict) {
+    /** Returns the reason to give if the members did not respond in time. */
+    Refusal refusalAfterTimeout() {
+      return change instanceof Membership.Change.Promote
+          ? Refusal.LEARNER_NOT_READY
+          : Refusal.QUORUM_LOST;
+    }
+  }
 
   private final MemberState member;
   private final Set<MemberId> responded = new HashSet<>();
   private Optional<Request> held = Optional.empty();
   private int ticks;
 
-  StrictRemoval(MemberState member) {
+  HeldChange(MemberState member) {
     this.member = member;
   }
 
@@ -32,7 +41,7 @@ final class StrictRemoval {
     return held.isPresent();
   }
 
-  /** Holds a change of any kind. Changes that remove no voter are ready at once. */
+  /** Holds a change of any kind. A change that needs no response is ready at once. */
   void hold(Request request) {
     held = Optional.of(request);
     ticks = 0;
@@ -46,7 +55,7 @@ final class StrictRemoval {
     }
   }
 
-  /** Removes and returns the held change if enough voters have responded. */
+  /** Removes and returns the held change if enough members have responded. */
   Optional<Request> takeReady() {
     return take(held.filter(this::leavesQuorum));
   }
@@ -54,7 +63,7 @@ final class StrictRemoval {
   /** Removes and returns the held change if it has waited for more than an election timeout. */
   Optional<Request> takeExpired(int ticksPassed) {
     ticks += ticksPassed;
-    return take(held.filter(removal -> ticks > member.options.timing().electionTicks()));
+    return take(held.filter(_ -> ticks > member.options.timing().electionTicks()));
   }
 
   private Optional<Request> take(Optional<Request> taken) {
@@ -65,8 +74,11 @@ final class StrictRemoval {
   }
 
   private boolean leavesQuorum(Request request) {
+    if (request.change() instanceof Membership.Change.Promote(MemberId learner)) {
+      return responded.contains(learner);
+    }
     boolean checked =
-        member.options.strictReconfiguration()
+        (request.strict() || member.options.strictReconfiguration())
             && request.change() instanceof Membership.Change.Remove(MemberId id)
             && member.membership().isVoter(id);
     if (!checked) {
