@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
  * @param state the state of the cluster as a whole
  * @param headline a sentence on how many members are reachable, and how many more may fail
  * @param findings the problems with their remedies, the most urgent first
- * @param notes remarks that do not make the cluster unhealthy: members that could not be checked
- *     fully, and settings that protect less than they seem to
+ * @param notes remarks that do not make the cluster unhealthy: learners, members that could not be
+ *     checked fully, and settings that protect less than they seem to
  */
 public record Diagnosis(State state, String headline, List<String> findings, List<String> notes) {
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
@@ -50,7 +50,8 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   /** Diagnoses a cluster from a report for each of its members. */
   public static Diagnosis of(List<MemberReport> members) {
     var findings = new ArrayList<String>();
-    List<MemberReport> voters = members.stream().filter(MemberReport::isStarted).toList();
+    List<MemberReport> started = members.stream().filter(MemberReport::isStarted).toList();
+    List<MemberReport> voters = started.stream().filter(member -> !member.isLearner()).toList();
     long running = voters.stream().filter(MemberReport::runs).count();
     long mayFail = running - (voters.size() / 2 + 1);
     voters.stream().filter(member -> !member.runs()).map(Diagnosis::down).forEach(findings::add);
@@ -58,6 +59,9 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
       findings.add(
           "if these members are lost for good, follow \"Quorum lost for good\" in docs/backup.md.");
     }
+    started.stream()
+        .filter(member -> member.isLearner() && !member.runs())
+        .forEach(member -> findings.add("the learner " + down(member)));
     members.forEach(member -> checkMember(member, findings));
     compare(members, findings);
     if (voters.size() % 2 == 0 && running == voters.size() && voters.size() == members.size()) {
@@ -67,7 +71,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
               .formatted(voters.size(), failures((voters.size() - 1) / 2), fewer));
     }
     List<String> notes =
-        voters.stream()
+        started.stream()
             .filter(MemberReport::runs)
             .flatMap(member -> notes(member).stream())
             .distinct()
@@ -116,6 +120,11 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
 
   private static List<String> notes(MemberReport member) {
     List<String> notes = new ArrayList<>();
+    if (member.isLearner()) {
+      notes.add(
+          "%s is a learner: it has no vote and is not counted for the quorum."
+              .formatted(member.title()));
+    }
     member.gap().ifPresent(gap -> notes.add(note(member, gap)));
     if (member.current(Figure.CLIENT_CA_UNENFORCED).orElse(0) > 0) {
       notes.add(

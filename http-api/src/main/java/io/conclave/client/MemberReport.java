@@ -13,6 +13,7 @@ import java.util.OptionalLong;
  * Everything that is known about one member, as input to {@link Diagnosis}.
  *
  * @param name the member's name; empty if it has never started
+ * @param isLearner whether the member has no vote
  * @param runs whether the member responded, or another member is in contact with it
  * @param status the newest known status, which may be old
  * @param gap the reason if the status is missing, incomplete or out of date
@@ -20,6 +21,7 @@ import java.util.OptionalLong;
 public record MemberReport(
     String id,
     String name,
+    boolean isLearner,
     boolean runs,
     Optional<KnownStatus> status,
     Optional<StatusGap> gap,

@@ -46,6 +46,31 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aRunningLearnerIsNoProblemAndDoesNotCountForTheQuorum() {
+    assertEquals(
+        new Diagnosis(
+            State.HEALTHY,
+            "Healthy: 3 of 3 members reachable, 1 may fail.",
+            List.of(),
+            List.of("spare is a learner: it has no vote and is not counted for the quorum.")),
+        Diagnosis.of(with(well(3), learner(true))));
+  }
+
+  @Test
+  void aLearnerThatIsDownIsReportedButLeavesTheClusterHealthy() {
+    Diagnosis diagnosis = Diagnosis.of(with(well(1), learner(false)));
+    assertEquals(State.HEALTHY, diagnosis.state());
+    assertEquals(
+        List.of("the learner spare is down: start it, or repair its machine or network."),
+        diagnosis.findings());
+  }
+
+  private static MemberReport learner(boolean runs) {
+    return new MemberReport(
+        "f", "spare", true, runs, Optional.empty(), Optional.empty(), Contact.NONE);
+  }
+
+  @Test
   void twoOfThreeAreDown() {
     Diagnosis diagnosis =
         Diagnosis.of(
@@ -129,12 +154,12 @@ final class DiagnosisTest {
   private static MemberReport running(int id, MemberStatus status, int ageSeconds) {
     var known = new KnownStatus(status, Duration.ofSeconds(ageSeconds));
     return new MemberReport(
-        "" + id, "infra" + id, true, Optional.of(known), Optional.empty(), Contact.NONE);
+        "" + id, "infra" + id, false, true, Optional.of(known), Optional.empty(), Contact.NONE);
   }
 
   private static MemberReport withoutStatus(String id, String name, boolean runs, Contact contact) {
     return new MemberReport(
-        id, name, runs, Optional.empty(), Optional.of(StatusGap.OLDER_VERSION), contact);
+        id, name, false, runs, Optional.empty(), Optional.of(StatusGap.OLDER_VERSION), contact);
   }
 
   private static List<MemberReport> well(int count) {

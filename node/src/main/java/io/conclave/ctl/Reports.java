@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 final class Reports {
   static final String PATH = "/v2/stats/cluster";
 
-  private static final Set<String> RUNNING_ROLES = Set.of("leader", "follower");
+  private static final Set<String> RUNNING_ROLES = Set.of("leader", "follower", "learner");
 
   /**
    * The result of asking one member.
@@ -115,7 +115,10 @@ final class Reports {
       boolean isCurrent = status.filter(KnownStatus::isCurrent).isPresent();
       gap = isCurrent ? Optional.empty() : Optional.of(StatusGap.NOT_RECEIVED);
     }
-    return new MemberReport(own.id(), own.name(), runs, status, gap, own.contact());
+    // A voter never becomes a learner again, so a response that shows the promotion is the newest.
+    boolean isLearner =
+        !entries.isEmpty() && entries.stream().allMatch(one -> one.at("isLearner").isTrue());
+    return new MemberReport(own.id(), own.name(), isLearner, runs, status, gap, own.contact());
   }
 
   private static boolean hasStatus(Json entry) {

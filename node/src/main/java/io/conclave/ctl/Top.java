@@ -142,7 +142,9 @@ final class Top {
     if (!member.runs()) {
       return member.isStarted() ? "down" : "unstarted";
     }
-    return member.current().map(status -> status.role().text()).orElse("running");
+    return member.isLearner()
+        ? "learner"
+        : member.current().map(status -> status.role().text()).orElse("running");
   }
 
   /** Returns the increase of a figure since the previous sample; empty if it is unknown. */

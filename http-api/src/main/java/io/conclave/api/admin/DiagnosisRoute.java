@@ -68,7 +68,13 @@ public final class DiagnosisRoute {
     List<ClusterMember> members = tree.members();
     List<MemberReport> reports =
         members.stream()
-            .map(one -> report(one, one.id().equals(view.self()), reachable.contains(one.id())))
+            .map(
+                one ->
+                    report(
+                        one,
+                        tree.membership().isLearner(one.id()),
+                        one.id().equals(view.self()),
+                        reachable.contains(one.id())))
             .toList();
     Diagnosis diagnosis = Diagnosis.of(reports);
     json.writeStringField("state", diagnosis.stateName());
@@ -91,11 +97,13 @@ public final class DiagnosisRoute {
     json.writeEndArray();
   }
 
-  private MemberReport report(ClusterMember member, boolean isSelf, boolean isReachable) {
+  private MemberReport report(
+      ClusterMember member, boolean isLearner, boolean isSelf, boolean isReachable) {
     Optional<KnownStatus> status = statuses.of(member.id());
     return new MemberReport(
         member.id().toString(),
         isSelf ? gateways.name() : member.name(),
+        isLearner,
         isSelf || isReachable,
         status,
         status.filter(KnownStatus::isCurrent).isPresent()
@@ -110,6 +118,9 @@ public final class DiagnosisRoute {
     json.writeStringField("id", member.id());
     json.writeStringField("name", member.name());
     json.writeStringField("role", role(member, leader));
+    if (member.isLearner()) {
+      json.writeBooleanField("isLearner", true);
+    }
     json.writeStringField("version", member.version());
     writeIfKnown(json, "behind", Diagnosis.lag(member, all));
     writeIfKnown(json, "diskFree", member.lastKnown(Figure.DISK_FREE));
@@ -125,9 +136,13 @@ public final class DiagnosisRoute {
     if (!member.isStarted()) {
       return "never started";
     }
-    return !member.runs()
-        ? "silent"
-        : member.id().equals(leader.toString()) ? "leader" : "follower";
+    if (!member.runs()) {
+      return "silent";
+    }
+    if (member.id().equals(leader.toString())) {
+      return "leader";
+    }
+    return member.isLearner() ? "learner" : "follower";
   }
 
   private static void writeStatus(JsonGenerator json, KnownStatus known) throws IOException {

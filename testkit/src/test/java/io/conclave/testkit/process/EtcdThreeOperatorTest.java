@@ -80,7 +80,7 @@ class EtcdThreeOperatorTest {
       // The columns show whether the member is the leader, and whether it is a learner.
       cluster.awaitFact(
           "a voter", () -> etcdctl(second, "endpoint", "status").contains(", false, false, "));
-      assertHas(" promoted in cluster ", etcdctl(first, "member", "promote", id));
+      assertHas("can only promote a learner", etcdctl(first, "member", "promote", id));
       assertHas(", true, false, ", etcdctl(first, "endpoint", "status"));
       assertEquals("/a\n1", etcdctl(second, "get", "/a"));
       assertEquals(hash(first), hash(second));
@@ -89,6 +89,38 @@ class EtcdThreeOperatorTest {
       assertEquals(1, etcdctl(first, "member", "list").lines().count());
       String founder = etcdctl(first, "member", "list").split(",")[0];
       assertHas("can only promote a learner", etcdctl(first, "member", "promote", founder));
+    }
+  }
+
+  @Test
+  void aLearnerStaysOneUntilItIsPromotedAndARemovalKeepsTheQuorum() throws Exception {
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 2, home)) {
+      cluster.form();
+      MemberProcess first = cluster.member(1);
+      MemberProcess second = cluster.member(2);
+      MemberProcess third = cluster.prepareOneMore();
+      String urls = "--peer-urls=" + third.peerUrl();
+      String id = etcdctl(first, "member", "add", third.name(), "--learner", urls).split(" +")[1];
+      String otherUrls = "--peer-urls=" + FreePorts.take().clientUrl();
+      assertHas("too many learner", etcdctl(second, "member", "add", "x", "--learner", otherUrls));
+      assertHas("in sync with leader", etcdctl(second, "member", "promote", id));
+
+      cluster.join(third, List.of(first, second));
+      cluster.awaitReady(List.of(third));
+      assertEquals("OK", etcdctl(third, "put", "/a", "1"));
+      assertHas(" updated in cluster ", etcdctl(first, "member", "update", id, urls));
+      assertHas(", false, true, ", etcdctl(third, "endpoint", "status"));
+      assertHas("is a learner", ProcessCluster.ask(third, "/v2/stats/cluster"));
+      cluster.awaitFact(
+          "the promotion", () -> etcdctl(third, "member", "promote", id).contains(" promoted in "));
+      assertHas(", false, false, ", etcdctl(third, "endpoint", "status"));
+
+      third.kill();
+      String healthy = etcdctl(second, "endpoint", "status").split(", ")[1];
+      for (MemberProcess asked : List.of(first, second)) { // the leader and a follower
+        assertHas("etcdserver: unhealthy cluster", etcdctl(asked, "member", "remove", healthy));
+      }
+      assertHas(" removed from cluster ", etcdctl(first, "member", "remove", id));
     }
   }
 
