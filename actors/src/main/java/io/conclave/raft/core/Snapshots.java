@@ -207,7 +207,10 @@ final class Snapshots {
       acknowledge(member.log.commit());
       return;
     }
-    if (member.rules().role() != Role.FOLLOWER) {
+    if (position.term() > member.term()) {
+      // The leader that this member knows is deposed, and its log does not have these entries.
+      member.becomeFollower(position.term(), MemberId.NONE);
+    } else if (member.rules().role() != Role.FOLLOWER) {
       member.becomeFollower(member.term(), MemberId.NONE);
     }
     installing = Optional.of(meta);

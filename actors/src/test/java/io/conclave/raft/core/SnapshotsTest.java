@@ -108,6 +108,17 @@ final class SnapshotsTest {
     assertEquals(10, core.durableCommit());
   }
 
+  /** The log of the earlier leader may be shorter, and it stops at such an acknowledgement. */
+  @Test
+  void aSnapshotOfALaterTermIsNotAcknowledgedToTheEarlierLeader() {
+    received(new SnapshotMeta(new LogPosition(3, 10), MEMBERS, 7, Stamp.ZERO));
+    persisted();
+    assertEquals(List.of(), acknowledged());
+    persisted();
+    assertEquals(List.of(), acknowledged());
+    assertEquals(3, core.term());
+  }
+
   private List<Long> acknowledged() {
     List<Long> indexes = new ArrayList<>();
     for (Effect effect : core.drain()) {
