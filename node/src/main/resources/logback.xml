@@ -1,11 +1,6 @@
 <configuration>
-  <!-- The log goes to stderr, as etcd's does. Levels come from the flags, see LogLevels. -->
-  <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
-    <target>System.err</target>
-    <encoder class="ch.qos.logback.core.encoder.LayoutWrappingEncoder">
-      <layout class="io.conclave.node.log.LogLineLayout"/>
-    </encoder>
-  </appender>
+  <!-- Outputs, format and levels come from the flags; see LogFlags. The default is stderr. -->
+  <appender name="outputs" class="io.conclave.node.log.LogAppender"/>
 
   <!-- Whoever reads the log may stand still, as a terminal after Ctrl-S: lines are lost then, and nobody waits. -->
   <appender name="log" class="ch.qos.logback.classic.AsyncAppender">
@@ -13,7 +8,7 @@
     <discardingThreshold>0</discardingThreshold>
     <neverBlock>true</neverBlock>
     <maxFlushTime>1000</maxFlushTime>
-    <appender-ref ref="stderr"/>
+    <appender-ref ref="outputs"/>
   </appender>
 
   <turboFilter class="io.conclave.node.log.Repetitions"/>

@@ -9,6 +9,7 @@ import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
+import io.conclave.node.flags.LogFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.V3Flags;
@@ -46,8 +47,14 @@ public final class Main {
   public static void main(String[] args) {
     Locale.setDefault(Locale.ROOT); // other locales format numbers with other digits
     var log = new StartupLog(System.err, InstantSource.system());
+    log.hold();
     try {
-      switch (CommandLine.read(List.of(args), System.getenv(), log)) {
+      CommandLine.Request request = CommandLine.read(List.of(args), System.getenv(), log);
+      if (request instanceof CommandLine.Request.Start(FlagValues values)) {
+        LogFlags.apply(values, log);
+      }
+      log.release();
+      switch (request) {
         case CommandLine.Request.Start(FlagValues values) -> start(values, log, List.of(args));
         case CommandLine.Request.Print(String text) -> System.out.print(text);
         case CommandLine.Request.Misused(String problem) -> {
@@ -56,8 +63,8 @@ public final class Main {
         }
       }
     } catch (StartRefused refused) {
-      log.error(refused.getMessage());
-      refused.hints().forEach(log::error);
+      log.refusal(refused.getMessage());
+      refused.hints().forEach(log::refusal);
       System.exit(refused.exitCode());
     }
   }
@@ -68,7 +75,6 @@ public final class Main {
    */
   private static void start(FlagValues values, StartupLog log, List<String> arguments)
       throws StartRefused {
-    StartupLog.use(values.text(Flag.LOG_FORMAT));
     NodeSettings settings = NodeSettings.from(values, log);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("shutdown").unstarted(Main::end));
     StopSignals.install();
@@ -142,7 +148,7 @@ public final class Main {
       listen.add(new PeerPort.Listen(ListenCheck.address(url), url.isHttps()));
     }
     log.info(BuildVersion.running() + ", proxy, data " + settings.dataDirectory());
-    LogLevels.of(values.isOn(Flag.DEBUG), values.text(Flag.LOG_PACKAGE_LEVELS), log).apply();
+    LogFlags.levels(values, log).apply();
     Path directory = settings.dataDirectory().resolve("proxy");
     Optional<List<MemberUrl>> known = Proxy.savedPeerUrls(directory);
     Proxy proxy =
@@ -185,6 +191,8 @@ public final class Main {
       LOG.atLevel(level).addKeyValue("exitCode", code.number()).log(reason);
       if (code == ExitCode.REMOVED) {
         LOG.info("the data-dir used by this member must be removed.");
+      } else {
+        StartupLog.copyToStderr(reason);
       }
       if (code == ExitCode.JOURNAL_FAILED) {
         LogLevels.end();
@@ -196,6 +204,7 @@ public final class Main {
     @Override
     public void refuse(String reason) {
       LOG.error(reason);
+      StartupLog.copyToStderr(reason);
       end(StartRefused.REFUSED);
     }
 

@@ -24,6 +24,7 @@ import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
+import io.conclave.node.flags.LogFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
@@ -128,6 +129,7 @@ public final class RunningMember implements AutoCloseable {
     var log = new StartupLog(System.err, InstantSource.system());
     return switch (CommandLine.read(flags, Map.of(), log)) {
       case CommandLine.Request.Start(FlagValues values) -> {
+        LogFlags.warnIfEmbedded(values, log);
         var exit = new EmbeddedExit();
         try {
           RunningMember member =
@@ -174,8 +176,7 @@ public final class RunningMember implements AutoCloseable {
         content == DataDirectory.Content.NOTHING && restoring.isEmpty()
             ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
             : Optional.empty();
-    LogLevels levels =
-        LogLevels.of(values.isOn(Flag.DEBUG), values.text(Flag.LOG_PACKAGE_LEVELS), log);
+    LogLevels levels = LogFlags.levels(values, log);
     if (anew) {
       // Delete only now, so that the data survives if the cluster refuses the member.
       DataDirectory.clear(settings);
@@ -429,7 +430,7 @@ public final class RunningMember implements AutoCloseable {
    * Returns the v1 and v2 APIs of this member, watches included, as a route that a Pekko
    * application can mount in its own HTTP server, also below a path prefix. The route rejects all
    * other paths. It can be mounted at once: requests wait until the member has recovered its data,
-   * and get a 503 response after it has stopped.
+   * and get a 503 response after it has stopped. With {@code --enable-v2=false} they get a 404.
    */
   public Route route() {
     return route.route();

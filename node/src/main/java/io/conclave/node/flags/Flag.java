@@ -445,14 +445,14 @@ public enum Flag {
       OBEYED_IF_VALID,
       TEXT,
       "default",
-      "Where to log: default, stderr, stdout or files, separated by commas.",
+      "Where to log: default, stderr, stdout, systemd/journal or files, separated by commas.",
       "log-output"),
   LOGGER(
       Section.LOGGING,
       OBEYED_IF_VALID,
       CHOICE,
       "capnslog,zap",
-      "Zap selects the JSON lines of etcd 3."),
+      "The lines of the log: those of etcd 2, or zap's JSON."),
   LOG_FORMAT(
       Section.LOGGING, OBEYED, CHOICE, "etcd,json,console", "The format of the log's lines."),
   LOG_PACKAGE_LEVELS(
@@ -478,10 +478,10 @@ public enum Flag {
       Defaults.EXPERIMENTAL),
   WARNING_APPLY_DURATION(
       Section.LOGGING,
-      OBEYED_IF_VALID,
+      NO_EFFECT,
       DURATION,
       "",
-      "The duration from which applying a request is logged as slow.",
+      "only whole requests are timed; see --warning-unary-request-duration",
       Defaults.EXPERIMENTAL),
   METRICS(
       Section.LOGGING,
@@ -779,6 +779,8 @@ public enum Flag {
       case LISTEN_PEER_URLS, INITIAL_ADVERTISE_PEER_URLS -> "http://localhost:2380";
       case LISTEN_CLIENT_URLS, ADVERTISE_CLIENT_URLS -> "http://localhost:2379";
       case STRICT_RECONFIG_CHECK -> "true";
+      case AUTH_TOKEN_TTL -> "300";
+      case LOGGER -> "zap";
       default -> defaultText;
     };
   }

@@ -10,16 +10,23 @@ import java.util.TreeMap;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log levels that {@code --debug} and {@code --log-package-levels} select.
+ * The log levels that {@code --log-level}, {@code --debug} and {@code --log-package-levels} select.
  *
  * @param levels the Logback level for each package name as log lines show it; {@code *} for all
  */
 public record LogLevels(Map<String, Level> levels) {
 
-  /** Parses the flags. Invalid items are reported and skipped, as in etcd 2.3.8. */
-  public static LogLevels of(boolean debug, String packageLevels, StartupLog log) {
+  /**
+   * Parses the flags. Invalid items are reported and skipped, as in etcd 2.3.8.
+   *
+   * @param lowest the letter of the level for all packages
+   */
+  public static LogLevels of(char lowest, String packageLevels, StartupLog log) {
     var levels = new LinkedHashMap<String, Level>();
-    levels.put("*", debug ? Level.DEBUG : Level.INFO);
+    levels.put("*", level(String.valueOf(lowest)));
+    if (lowest == 'E') {
+      levels.put("pekko", Level.ERROR); // logback.xml gives it a level of its own
+    }
     for (String item : packageLevels.isEmpty() ? new String[0] : packageLevels.split(",")) {
       int equals = item.indexOf('=');
       Level level = equals < 0 ? null : level(item.substring(equals + 1).strip());

@@ -10,9 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Formats Logback events in the line format of {@link StartupLog}: key-value pairs follow the
- * message as {@code key=value}, and a stack trace follows on separate lines. Instantiated by {@code
- * logback.xml}.
+ * Formats Logback events in the selected {@link LogFormat}. A stack trace is a field in JSON, and
+ * otherwise follows on separate lines.
  */
 public final class LogLineLayout extends LayoutBase<ILoggingEvent> {
   /**
@@ -30,12 +29,13 @@ public final class LogLineLayout extends LayoutBase<ILoggingEvent> {
         event.getThrowableProxy() == null
             ? ""
             : ThrowableProxyUtil.asString(event.getThrowableProxy());
-    if (StartupLog.isJson() && !stack.isEmpty()) {
-      pairs.add(new KeyValuePair("stack", stack));
+    LogFormat format = LogFormat.current();
+    if (format.isJson() && !stack.isEmpty()) {
+      pairs.add(new KeyValuePair(format == LogFormat.ZAP ? "stacktrace" : "stack", stack));
       stack = "";
     }
     String origin = origins.computeIfAbsent(event.getLoggerName(), LogOrigins::of);
-    return StartupLog.format(
+    return format.line(
             event.getInstant(),
             letter(event.getLevel()),
             origin,
@@ -45,7 +45,7 @@ public final class LogLineLayout extends LayoutBase<ILoggingEvent> {
         + stack;
   }
 
-  private static char letter(Level level) {
+  static char letter(Level level) {
     return switch (level.toInt()) {
       case Level.ERROR_INT -> 'E';
       case Level.WARN_INT -> 'W';

@@ -12,15 +12,15 @@ final class LogLevelsTest {
 
   @Test
   void debugIsForAllPackages() {
-    assertEquals(Map.of("*", Level.DEBUG), LogLevels.of(true, "", log.log()).levels());
-    assertEquals(Map.of("*", Level.INFO), LogLevels.of(false, "", log.log()).levels());
+    assertEquals(Map.of("*", Level.DEBUG), LogLevels.of('D', "", log.log()).levels());
+    assertEquals(Map.of("*", Level.INFO), LogLevels.of('I', "", log.log()).levels());
   }
 
   @Test
   void packagesHaveLevelsOfTheirOwn() {
     assertEquals(
         Map.of("*", Level.WARN, "raft", Level.DEBUG, "pekko/actor", Level.ERROR),
-        LogLevels.of(true, "*=WARNING,raft=DEBUG, pekko/actor=CRITICAL", log.log()).levels());
+        LogLevels.of('D', "*=WARNING,raft=DEBUG, pekko/actor=CRITICAL", log.log()).levels());
     assertEquals(List.of(), log.lines());
   }
 
@@ -28,7 +28,7 @@ final class LogLevelsTest {
   void whatMeansNothingIsReportedAndLeftOut() {
     assertEquals(
         Map.of("*", Level.INFO, "raft", Level.DEBUG),
-        LogLevels.of(false, "nonsense,x=LOUD,raft=DEBUG", log.log()).levels());
+        LogLevels.of('I', "nonsense,x=LOUD,raft=DEBUG", log.log()).levels());
     assertEquals(
         List.of(
             "W | node: log-package-levels: can't use \"nonsense\", it is not package=LEVEL",

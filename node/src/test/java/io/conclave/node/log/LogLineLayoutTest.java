@@ -83,12 +83,25 @@ final class LogLineLayoutTest {
     assertEquals(
         "{\"time\":\"1970-01-01T00:00:00Z\",\"level\":\"warning\",\"package\":\"raft\","
             + "\"message\":\"a \\\"b\\\"\\n\",\"term\":2,\"peer\":\"x\"}",
-        StartupLog.json(
+        LogFormat.JSON.line(
             Instant.EPOCH,
             'W',
             "raft",
             "a \"b\"\n",
             List.of(new KeyValuePair("term", 2L), new KeyValuePair("peer", "x"))));
+  }
+
+  @Test
+  void zapLinesHaveItsKeysOnce() {
+    var pairs = List.of(new KeyValuePair("term", 2L), new KeyValuePair("level", "x"));
+    String time = "\\d{4}-\\d\\d-\\d\\dT[0-9:]{8}\\.\\d{6}(Z|[-+]\\d{4})";
+    assertEquals(
+        "{'level':'warn','ts':'T','caller':'raft','msg':'a\\nb','term':2,'level_':'x'}"
+            .replace('\'', '"'),
+        LogFormat.ZAP.line(Instant.EPOCH, 'W', "raft", "a\nb", pairs).replaceFirst(time, "T"));
+    assertEquals(
+        "T\twarn\traft\ta\\nb\t{\"term\":2,\"level\":\"x\"}",
+        LogFormat.CONSOLE.line(Instant.EPOCH, 'W', "raft", "a\nb", pairs).replaceFirst(time, "T"));
   }
 
   @Test

@@ -1,0 +1,129 @@
+package io.conclave.node.flags;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.node.log.LogFile.Rotation;
+import io.conclave.node.log.LogFormat;
+import io.conclave.node.log.LogLevels;
+import io.conclave.node.log.LogOutputs;
+import io.conclave.node.log.StartupLog;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Translates the flags for the log into its format, level and outputs. */
+public final class LogFlags {
+  private static final long MEGABYTES_DEFAULT = 100;
+
+  private LogFlags() {}
+
+  /**
+   * Directs the log of this process, including the lines that {@code log} has held back.
+   *
+   * @throws StartRefused if a file cannot be opened for writing
+   */
+  public static void apply(FlagValues values, StartupLog log) throws StartRefused {
+    LogFormat.use(format(values));
+    try {
+      LogOutputs outputs =
+          LogOutputs.open(values.list(Flag.LOG_OUTPUTS), rotation(values, log), log);
+      LogOutputs.use(outputs);
+      log.release(outputs, level(values));
+    } catch (IOException failed) {
+      throw StartRefused.because(
+          "--log-outputs: cannot open the log file %s", StartRefused.problemOf(failed));
+    }
+  }
+
+  /**
+   * Warns of the flags that an embedded member cannot obey, because the log belongs to its host.
+   */
+  public static void warnIfEmbedded(FlagValues values, StartupLog log) {
+    for (Flag flag :
+        List.of(Flag.LOG_OUTPUTS, Flag.LOGGER, Flag.LOG_FORMAT, Flag.ENABLE_LOG_ROTATION)) {
+      if (values.isGiven(flag)) {
+        log.warn(
+            "--%s has no effect: the host program configures the log".formatted(flag.flagName()));
+      }
+    }
+  }
+
+  /** Returns the levels for the logging library. */
+  public static LogLevels levels(FlagValues values, StartupLog log) {
+    return LogLevels.of(level(values), values.text(Flag.LOG_PACKAGE_LEVELS), log);
+  }
+
+  /** Returns the letter of the lowest level. Errors are our highest level, and always logged. */
+  static char level(FlagValues values) {
+    return switch (values.isOn(Flag.DEBUG) ? "debug" : values.text(Flag.LOG_LEVEL)) {
+      case "debug" -> 'D';
+      case "info" -> 'I';
+      case "warn" -> 'W';
+      default -> 'E';
+    };
+  }
+
+  static LogFormat format(FlagValues values) {
+    boolean zap = values.text(Flag.LOGGER).equals("zap");
+    return switch (values.text(Flag.LOG_FORMAT)) {
+      case "console" -> LogFormat.CONSOLE;
+      case "json" -> zap ? LogFormat.ZAP : LogFormat.JSON;
+      default -> zap && !values.isGiven(Flag.LOG_FORMAT) ? LogFormat.ZAP : LogFormat.ETCD;
+    };
+  }
+
+  /** Reads etcd's JSON object, whose keys may have any case. A bad value keeps its default. */
+  static Optional<Rotation> rotation(FlagValues values, StartupLog log) {
+    if (!values.isOn(Flag.ENABLE_LOG_ROTATION)) {
+      return Optional.empty();
+    }
+    Map<String, JsonNode> fields = new HashMap<>();
+    String text = values.text(Flag.LOG_ROTATION_CONFIG_JSON);
+    try {
+      JsonNode json = new ObjectMapper().readTree(text.isBlank() ? "{}" : text);
+      if (!json.isObject()) {
+        warn(log, "this is not a JSON object, so the defaults apply");
+      }
+      json.properties()
+          .forEach(field -> fields.put(field.getKey().toLowerCase(Locale.ROOT), field.getValue()));
+    } catch (JsonProcessingException malformed) {
+      warn(log, "the JSON is malformed, so the defaults apply: " + malformed.getOriginalMessage());
+    }
+    long megabytes = number(fields, "maxsize", log);
+    var rotation =
+        new Rotation(
+            (megabytes == 0 ? MEGABYTES_DEFAULT : megabytes) << 20,
+            Duration.ofDays(number(fields, "maxage", log)),
+            number(fields, "maxbackups", log),
+            flag(fields, "localtime", log),
+            flag(fields, "compress", log));
+    fields.keySet().forEach(key -> warn(log, key + " is unknown and has no effect"));
+    return Optional.of(rotation);
+  }
+
+  private static int number(Map<String, JsonNode> fields, String key, StartupLog log) {
+    JsonNode value = fields.remove(key);
+    if (value != null && (!value.isInt() || value.intValue() < 0)) {
+      warn(log, key + " must be a whole number from 0, so its default applies");
+      return 0;
+    }
+    return value == null ? 0 : value.intValue();
+  }
+
+  private static boolean flag(Map<String, JsonNode> fields, String key, StartupLog log) {
+    JsonNode value = fields.remove(key);
+    if (value != null && !value.isBoolean()) {
+      warn(log, key + " must be true or false, so its default applies");
+    }
+    return value != null && value.booleanValue();
+  }
+
+  private static void warn(StartupLog log, String problem) {
+    log.warn("--log-rotation-config-json: " + problem);
+  }
+}

@@ -1,0 +1,123 @@
+package io.conclave.node.log;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The destinations of the log ({@code --log-outputs}), which {@link StartupLog} and the logging
+ * library share. A line that an output fails to write goes to stderr instead. Thread-safe.
+ */
+public final class LogOutputs {
+  private static final String STDERR_NAME = "stderr";
+  private static final String FILE_URL = "file://";
+  private static final Output STDERR = (level, text) -> System.err.print(text);
+
+  private static volatile LogOutputs current = new LogOutputs(List.of(STDERR), true);
+
+  private final List<Output> outputs;
+  private final boolean hasStderr;
+
+  /** One destination. */
+  interface Output {
+    /**
+     * @param text one or more lines, each with its terminator
+     */
+    void write(char level, String text) throws IOException;
+  }
+
+  private LogOutputs(List<Output> outputs, boolean hasStderr) {
+    this.outputs = List.copyOf(outputs);
+    this.hasStderr = hasStderr;
+  }
+
+  /** Returns the outputs that consist of one stream, which stands for stderr. */
+  static LogOutputs of(PrintStream stderr) {
+    return new LogOutputs(List.of((level, text) -> stderr.print(text)), true);
+  }
+
+  /**
+   * Opens the outputs of these names, or stderr if there are none.
+   *
+   * @param rotation applies to each file
+   * @throws IOException if a file cannot be opened for writing
+   */
+  public static LogOutputs open(
+      List<String> names, Optional<LogFile.Rotation> rotation, StartupLog log) throws IOException {
+    List<Output> outputs = new ArrayList<>();
+    for (String name : names.stream().map(LogOutputs::canonical).distinct().toList()) {
+      outputs.add(
+          switch (name) {
+            case STDERR_NAME -> STDERR;
+            case "stdout" -> (level, text) -> System.out.print(text);
+            case "systemd/journal" -> journal(Journal.SOCKET, log);
+            default -> new LogFile(path(name), rotation, InstantSource.system());
+          });
+    }
+    if (rotation.isPresent() && outputs.stream().noneMatch(LogFile.class::isInstance)) {
+      log.warn("--enable-log-rotation has no effect: --log-outputs names no file");
+    }
+    if (outputs.isEmpty()) {
+      outputs.add(STDERR);
+    }
+    return new LogOutputs(outputs.stream().distinct().toList(), outputs.contains(STDERR));
+  }
+
+  private static String canonical(String name) {
+    return switch (name) {
+      case "default", "/dev/stderr" -> STDERR_NAME;
+      case "/dev/stdout" -> "stdout";
+      default -> name.startsWith(FILE_URL) ? name.substring(FILE_URL.length()) : name;
+    };
+  }
+
+  private static Path path(String name) throws IOException {
+    try {
+      return Path.of(name);
+    } catch (InvalidPathException invalid) {
+      throw new IOException(invalid.getMessage(), invalid);
+    }
+  }
+
+  static Output journal(Path socket, StartupLog log) {
+    try {
+      return new Journal(socket);
+    } catch (IOException missing) {
+      log.warn(
+          "--log-outputs: systemd's journal is not reachable at " + socket + ", so stderr is used");
+      return STDERR;
+    }
+  }
+
+  /** Selects the outputs of the logging library. */
+  public static void use(LogOutputs outputs) {
+    current = outputs;
+  }
+
+  static LogOutputs current() {
+    return current;
+  }
+
+  boolean hasStderr() {
+    return hasStderr;
+  }
+
+  synchronized void write(char level, String text) {
+    boolean failed = false;
+    for (Output output : outputs) {
+      try {
+        output.write(level, text);
+      } catch (IOException unwritable) {
+        failed = true;
+      }
+    }
+    if (failed && !hasStderr) {
+      System.err.print(text);
+    }
+  }
+}
