@@ -2,6 +2,13 @@ package io.conclave.api;
 
 import io.conclave.log.LogInterval;
 import io.conclave.member.MemberView;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.RequestTarget;
 import java.time.Duration;
 import java.util.Set;
@@ -26,6 +33,9 @@ public final class SlowRequests {
    */
   private static final Set<String> MONITORING_PATHS = Set.of("/metrics", "/v2/stats/cluster");
 
+  /** The calls that wait for another client by design. */
+  private static final Set<String> WAITING_CALLS = Set.of("Lock", "Campaign");
+
   private final MemberGateways gateways;
   private final long slowNanos;
   private final LogInterval lines = new LogInterval(Duration.ofSeconds(1));
@@ -49,24 +59,50 @@ public final class SlowRequests {
           response -> {
             long nanos = System.nanoTime() - begunNanos;
             if (nanos >= slowNanos) {
-              log(request, target, response, nanos);
+              log(request.method().value(), target.pathText(), response.status().intValue(), nanos);
             }
           });
     }
     return pending;
   }
 
-  private void log(HttpRequest request, RequestTarget target, HttpResponse response, long nanos) {
+  /** Returns {@code calls} with a log of its slow unary calls. The status is that of gRPC. */
+  public Calls timed(Calls calls) {
+    return new Calls() {
+      @Override
+      public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+        CompletionStage<Reply> pending = calls.handle(call, request, from);
+        if (!pending.toCompletableFuture().isDone() && !WAITING_CALLS.contains(call.name())) {
+          long begunNanos = System.nanoTime();
+          pending.thenAccept(
+              reply -> {
+                long nanos = System.nanoTime() - begunNanos;
+                if (nanos >= slowNanos) {
+                  int code = reply instanceof Reply.Failed(Status why) ? why.code().number() : 0;
+                  log("gRPC", call.path(), code, nanos);
+                }
+              });
+        }
+        return pending;
+      }
+
+      @Override
+      public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+        return calls.open(call, from, wakeUp);
+      }
+    };
+  }
+
+  private void log(String method, String path, int status, long nanos) {
     if (!lines.isDue()) {
       suppressed.incrementAndGet();
       return;
     }
-    String path = target.pathText();
     MemberView view = gateways.published().view().get();
     LOG.atWarn()
-        .addKeyValue("method", request.method().value())
+        .addKeyValue("method", method)
         .addKeyValue("path", path.substring(0, Math.min(path.length(), PATH_CHARS_MAX)))
-        .addKeyValue("status", response.status().intValue())
+        .addKeyValue("status", status)
         .addKeyValue("millis", Duration.ofNanos(nanos).toMillis())
         .addKeyValue("leader", view.hasLeader() ? view.leader() : "none")
         .addKeyValue("waitingWrites", gateways.member().proposals())

@@ -176,7 +176,11 @@ public final class ClusterClient {
    * @param totalTimeout the time that each endpoint gets for its whole response; zero for no limit
    */
   public Response send(Request request, Duration totalTimeout) throws NoResponse {
-    return first(request, Optional.empty(), totalTimeout).response();
+    Response response = first(request, Optional.empty(), totalTimeout).response();
+    Optional<Request> instead = V2Off.replacement(request, response);
+    return instead.isEmpty()
+        ? response
+        : first(instead.get(), Optional.empty(), totalTimeout).response();
   }
 
   /** Sends a request whose response body is streamed, without a read timeout. */

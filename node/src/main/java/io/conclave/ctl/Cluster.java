@@ -10,6 +10,7 @@ import io.conclave.client.ClusterClient.Settings;
 import io.conclave.client.Exchange;
 import io.conclave.client.Failover;
 import io.conclave.client.Failover.Failed;
+import io.conclave.client.V2Off;
 import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -185,6 +186,9 @@ final class Cluster {
     return attempts.first(
         endpoint -> {
           Response response = follow(endpoint, request);
+          if (response.headers().containsKey(V2Off.HEADER)) {
+            throw failure(V2Off.MESSAGE);
+          }
           if (response.status() == BAD_REQUEST
               && WANTS_HTTPS.matcher(response.body().utf8()).find()) {
             attempts.reason = endpoint + " speaks https: the URL must begin with https://";
@@ -251,6 +255,10 @@ final class Cluster {
                   credentialsFor(url));
           Exchange exchange =
               new ClusterClient(url, settings).open(at(endpoint, request, !continued), readTimeout);
+          if (exchange.header(V2Off.HEADER).isPresent()) {
+            exchange.close();
+            throw failure(V2Off.MESSAGE);
+          }
           if (exchange.status() >= 500) {
             exchange.close();
             throw attempts.unable(endpoint, "" + exchange.status());

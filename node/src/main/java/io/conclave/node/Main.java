@@ -1,10 +1,12 @@
 package io.conclave.node;
 
 import io.conclave.member.ExitCode;
+import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
 import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.flags.AccessFlags;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.Flag;
@@ -138,6 +140,7 @@ public final class Main {
     if (!settings.listenMetricsUrls().isEmpty()) {
       log.warn("--listen-metrics-urls has no effect: a proxy does not listen there");
     }
+    AccessFlags.checkForProxy(values, log);
     V3Flags.warnOfNoEffect(values, "a proxy stores no keys and only forwards requests", log);
     settings.clientTls().prepare(settings.listenClientUrls(), log);
     settings.peerTls().provideSelfSigned(List.of(), log);
@@ -160,6 +163,7 @@ public final class Main {
                 settings.peerTls(),
                 values.text(Flag.PROXY).equals("readonly"),
                 settings.corsOrigins(),
+                HostWhitelist.of(values.list(Flag.HOST_WHITELIST)),
                 Duration.ofMillis(values.number(Flag.PROXY_REFRESH_INTERVAL)),
                 Duration.ofMillis(values.number(Flag.PROXY_DIAL_TIMEOUT)),
                 Duration.ofMillis(values.number(Flag.PROXY_WRITE_TIMEOUT)),

@@ -32,6 +32,7 @@ import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -161,7 +162,8 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     tried = 0;
     responseBody = Optional.empty();
     watchedFrom = Optional.empty();
-    Optional<ProxyResponse> own = localResponses.responseTo(head);
+    boolean isTls = client.pipeline().get(SslHandler.class) != null;
+    Optional<ProxyResponse> own = localResponses.responseTo(head, isTls);
     if (own.isPresent()) {
       respond(own.get());
     } else {

@@ -2,6 +2,7 @@ package io.conclave.proxy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.wire.Head;
 import io.conclave.net.wire.Header;
 import io.conclave.proxy.Endpoints.Endpoint;
@@ -45,6 +46,7 @@ final class LocalResponses {
 
   private final boolean readOnly;
   private final Set<String> origins;
+  private final HostWhitelist hosts;
   private final String via;
   private final Supplier<List<Endpoint>> endpoints;
   private final Map<String, LongAdder> counted = new ConcurrentHashMap<>();
@@ -53,9 +55,14 @@ final class LocalResponses {
    * @param via the name of this proxy in {@code Via} headers, used to detect loops
    */
   LocalResponses(
-      boolean readOnly, List<String> origins, String via, Supplier<List<Endpoint>> endpoints) {
+      boolean readOnly,
+      List<String> origins,
+      HostWhitelist hosts,
+      String via,
+      Supplier<List<Endpoint>> endpoints) {
     this.readOnly = readOnly;
     this.origins = Set.copyOf(origins);
+    this.hosts = hosts;
     this.via = via;
     this.endpoints = endpoints;
   }
@@ -65,8 +72,11 @@ final class LocalResponses {
   }
 
   /** Returns the proxy's own response to a request, or empty if the request must be forwarded. */
-  Optional<ProxyResponse> responseTo(Head request) {
+  Optional<ProxyResponse> responseTo(Head request, boolean isTls) {
     count("etcd_proxy_requests_total", request.method(), "");
+    if (!isTls && !hosts.allows(request.host())) {
+      return Optional.of(error(HttpResponseStatus.MISDIRECTED_REQUEST, HostWhitelist.REFUSAL));
+    }
     boolean isGet = request.method().equals("GET");
     if (readOnly && !isGet) {
       return Optional.of(of(HttpResponseStatus.NOT_IMPLEMENTED, "", ""));

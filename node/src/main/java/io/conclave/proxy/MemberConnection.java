@@ -3,6 +3,7 @@ package io.conclave.proxy;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.conclave.net.tls.LiveTls;
+import io.conclave.net.tls.ServerTls;
 import io.conclave.proxy.Endpoints.Endpoint;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -208,7 +209,9 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
             @Override
             protected void initChannel(Channel channel) {
               if (endpoint.url().isHttps()) {
-                channel.pipeline().addLast(new SslHandler(engine(endpoint, "h2")));
+                channel
+                    .pipeline()
+                    .addLast(new SslHandler(engine(endpoint, ServerTls.FORWARDED_HTTP_2, "h2")));
               }
               channel.pipeline().addLast(reader);
             }
@@ -272,13 +275,13 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       }
     }
 
-    private SSLEngine engine(Endpoint endpoint, String protocol) {
+    private SSLEngine engine(Endpoint endpoint, String... protocols) {
       SSLEngine engine =
           tls.context().createSSLEngine(endpoint.url().host(), endpoint.address().getPort());
       engine.setUseClientMode(true);
       SSLParameters parameters = engine.getSSLParameters();
       settings.peerTls().policy().configureClient(parameters);
-      parameters.setApplicationProtocols(new String[] {protocol});
+      parameters.setApplicationProtocols(protocols);
       engine.setSSLParameters(parameters);
       return engine;
     }

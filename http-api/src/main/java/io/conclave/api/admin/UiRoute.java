@@ -36,9 +36,14 @@ public final class UiRoute {
 
   private final MemberGateways gateways;
   private final AccessControl access;
+  private final boolean showsKeys;
   private final HttpResponse page;
 
-  public UiRoute(MemberGateways gateways, AccessControl access) {
+  /**
+   * @param showsKeys whether the v2 API is served, from which the page reads keys
+   */
+  public UiRoute(MemberGateways gateways, AccessControl access, boolean showsKeys) {
+    this.showsKeys = showsKeys;
     this.gateways = gateways;
     this.access = access;
     String text = text();
@@ -64,6 +69,9 @@ public final class UiRoute {
 
   /** Reports the user of the request, and the keys that this user may read. */
   public CompletionStage<HttpResponse> user(HttpRequest request) {
+    if (!showsKeys) {
+      return Responses.now(Responses.of(200, Responses.JSON, "{\"v2Off\":true}"));
+    }
     AuthState auth = gateways.published().tree().get().auth();
     if (!auth.isEnabled()) {
       return Responses.now(user(false, "", List.of(EVERYTHING)));

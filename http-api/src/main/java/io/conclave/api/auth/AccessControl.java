@@ -20,6 +20,7 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -67,13 +68,14 @@ public final class AccessControl {
 
   private final boolean certificatesNameUsers;
   private final FairQueue queue = new FairQueue();
-  private final Passwords passwords = new Passwords(queue);
+  private final Passwords passwords;
 
   /**
    * @param applies false to allow every request
    * @param valid how long a member that is cut off from its cluster keeps trusting its permissions
    * @param certificatesNameUsers whether a verified client certificate authenticates a user without
    *     a password
+   * @param bcryptCost the cost of new password hashes
    * @param nanoTime the monotonic clock that measures {@code valid}
    */
   public AccessControl(
@@ -81,6 +83,7 @@ public final class AccessControl {
       boolean applies,
       Duration valid,
       boolean certificatesNameUsers,
+      int bcryptCost,
       LongSupplier nanoTime) {
     this.gateways = gateways;
     this.applies = applies;
@@ -88,6 +91,7 @@ public final class AccessControl {
     this.nanoTime = nanoTime;
     this.freshNanos = nanoTime.getAsLong();
     this.certificatesNameUsers = certificatesNameUsers;
+    this.passwords = new Passwords(queue, bcryptCost);
     gateways.published().caughtUp().thenRun(passwords::warm);
   }
 
@@ -387,12 +391,20 @@ public final class AccessControl {
    * client.
    */
   private Caller withoutPassword(HttpRequest request, AuthState auth) {
-    Bytes name = Bytes.utf8(ClientAddress.from(request).commonName());
-    return certificatesNameUsers
-            && request.getHeader("X-Forwarded-For").isEmpty()
-            && auth.user(name).isPresent()
-        ? new Caller.Known(name, Bytes.EMPTY)
-        : GUEST;
+    return certified(ClientAddress.from(request))
+        .filter(_ -> request.getHeader("X-Forwarded-For").isEmpty())
+        .filter(known -> auth.user(known.name()).isPresent())
+        .map(Caller.class::cast)
+        .orElse(GUEST);
+  }
+
+  /**
+   * Returns the user that a client's certificate names, if certificates count. It may not exist.
+   */
+  public Optional<Caller.Known> certified(ClientAddress client) {
+    return certificatesNameUsers && !client.commonName().isEmpty()
+        ? Optional.of(new Caller.Known(Bytes.utf8(client.commonName()), Bytes.EMPTY))
+        : Optional.empty();
   }
 
   /** Decides by the newest users and roles, which may have changed during the password check. */

@@ -5,6 +5,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
+import io.conclave.net.http.AccessSettings;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -29,23 +30,13 @@ import java.util.regex.Pattern;
  * switched on or off.
  */
 public final class Passwords {
-  /** The bcrypt cost of new hashes, as in etcd. */
-  private static final int COST = 10;
-
-  /** The lowest cost that bcrypt defines. */
-  private static final int COST_MIN = 4;
-
   /**
-   * The highest accepted cost. Any client can trigger a password check, and each step doubles its
-   * time.
+   * The highest cost of a hash that a client may supply, unless the configured cost is higher. Any
+   * client can trigger a password check, and each step doubles its time.
    */
-  private static final int COST_MAX = 12;
+  public static final int USUAL_COST_MAX = 12;
 
   private static final Pattern BCRYPT = Pattern.compile("\\$2[aby]\\$(\\d\\d)\\$[./A-Za-z0-9]{53}");
-
-  public static final String UNUSABLE_HASH =
-      "etcdserver: hashedPassword must be the base64 of a bcrypt hash with a cost from %d to %d"
-          .formatted(COST_MIN, COST_MAX);
 
   /**
    * The cost of the warm-up hash. With a lower one, the JVM does not compile all the hashing code.
@@ -83,11 +74,13 @@ public final class Passwords {
   private static final BCrypt.Hasher HASHER = BCrypt.with(VERSION);
   private static final BCrypt.Verifyer VERIFIER = BCrypt.verifyer(VERSION);
 
-  /** The hash checked for unknown users, so that they take as long as existing ones. */
-  private static final Bytes UNKNOWN_USER_HASH =
-      Bytes.utf8("$2a$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy");
-
   private final FairQueue queue;
+  private final int cost;
+  private final int adoptedCostMax;
+
+  /** The hash checked for unknown users, so that they take as long as existing ones. */
+  private final Bytes unknownUserHash;
+
   private final byte[] salt = new byte[32];
   private final ThreadLocal<MessageDigest> digests = ThreadLocal.withInitial(Passwords::sha256);
 
@@ -107,8 +100,16 @@ public final class Passwords {
    */
   private final Map<CheckKey, CompletableFuture<Caller>> underWay = new ConcurrentHashMap<>();
 
-  Passwords(FairQueue queue) {
+  /**
+   * @param cost the bcrypt cost of new hashes
+   */
+  Passwords(FairQueue queue, int cost) {
     this.queue = queue;
+    this.cost = cost;
+    this.adoptedCostMax = Math.max(cost, USUAL_COST_MAX);
+    String digits = (cost < 10 ? "0" : "") + cost;
+    this.unknownUserHash =
+        Bytes.utf8("$2a$" + digits + "$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy");
     new SecureRandom().nextBytes(salt);
   }
 
@@ -230,15 +231,16 @@ public final class Passwords {
   /** Computes the bcrypt hash that is stored for a new password. */
   public CompletionStage<Bytes> hash(Bytes password, InetAddress from) {
     Bytes significant = significantBytes(password);
-    return queue.add(from, () -> Bytes.adopt(HASHER.hash(COST, significant.toArray())));
+    return queue.add(from, () -> Bytes.adopt(HASHER.hash(cost, significant.toArray())));
   }
 
   /**
    * Returns what is stored for a hash that a client has computed, or empty if it is unusable. The
-   * stored value is the key that signs the user's {@link Tokens}, so a random secret is appended:
-   * otherwise anyone who has seen the hash, in a repository for example, could forge tokens.
+   * stored value is the key that signs the user's {@link SimpleTokens}, so a random secret is
+   * appended: otherwise anyone who has seen the hash, in a repository for example, could forge
+   * tokens.
    */
-  public static Optional<Bytes> adopt(Bytes base64) {
+  public Optional<Bytes> adopt(Bytes base64) {
     String hash;
     try {
       hash = Bytes.adopt(Base64.getDecoder().decode(base64.unsafeArray())).utf8();
@@ -246,10 +248,16 @@ public final class Passwords {
       return Optional.empty();
     }
     Matcher parts = BCRYPT.matcher(hash);
-    int cost = parts.matches() ? Integer.parseInt(parts.group(1)) : 0;
-    return cost >= COST_MIN && cost <= COST_MAX
+    int given = parts.matches() ? Integer.parseInt(parts.group(1)) : 0;
+    return given >= AccessSettings.BCRYPT_COST_MIN && given <= adoptedCostMax
         ? Optional.of(Bytes.utf8(hash + UUID.randomUUID()))
         : Optional.empty();
+  }
+
+  /** Returns the error for a hash that {@link #adopt} refuses. */
+  public String unusableHashMessage() {
+    return "etcdserver: hashedPassword must be the base64 of a bcrypt hash with a cost from %d to %d"
+        .formatted(AccessSettings.BCRYPT_COST_MIN, adoptedCostMax);
   }
 
   private Caller verify(Credentials given, AuthState auth, List<Bytes> hashes) {
@@ -258,7 +266,7 @@ public final class Passwords {
       return caller(meanwhile.get().user());
     }
     Optional<User> user = auth.user(given.name());
-    Bytes expected = user.map(User::bcryptHash).orElse(UNKNOWN_USER_HASH);
+    Bytes expected = user.map(User::bcryptHash).orElse(unknownUserHash);
     boolean right =
         VERIFIER.verify(significantBytes(given.password()).toArray(), expected.toArray()).verified;
     if (!right || user.isEmpty()) {

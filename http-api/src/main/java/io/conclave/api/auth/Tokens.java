@@ -2,105 +2,21 @@ package io.conclave.api.auth;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
-import io.conclave.auth.User;
-import io.conclave.base.Bytes;
-import java.nio.ByteBuffer;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.time.Duration;
-import java.util.Base64;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
+import java.util.concurrent.CompletionStage;
 
 /**
- * Issues and verifies the tokens that v3 clients send instead of a password. A token consists of an
- * expiry time, a signature and the user's name. The signing key is the user's salted password hash,
- * so any member can verify a token, and a password change invalidates all tokens of that user.
+ * Issues and verifies the tokens that v3 clients send instead of a password. Every member with the
+ * same settings accepts a token, also after a restart. Implementations are thread-safe.
  */
-public final class Tokens {
+public sealed interface Tokens permits SimpleTokens, JwtTokens {
   /**
-   * Maximum number of tokens in each of the two generations. An entry takes a few hundred bytes.
+   * Issues a token for a user whose password was just checked. Empty if this member cannot sign.
+   *
+   * @param revision the revision of the tree in which the password was checked
    */
-  private static final int GENERATION_MAX = 10_000;
+  CompletionStage<Optional<String>> issue(Caller.Known user, long revision, long clusterTime);
 
-  private static final String ALGORITHM = "HmacSHA256";
-  private static final int SIGNATURE_BYTES = 32;
-  private static final Caller STRANGER = new Caller.InvalidCredentials();
-
-  /** Lifetime of a token in cluster time, which is the same on all members. */
-  private final long ttlMillis;
-
-  /** The time of each token's last use, by signature. */
-  private volatile Map<Bytes, Long> young = new ConcurrentHashMap<>();
-
-  private volatile Map<Bytes, Long> old = Map.of();
-
-  public Tokens(Duration ttl) {
-    this.ttlMillis = ttl.toMillis();
-  }
-
-  public String issue(Caller.Known user, long clusterTime) {
-    long end = clusterTime + ttlMillis;
-    ByteBuffer token =
-        ByteBuffer.allocate(Long.BYTES + SIGNATURE_BYTES + user.name().length())
-            .putLong(end)
-            .put(signature(end, user.name(), user.passwordHash()))
-            .put(user.name().asBuffer());
-    return Base64.getUrlEncoder().withoutPadding().encodeToString(token.array());
-  }
-
-  /** Returns the token's user, or a stranger if the token is invalid or has expired. */
-  public Caller check(String token, AuthState auth, long clusterTime) {
-    ByteBuffer read;
-    try {
-      read = ByteBuffer.wrap(Base64.getUrlDecoder().decode(token));
-    } catch (IllegalArgumentException malformed) {
-      return STRANGER;
-    }
-    if (read.remaining() < Long.BYTES + SIGNATURE_BYTES) {
-      return STRANGER;
-    }
-    long end = read.getLong();
-    byte[] given = new byte[SIGNATURE_BYTES];
-    read.get(given);
-    Optional<User> user = auth.user(Bytes.copyOf(read));
-    if (user.isEmpty()
-        || user.get().passwordHash().isEmpty()
-        || !MessageDigest.isEqual(
-            given, signature(end, user.get().name(), user.get().passwordHash()))
-        || !isInUse(Bytes.adopt(given), end, clusterTime)) {
-      return STRANGER;
-    }
-    return new Caller.Known(user.get().name(), user.get().passwordHash());
-  }
-
-  private boolean isInUse(Bytes token, long end, long clusterTime) {
-    if (end - clusterTime > ttlMillis - ttlMillis / 100) {
-      return true; // etcdctl logs in for each command: a use right after that is not recorded
-    }
-    Long last = young.getOrDefault(token, old.get(token));
-    if (end <= clusterTime && (last == null || last + ttlMillis <= clusterTime)) {
-      return false;
-    }
-    if (young.size() >= GENERATION_MAX) {
-      old = young;
-      young = new ConcurrentHashMap<>();
-    }
-    young.put(token, clusterTime);
-    return true;
-  }
-
-  private static byte[] signature(long end, Bytes name, Bytes key) {
-    try {
-      Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(new SecretKeySpec(key.toArray(), ALGORITHM));
-      mac.update(ByteBuffer.allocate(Long.BYTES).putLong(0, end));
-      return mac.doFinal(name.toArray());
-    } catch (GeneralSecurityException impossible) {
-      throw new IllegalStateException(impossible);
-    }
-  }
+  /** Returns the token's user, or invalid credentials if the token is invalid or has expired. */
+  Caller check(String token, AuthState auth, long clusterTime);
 }

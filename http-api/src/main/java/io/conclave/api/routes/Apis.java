@@ -5,6 +5,7 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.Probes;
 import io.conclave.api.ReadCounters;
+import io.conclave.api.SlowRequests;
 import io.conclave.api.admin.BackupRoute;
 import io.conclave.api.admin.DiagnosisRoute;
 import io.conclave.api.admin.LogLevelRoute;
@@ -12,6 +13,9 @@ import io.conclave.api.admin.MetricsRoutes;
 import io.conclave.api.admin.StatusRoutes;
 import io.conclave.api.admin.UiRoute;
 import io.conclave.api.auth.AccessControl;
+import io.conclave.api.auth.SimpleTokens;
+import io.conclave.api.auth.TokenOptions;
+import io.conclave.api.auth.Tokens;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.keys.OpenWatches;
@@ -43,7 +47,9 @@ import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.MemberLoops;
+import io.conclave.settings.InvalidSettings;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -75,6 +81,8 @@ public final class Apis {
   final UiRoute ui;
   final DiagnosisRoute diagnosis;
   final GatewayRoute gateway;
+  final SlowRequests slow;
+  final boolean servesV2;
   final boolean servesGateway;
   final boolean servesUi;
 
@@ -105,6 +113,7 @@ public final class Apis {
             settings.auth(),
             settings.rightsValid(),
             settings.clientCertUsers(),
+            settings.access().bcryptCost(),
             nanoTime);
     this.watches = watches(system, settings, gateways);
     Metrics metrics = Metrics.of(system);
@@ -129,12 +138,14 @@ public final class Apis {
     this.metrics = new MetricsRoutes(system, gateways, bodies, version);
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
-    this.ui = new UiRoute(gateways, access);
+    this.ui = new UiRoute(gateways, access, settings.access().v2());
+    this.servesV2 = settings.access().v2();
+    this.slow = new SlowRequests(gateways, settings.slowRequest());
     this.servesUi = settings.ui();
     this.diagnosis = new DiagnosisRoute(gateways, statuses);
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
-    var v3Access = new V3Access(gateways, access, settings.v3Api().tokenTtl());
+    var v3Access = new V3Access(gateways, access, tokens(settings));
     this.keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, header);
     this.longResponses =
         new LongResponses(responseBudget, gateway::newest, gateways.treeLimit().bytesMax());
@@ -166,7 +177,7 @@ public final class Apis {
         new GatewayRoute(calls, bodies, responseBudget, longResponses, settings.messageBytesMax());
     this.grpc =
         new GrpcServer(
-            calls,
+            slow.timed(calls),
             new GrpcServer.Limits(
                 settings.messageBytesMax(), settings.idleTimeout(), settings.stopGrace()),
             bodies.budget(),
@@ -178,6 +189,16 @@ public final class Apis {
             grpc, gateways.published().founded(), bodies.budget(), settings.idleTimeout());
     system.scheduler().scheduleAtFixedRate(SWEEP, SWEEP, this::sweep, executor);
     system.getWhenTerminated().thenRun(this::stop);
+  }
+
+  private static Tokens tokens(HttpSettings settings) {
+    try {
+      Optional<Tokens> signed =
+          TokenOptions.parse(settings.access().authToken()).jwt().map(Tokens.class::cast);
+      return signed.orElseGet(() -> new SimpleTokens(settings.v3Api().tokenTtl()));
+    } catch (TokenOptions.Invalid invalid) {
+      throw new InvalidSettings(List.of("conclave.http.auth-token: " + invalid.getMessage()));
+    }
   }
 
   private static OpenWatches watches(

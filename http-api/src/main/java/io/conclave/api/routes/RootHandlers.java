@@ -2,29 +2,33 @@ package io.conclave.api.routes;
 
 import io.conclave.api.MemberGateways;
 import io.conclave.api.RecoveryGate;
-import io.conclave.api.SlowRequests;
 import io.conclave.api.v1.V1Route;
 import io.conclave.api.v2.KeysRoute;
 import io.conclave.net.http.CleanPaths;
+import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.Cors;
+import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.HostedHandler;
 import io.conclave.net.http.HttpSettings;
+import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
 import io.conclave.net.http.RouteHandler;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * Provides the root handler for each kind of URL that a member listens on, and the route that a
  * Pekko application can mount. Each consists of a part of {@link Routes} and the steps that apply
- * to all of its paths: the wait for recovery, cross-origin rules, clean paths, and the budget for
- * responses.
+ * to all of its paths: the wait for recovery, the host whitelist, cross-origin rules, clean paths,
+ * and the budget for responses.
  */
 public final class RootHandlers {
   /**
@@ -43,7 +47,6 @@ public final class RootHandlers {
   private final MemberGateways gateways;
   private final Apis apis;
   private final Routes routes;
-  private final SlowRequests slow;
 
   public RootHandlers(
       ActorSystem<?> system, HttpSettings settings, MemberGateways gateways, Apis apis) {
@@ -52,7 +55,6 @@ public final class RootHandlers {
     this.gateways = gateways;
     this.apis = apis;
     this.routes = new Routes(apis, RouteHandler::complete);
-    this.slow = new SlowRequests(gateways, settings.slowRequest());
   }
 
   /**
@@ -61,10 +63,11 @@ public final class RootHandlers {
    */
   public RequestHandler clients() {
     RequestHandler route = new RouteHandler(routes.client(), system);
+    RequestHandler keys = apis.servesV2 ? apis.keys : route;
     return afterRecovery(
         forClients(
             (request, target) ->
-                (KeysRoute.serves(target) ? apis.keys : route).handle(request, target)));
+                (KeysRoute.serves(target) ? keys : route).handle(request, target)));
   }
 
   /** Returns the handler for HTTP at the peer URLs. */
@@ -102,12 +105,26 @@ public final class RootHandlers {
   }
 
   private RequestHandler forClients(RequestHandler route) {
-    RequestHandler handler = new Cors(settings.corsOrigins(), new CleanPaths(route));
+    RequestHandler handler =
+        forListedHosts(new Cors(settings.corsOrigins(), new CleanPaths(route)));
     return (request, target) -> {
       CompletionStage<HttpResponse> pending =
           apis.responseBudget.counted(handler.handle(request, target));
-      return V1Route.watches(target) ? pending : slow.timed(request, target, pending);
+      return V1Route.watches(target) ? pending : apis.slow.timed(request, target, pending);
     };
+  }
+
+  private RequestHandler forListedHosts(RequestHandler handler) {
+    HostWhitelist hosts = settings.access().hosts();
+    if (hosts.allowsAll()) {
+      return handler;
+    }
+    return (request, target) ->
+        ClientAddress.from(request).isTls()
+                || hosts.allows(request.getHeader("Host").map(HttpHeader::value).orElse(""))
+            ? handler.handle(request, target)
+            : Responses.now(
+                MessageErrors.of(HostWhitelist.STATUS, HostWhitelist.REFUSAL, List.of()));
   }
 
   private RequestHandler afterRecovery(RequestHandler handler) {

@@ -2,16 +2,22 @@ package io.conclave.api.routes;
 
 import io.conclave.api.Probes;
 import io.conclave.api.auth.AccessControl.Access;
+import io.conclave.base.Bytes;
+import io.conclave.client.V2Off;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.http.HandlerDirectives;
+import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -26,6 +32,11 @@ final class Routes extends HandlerDirectives {
 
   private static final RequestHandler NOT_FOUND =
       (request, target) -> Responses.now(Responses.notFound());
+
+  private static final RequestHandler V2_OFF =
+      (request, target) ->
+          Responses.now(
+              MessageErrors.of(404, V2Off.MESSAGE, List.of(RawHeader.create(V2Off.HEADER, "off"))));
 
   private final Apis apis;
 
@@ -42,10 +53,10 @@ final class Routes extends HandlerDirectives {
   /** The paths that v1 and v2 clients use. Other paths are rejected, for a host to serve. */
   Route v1AndV2() {
     return concat(
-        below("v2", v2()),
-        below("v1", v1()),
-        at("machines", serve(guarded(apis.machines::addresses))),
-        at("leader", serve(guarded(apis.machines::leaderAddress))),
+        below("v2", concat(ownPathsBelowV2(), unlessOff(v2()))),
+        below("v1", unlessOff(v1())),
+        at("machines", unlessOff(serve(guarded(apis.machines::addresses)))),
+        at("leader", unlessOff(serve(guarded(apis.machines::leaderAddress)))),
         at("version", onlyGet(guarded(apis.status::version))),
         at("health", onlyGet(guarded(apis.probes))));
   }
@@ -71,6 +82,10 @@ final class Routes extends HandlerDirectives {
         serve(NOT_FOUND));
   }
 
+  private Route unlessOff(Route ofV1OrV2) {
+    return apis.servesV2 ? ofV1OrV2 : serve(V2_OFF);
+  }
+
   private Route v1() {
     Route keys = serve(apis.v1Keys);
     return concat(
@@ -86,11 +101,19 @@ final class Routes extends HandlerDirectives {
     RequestHandler machines = guarded(apis.status::machines);
     return concat(
         below("keys", serve(apis.keys)),
-        below("members", countingAuthLookup(members())),
+        below("members", countingAuthLookup(members(UnaryOperator.identity()))),
         below("auth", countingAuthLookup(auth())),
         below("stats", stats()),
+        at("machines", methods(onGet(machines), onHead(machines))));
+  }
+
+  /**
+   * Conclave's own paths, which stay open without v2. They reveal no more than the status and the
+   * snapshot of etcd's v3 API, and need the same permissions.
+   */
+  private Route ownPathsBelowV2() {
+    return concat(
         at("stats/cluster", onlyGet(guarded((request, target) -> apis.diagnosis.respond()))),
-        at("machines", methods(onGet(machines), onHead(machines))),
         at(
             "backup",
             onlyGet(authorized((request, _, access) -> apis.backup.handle(request, access)))));
@@ -103,21 +126,35 @@ final class Routes extends HandlerDirectives {
         at("store", onlyGet(guarded(apis.stats::store))));
   }
 
-  /** As in etcd, a POST adds a member whatever follows {@code /v2/members}. */
-  private Route members() {
-    RequestHandler add = changing(authorized(apis.members::add));
-    RequestHandler update = changing(authorized(apis.members::update));
-    RequestHandler remove = changing(authorized(apis.members::remove));
-    RequestHandler missingId = guarded(apis.members::missingId);
+  /**
+   * As in etcd, a POST adds a member whatever follows {@code /v2/members}.
+   *
+   * @param at adapts each handler to the path at which this route is mounted
+   */
+  private Route members(UnaryOperator<RequestHandler> at) {
+    RequestHandler add = at.apply(changing(authorized(apis.members::add)));
+    RequestHandler update = at.apply(changing(authorized(apis.members::update)));
+    RequestHandler remove = at.apply(changing(authorized(apis.members::remove)));
+    RequestHandler missingId = at.apply(guarded(apis.members::missingId));
+    RequestHandler list = at.apply(guarded(apis.members::list));
     Function<RequestHandler, Route> one =
-        get -> methods(onGet(get), onPost(add), onDelete(remove), onPut(update));
-    Route all =
-        methods(
-            onGet(guarded(apis.members::list)), onPost(add), onDelete(missingId), onPut(missingId));
+        get -> methods(onGet(at.apply(get)), onPost(add), onDelete(remove), onPut(update));
+    Route all = methods(onGet(list), onPost(add), onDelete(missingId), onPut(missingId));
     return concat(
         pathEndOrSingleSlash(() -> all),
         at("leader", one.apply(guarded(apis.members::leader))),
         one.apply(guarded(apis.members::notFound)));
+  }
+
+  /**
+   * Gives a handler the v2 path of a request below {@link V2Off#MEMBERS}, and so its access rule.
+   */
+  private static RequestHandler withV2Path(RequestHandler handler) {
+    return (request, target) -> {
+      Bytes rest = target.path().slice(V2Off.MEMBERS.length(), target.path().length());
+      Bytes path = Bytes.utf8(V2Off.V2_MEMBERS).concat(rest);
+      return handler.handle(request, new RequestTarget(path, target.rawQuery()));
+    };
   }
 
   private Route auth() {
@@ -163,8 +200,11 @@ final class Routes extends HandlerDirectives {
                 EtcdApi.ofGateway(path)
                     .map(call -> serve((request, target) -> apis.gateway.handle(call, request)))
                     .orElseGet(this::reject));
+    RequestHandler snapshot =
+        now(() -> MessageErrors.of(501, EtcdApi.INSTEAD_OF_SNAPSHOT, List.of()));
+    Route all = concat(calls, at("maintenance/snapshot", serve(snapshot)));
     return apis.servesGateway
-        ? concat(below("v3", calls), below("v3beta", calls), below("v3alpha", calls))
+        ? concat(below("v3", all), below("v3beta", all), below("v3alpha", all))
         : reject();
   }
 
@@ -173,6 +213,7 @@ final class Routes extends HandlerDirectives {
         at("metrics", serve(guarded((request, target) -> apis.metrics.metrics()))),
         livezAndReadyz(guarded(apis.probes)),
         apis.servesUi ? ui() : reject(),
+        apis.servesV2 ? reject() : below("admin", below("members", members(Routes::withV2Path))),
         at("debug/vars", onlyGet(guarded(apis.metrics::vars))),
         at(
             "config/local/log",

@@ -99,17 +99,26 @@ public final class AuthCalls implements Calls {
         .handle(
             (caller, failure) -> {
               if (failure != null) {
-                return Reply.failed(Code.UNAVAILABLE, AccessControl.cause(failure));
+                return failed(Code.UNAVAILABLE, AccessControl.cause(failure));
               }
               return caller instanceof Caller.Known known
-                  ? Reply.of(
-                      Message.of("AuthenticateResponse")
-                          .set("header", header.at(tree.revision()))
-                          .set("token", access.token(known)))
-                  : Reply.failed(
+                  ? access.token(known, tree).thenApply(token -> loggedIn(token, tree))
+                  : failed(
                       Code.INVALID_ARGUMENT,
                       "etcdserver: authentication failed, invalid user ID or password");
-            });
+            })
+        .thenCompose(reply -> reply);
+  }
+
+  private Reply loggedIn(Optional<String> token, KeySpace tree) {
+    return token.isEmpty()
+        ? Reply.failed(
+            Code.FAILED_PRECONDITION,
+            "etcdserver: this member only verifies tokens: its --auth-token has no priv-key")
+        : Reply.of(
+            Message.of("AuthenticateResponse")
+                .set("header", header.at(tree.revision()))
+                .set("token", token.get()));
   }
 
   /**
@@ -259,12 +268,14 @@ public final class AuthCalls implements Calls {
         return failed(
             Code.UNAVAILABLE, context.tree.unsupportedVersionMessage(HASHED_PASSWORD_VERSION));
       }
-      return Passwords.adopt(context.get("hashedPassword"))
+      Passwords passwords = access.shared().passwords();
+      return passwords
+          .adopt(context.get("hashedPassword"))
           .map(
               hash -> change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew)))
-          .orElseGet(() -> failed(Code.INVALID_ARGUMENT, Passwords.UNUSABLE_HASH));
+          .orElseGet(() -> failed(Code.INVALID_ARGUMENT, passwords.unusableHashMessage()));
     }
-    // A user without a password gets a random one, and logs in to v2 with a certificate.
+    // A user without a password gets a random one, and logs in with a certificate.
     Bytes password =
         noPassword || context.get("password").isEmpty()
             ? Bytes.utf8(UUID.randomUUID().toString())

@@ -83,7 +83,8 @@ public final class MaintenanceCalls implements Calls {
           Reply.now(
               Reply.failed(
                   Code.UNIMPLEMENTED,
-                  "etcdserver: Conclave has no downgrade to another version of etcd"));
+                  "etcdserver: Conclave has no downgrade: to go back to etcd, use"
+                      + " 'conclavectl backup --for-etcd'"));
       case "MoveLeader" -> moveLeader(new MemberId(request.number("targetID")));
       default -> hash(call, request, tree);
     };

@@ -5,15 +5,20 @@ import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.Tokens;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthState;
+import io.conclave.auth.Role;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
-import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
-/** Authenticates v3 calls by their tokens, and refuses them with the statuses that etcd uses. */
+/**
+ * Authenticates v3 calls by their tokens or certificates, and refuses them with the statuses that
+ * etcd uses.
+ */
 public final class V3Access {
   private static final Caller GUEST = new Caller.Guest();
   private static final Command ANY_AUTH_CHANGE =
@@ -23,13 +28,10 @@ public final class V3Access {
   private final AccessControl control;
   private final Tokens tokens;
 
-  /**
-   * @param tokenTtl time after its last use at which a token expires
-   */
-  public V3Access(MemberGateways gateways, AccessControl control, Duration tokenTtl) {
+  public V3Access(MemberGateways gateways, AccessControl control, Tokens tokens) {
     this.gateways = gateways;
     this.control = control;
-    this.tokens = new Tokens(tokenTtl);
+    this.tokens = tokens;
   }
 
   /** Returns the part that all APIs share, which checks passwords and prepares commands. */
@@ -37,19 +39,35 @@ public final class V3Access {
     return control;
   }
 
-  /** Authenticates a v3 call against the users in {@code tree}. */
+  /**
+   * Authenticates a v3 call against the users in {@code tree}. A token wins over the certificate,
+   * even if it is invalid. A certificate that names no user is a guest, as in v2; if guests have no
+   * role, the call fails with etcd's "permission denied".
+   */
   Caller caller(Credentials from, KeySpace tree) {
     if (!control.applies()) {
       return new Caller.Owner();
     }
-    return tree.auth().isEnabled() && !from.token().isEmpty()
-        ? tokens.check(from.token(), tree.auth(), clusterTime())
-        : GUEST;
+    AuthState auth = tree.auth();
+    if (!auth.isEnabled()) {
+      return GUEST;
+    }
+    if (!from.token().isEmpty()) {
+      return tokens.check(from.token(), auth, clusterTime());
+    }
+    return control
+        .certified(from.client())
+        .filter(known -> auth.user(known.name()).isPresent() || auth.role(Role.GUEST).isEmpty())
+        .map(Caller.class::cast)
+        .orElse(GUEST);
   }
 
-  /** Issues the token that a v3 client sends from now on instead of its password. */
-  String token(Caller.Known user) {
-    return tokens.issue(user, clusterTime());
+  /**
+   * Issues the token that a v3 client sends from now on instead of its password. Empty if this
+   * member has no key to sign it.
+   */
+  CompletionStage<Optional<String>> token(Caller.Known user, KeySpace tree) {
+    return tokens.issue(user, tree.revision(), clusterTime());
   }
 
   /**

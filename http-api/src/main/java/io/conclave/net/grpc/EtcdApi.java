@@ -14,6 +14,10 @@ import java.util.regex.Pattern;
 
 /** The messages and calls of etcd 3.5's API: one table for gRPC and for the JSON gateway. */
 public final class EtcdApi {
+  /** The advice for clients that call Snapshot, which is not served. */
+  public static final String INSTEAD_OF_SNAPSHOT =
+      "Conclave does not write etcd's snapshot files; use 'conclavectl backup FILE'";
+
   /** The enums, one a line: the name, then the values, numbered from 0. */
   private static final String ENUMS =
       """

@@ -41,6 +41,11 @@ public record ClientAddress(InetAddress address, String commonName, boolean isTl
         connection.pipeline().get(SslHandler.class) != null);
   }
 
+  /** Returns this client without the name from its certificate. */
+  public ClientAddress withoutName() {
+    return new ClientAddress(address, "", isTls);
+  }
+
   /** Returns {@code request} with this client attached. */
   public HttpRequest attachTo(HttpRequest request) {
     return request.addAttribute(KEY, this);

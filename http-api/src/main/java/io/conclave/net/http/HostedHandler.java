@@ -4,6 +4,7 @@ import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.PendingBody;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
+import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -116,11 +117,12 @@ public final class HostedHandler {
     if (!hosted.entity().isKnownEmpty()) {
       request = request.addAttribute(RequestBodies.PENDING_BODY, body);
     }
-    return hosted
-        .getAttribute(AttributeKeys.remoteAddress)
-        .flatMap(RemoteAddress::getAddress)
-        .map(address -> new ClientAddress(address, ""))
-        .orElse(ClientAddress.NONE)
+    InetAddress address =
+        hosted
+            .getAttribute(AttributeKeys.remoteAddress)
+            .flatMap(RemoteAddress::getAddress)
+            .orElse(ClientAddress.NONE.address());
+    return new ClientAddress(address, "", hosted.getUri().getScheme().equals("https"))
         .attachTo(request);
   }
 

@@ -29,6 +29,7 @@ import java.util.List;
  * @param auth false to permit every request, regardless of the cluster's users
  * @param rightsValid how long users' permissions stay valid on a member that knows no leader
  * @param clientCertUsers whether the common name of a client certificate identifies a user
+ * @param access which requests are accepted, and how clients log in
  * @param ui whether the web page for browsing keys and members is served
  * @param v3 whether the API of etcd 3 is also served
  * @param v3Api the settings of the v3 API
@@ -52,6 +53,7 @@ public record HttpSettings(
     boolean auth,
     Duration rightsValid,
     boolean clientCertUsers,
+    AccessSettings access,
     boolean ui,
     boolean v3,
     V3Settings v3Api) {
@@ -91,6 +93,7 @@ public record HttpSettings(
             reader.flag("auth"),
             reader.duration("rights-valid", Duration.ofSeconds(4), Duration.ofDays(365)),
             reader.flag("client-cert-users"),
+            AccessSettings.from(reader),
             reader.flag("ui"),
             reader.flag("v3"),
             V3Settings.from(reader));
@@ -124,6 +127,7 @@ public record HttpSettings(
         auth,
         rightsValid,
         clientCertUsers,
+        access,
         ui,
         v3,
         v3Api);

@@ -43,6 +43,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServerTls implements AutoCloseable {
   /**
+   * The ALPN name that our proxy offers beside "h2" for a connection that it passes on. The
+   * protocol is HTTP/2, but the certificate is that of the proxy and names no user.
+   */
+  public static final String FORWARDED_HTTP_2 = "conclave-forwarded-h2";
+
+  /**
    * The ALPN protocols. HTTP/1.1 is preferred, because HTTP/2 serves only gRPC, whose clients offer
    * nothing else.
    */
@@ -51,6 +57,7 @@ public final class ServerTls implements AutoCloseable {
           Protocol.ALPN,
           SelectorFailureBehavior.NO_ADVERTISE,
           SelectedListenerFailureBehavior.ACCEPT,
+          FORWARDED_HTTP_2,
           "http/1.1",
           "h2");
 
@@ -108,11 +115,15 @@ public final class ServerTls implements AutoCloseable {
   }
 
   /**
-   * Returns the common name of the client's certificate; "" if there is none or not yet verified.
+   * Returns the common name of the client's certificate; "" if there is none, if it is not verified
+   * yet, or if it is that of our proxy.
    */
   public static String commonName(Channel connection) {
     String name = connection.attr(COMMON_NAME).get();
-    return name == null ? "" : name;
+    SslHandler tls = connection.pipeline().get(SslHandler.class);
+    return name == null || tls == null || FORWARDED_HTTP_2.equals(tls.applicationProtocol())
+        ? ""
+        : name;
   }
 
   /**

@@ -17,11 +17,18 @@ import org.junit.jupiter.api.Test;
 final class PasswordsTest {
   private static final Bytes NAME = Bytes.utf8("fleet");
 
-  private final Passwords passwords = new Passwords(new FairQueue());
+  private final Passwords passwords = new Passwords(new FairQueue(), 10);
 
   /**
    * All clients reconnect when a member restarts, and they outnumber the slots for password checks.
    */
+  @Test
+  void newHashesHaveTheConfiguredCost() {
+    var hash =
+        new Passwords(new FairQueue(), 5).hash(Bytes.utf8("x"), InetAddress.getLoopbackAddress());
+    assertEquals("$2a$05$", hash.toCompletableFuture().join().utf8().substring(0, 7));
+  }
+
   @Test
   void hundredsOfMachinesMayShareAPassword() throws Exception {
     Bytes hash = passwords.hash(Bytes.utf8("secret"), address(1)).toCompletableFuture().get();

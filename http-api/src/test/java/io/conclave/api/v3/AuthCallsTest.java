@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.BCrypt.Version;
-import io.conclave.api.auth.Tokens;
+import io.conclave.api.auth.SimpleTokens;
 import io.conclave.api.routes.TestServer;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
@@ -277,7 +277,7 @@ final class AuthCallsTest {
     String hash = bcrypt(Version.VERSION_2A, "pw");
     expect(200, "header", token("root", "pw"), "user/add", hashed("ida", hash));
     var user = new Caller.Known(Bytes.utf8("ida"), Bytes.utf8(hash));
-    String forged = new Tokens(Duration.ofHours(1)).issue(user, 0);
+    String forged = new SimpleTokens(Duration.ofHours(1)).issue(user, 0);
     expect(401, "invalid auth token", forged, "user/get", "{'name':'ida'}");
     expect(200, "header", token("ida", "pw"), "user/get", "{'name':'ida'}");
   }

@@ -24,7 +24,7 @@ public final class V3Flags {
     if (values.text(Flag.V3).equals("off")) {
       warnOfNoEffect(values, "--v3 is off", log);
     }
-    Map<String, Object> settings = new HashMap<>();
+    Map<String, Object> settings = new HashMap<>(AccessFlags.settings(values, log));
     if (values.isGiven(Flag.MAX_TXN_OPS)) {
       settings.put("conclave.http.txn-operations-max", txnOperationsMax(values, log));
     }
@@ -39,6 +39,15 @@ public final class V3Flags {
     long ttlSeconds = values.number(Flag.AUTH_TOKEN_TTL);
     if (values.isGiven(Flag.AUTH_TOKEN_TTL) && ttlSeconds > 0) {
       settings.put("conclave.http.token-ttl", bounded(Duration.ofSeconds(ttlSeconds)));
+    } else if (values.followsEtcd3()) {
+      settings.put("conclave.http.token-ttl", Flag.AUTH_TOKEN_TTL.etcd3DefaultText() + " s");
+    }
+    Flag slow = Flag.WARNING_UNARY_REQUEST_DURATION;
+    if (values.isGiven(slow)
+        && !values.text(slow).isEmpty()
+        && values.duration(slow).isPositive()) {
+      long millis = Math.clamp(values.duration(slow).toMillis(), 1, Duration.ofDays(1).toMillis());
+      settings.put("conclave.http.slow-request", Duration.ofMillis(millis));
     }
     if (values.isGiven(Flag.ENABLE_GRPC_GATEWAY)) {
       settings.put("conclave.http.gateway", values.isOn(Flag.ENABLE_GRPC_GATEWAY));

@@ -11,14 +11,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tokens of users, as any member checks them. */
-final class TokensTest {
+/** SimpleTokens of users, as any member checks them. */
+final class SimpleTokensTest {
   private static final Caller STRANGER = new Caller.InvalidCredentials();
   private static final long NOW = 1_000_000;
 
   private static final long TTL_MILLIS = 60_000;
 
-  private final Tokens tokens = new Tokens(Duration.ofMillis(TTL_MILLIS));
+  private final SimpleTokens tokens = new SimpleTokens(Duration.ofMillis(TTL_MILLIS));
 
   private static AuthState users(String... namesAndHashes) {
     List<User> users =

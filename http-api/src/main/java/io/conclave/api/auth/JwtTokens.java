@@ -1,0 +1,153 @@
+package io.conclave.api.auth;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthState;
+import io.conclave.base.Bytes;
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The tokens of {@code --auth-token jwt}: JSON Web Tokens (RFC 7519) with etcd's claims {@code
+ * username}, {@code revision} and {@code exp}. They expire by the wall clock, because other holders
+ * of the key may issue or verify them too.
+ *
+ * <p>etcd ends all tokens at every change of users or roles, by their revision. We check the
+ * current permissions on each call instead, and add the claim {@code pwd}, a digest of the user's
+ * salted password hash, so that a new password ends that user's tokens.
+ */
+public final class JwtTokens implements Tokens {
+  private static final int TOKEN_CHARS_MAX = 8 << 10;
+
+  /** Limit on the total length of the tokens whose verified claims are cached. */
+  private static final int CACHED_CHARS_MAX = 4 << 20;
+
+  private static final int DIGEST_BYTES = 12;
+  private static final Caller STRANGER = new Caller.InvalidCredentials();
+  private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
+
+  private final ObjectMapper json = new ObjectMapper();
+  private final JwtKey key;
+  private final Duration ttl;
+  private final InstantSource clock;
+
+  /**
+   * Saves the check of the signature, which takes up to milliseconds, on all but the first call.
+   */
+  private final Map<String, Claims> verified = new ConcurrentHashMap<>();
+
+  private int cachedChars;
+
+  /**
+   * The claims of a token with a valid signature. Times are in seconds since the epoch.
+   *
+   * @param passwordDigest empty if the token comes from another issuer
+   */
+  private record Claims(Bytes user, String passwordDigest, double notBefore, double expires) {}
+
+  JwtTokens(JwtKey key, Duration ttl, InstantSource clock) {
+    this.key = key;
+    this.ttl = ttl;
+    this.clock = clock;
+  }
+
+  /** Signs on another thread, because the caller may be the thread that applies the log. */
+  @Override
+  public CompletionStage<Optional<String>> issue(
+      Caller.Known user, long revision, long clusterTime) {
+    ObjectNode header = json.createObjectNode().put("alg", key.method()).put("typ", "JWT");
+    ObjectNode claims =
+        json.createObjectNode()
+            .put("exp", clock.instant().plus(ttl).getEpochSecond())
+            .put("revision", revision)
+            .put("username", user.name().utf8())
+            .put("pwd", digest(user.passwordHash()));
+    String signed = encoded(header) + "." + encoded(claims);
+    return CompletableFuture.supplyAsync(
+        () ->
+            key.sign(signed.getBytes(US_ASCII))
+                .map(signature -> signed + "." + BASE64.encodeToString(signature)),
+        Thread::startVirtualThread);
+  }
+
+  private static String encoded(JsonNode part) {
+    return BASE64.encodeToString(Bytes.utf8(part.toString()).toArray());
+  }
+
+  @Override
+  public Caller check(String token, AuthState auth, long clusterTime) {
+    double now = clock.millis() / 1000.0;
+    return Optional.ofNullable(verified.get(token))
+        .or(() -> verify(token).map(claims -> cache(token, claims)))
+        .filter(claims -> claims.notBefore <= now && now < claims.expires)
+        .flatMap(
+            claims ->
+                auth.user(claims.user)
+                    .filter(
+                        user ->
+                            claims.passwordDigest.isEmpty()
+                                || claims.passwordDigest.equals(digest(user.passwordHash()))))
+        .<Caller>map(user -> new Caller.Known(user.name(), user.passwordHash()))
+        .orElse(STRANGER);
+  }
+
+  /** Uses only the configured method, and parses no JSON before the signature has passed. */
+  private Optional<Claims> verify(String token) {
+    String[] parts = token.length() > TOKEN_CHARS_MAX ? new String[0] : token.split("\\.", -1);
+    if (parts.length != 3) {
+      return Optional.empty();
+    }
+    Base64.Decoder base64 = Base64.getUrlDecoder();
+    try {
+      byte[] signed = (parts[0] + "." + parts[1]).getBytes(US_ASCII);
+      if (!key.verifies(signed, base64.decode(parts[2]))
+          || !json.readTree(base64.decode(parts[0])).path("alg").asText().equals(key.method())) {
+        return Optional.empty();
+      }
+      JsonNode claims = json.readTree(base64.decode(parts[1]));
+      return Optional.ofNullable(claims.path("username").textValue())
+          .map(
+              user ->
+                  new Claims(
+                      Bytes.utf8(user),
+                      claims.path("pwd").asText(),
+                      claims.path("nbf").asDouble(),
+                      claims.has("exp") ? claims.get("exp").asDouble() : Double.MAX_VALUE));
+    } catch (IllegalArgumentException | IOException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  private synchronized Claims cache(String token, Claims claims) {
+    cachedChars += token.length();
+    if (cachedChars > CACHED_CHARS_MAX) {
+      verified.clear();
+      cachedChars = token.length();
+    }
+    verified.put(token, claims);
+    return claims;
+  }
+
+  private static String digest(Bytes passwordHash) {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(passwordHash.toArray());
+      return BASE64.encodeToString(Arrays.copyOf(digest, DIGEST_BYTES));
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+}

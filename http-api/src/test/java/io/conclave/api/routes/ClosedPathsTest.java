@@ -1,0 +1,130 @@
+package io.conclave.api.routes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.client.ClusterClient;
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.V2Off;
+import io.conclave.net.http.HostWhitelist;
+import io.conclave.net.http.MemberUrl;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests a member without v2 that accepts only some host names. */
+final class ClosedPathsTest {
+  private static TestServer server;
+
+  @BeforeAll
+  static void start() {
+    server =
+        TestServer.start(
+            "conclave.http { v2 = off, v3 = on, host-whitelist = \"test,127.0.0.1\" }");
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PUT, /v2/keys/a?value=1",
+    "GET, /v2/keys",
+    "GET, /v2/%6beys/a",
+    "GET, /v2/members",
+    "POST, /v2/members",
+    "PUT, /v2/auth/enable",
+    "GET, /v2/stats/self",
+    "GET, /v2/machines",
+    "GET, /v1/keys/a",
+    "GET, /v1/watch/a",
+    "GET, /machines",
+    "GET, /leader"
+  })
+  void v1AndV2AreClosed(String method, String target) throws IOException {
+    var response = Wire.ask(server.clientPort(), method, target);
+    assertEquals(404, response.status());
+    assertTrue(response.body().contains(V2Off.MESSAGE), response.body());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/version",
+        "/livez",
+        "/metrics",
+        "/ui",
+        "/v2/stats/cluster",
+        "/admin/members/leader"
+      })
+  void monitoringAndAdministrationStayOpen(String target) throws IOException {
+    assertEquals(200, Wire.ask(server.clientPort(), "GET", target).status());
+  }
+
+  @Test
+  void thePageLearnsThatItCannotReadKeys() throws IOException {
+    assertEquals("{\"v2Off\":true}", Wire.ask(server.clientPort(), "GET", "/ui/user").body());
+  }
+
+  @Test
+  void ourClientFindsTheMembers() throws IOException {
+    Duration wait = Duration.ofMinutes(1);
+    var client =
+        new ClusterClient(
+            MemberUrl.parseList(server.url()),
+            new ClusterClient.Settings(wait, wait, 1 << 20, Optional.empty(), Optional.empty()));
+    assertTrue(client.send(Request.get("/v2/members")).body().utf8().contains("\"golden\""));
+    assertEquals(404, client.send(Request.get("/v2/keys/v2/members")).status());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Host: TEST:2379, 200",
+    "Host: other, 421",
+    "Host: test.example, 421",
+    "Accept: */*, 421"
+  })
+  void onlyListedHostsAreServed(String header, int status) throws IOException {
+    try (Wire wire = Wire.to(server.clientPort())) {
+      wire.send("GET /version HTTP/1.0\r\n" + header + "\r\n\r\n");
+      assertEquals(status, wire.answer("GET").status());
+    }
+  }
+
+  @Test
+  void theMetricsUrlsServeAllHosts() throws IOException {
+    try (Wire wire = Wire.to(server.metricsPort())) {
+      assertEquals(
+          200, wire.send("GET /livez HTTP/1.1\r\nHost: other\r\n\r\n").answer("GET").status());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "::1, [::1]:2379, true",
+    "[::1], [::1], true",
+    "::1, [::2]:1, false",
+    "*, any, true",
+    "'', any, true",
+    "a, '', false"
+  })
+  void theListIgnoresPortsAndBrackets(String listed, String host, boolean allowed) {
+    assertEquals(allowed, HostWhitelist.of(List.of(listed)).allows(host));
+  }
+
+  @Test
+  void theGatewayNamesTheAlternativeToASnapshot() throws IOException {
+    var response = Wire.ask(server.clientPort(), "POST", "/v3/maintenance/snapshot");
+    assertEquals(501, response.status());
+    assertTrue(response.body().contains("conclavectl backup"), response.body());
+  }
+}

@@ -1,0 +1,120 @@
+package io.conclave.node.flags;
+
+import io.conclave.api.auth.Passwords;
+import io.conclave.api.auth.TokenOptions;
+import io.conclave.net.http.AccessSettings;
+import io.conclave.net.http.HostWhitelist;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.node.log.StartupLog;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Translates the flags that decide who may use a member into {@link AccessSettings}. */
+public final class AccessFlags {
+  private AccessFlags() {}
+
+  /**
+   * Returns the values of the flags that were given, by their keys in the configuration.
+   *
+   * @throws StartRefused if a restriction cannot be applied
+   */
+  static Map<String, Object> settings(FlagValues values, StartupLog log) throws StartRefused {
+    Map<String, Object> settings = new HashMap<>();
+    if (closesV2(values)) {
+      settings.put("conclave.http.v2", false);
+    }
+    if (values.isGiven(Flag.HOST_WHITELIST)) {
+      checkHosts(values, log);
+      settings.put("conclave.http.host-whitelist", values.text(Flag.HOST_WHITELIST));
+    }
+    if (values.isGiven(Flag.AUTH_TOKEN)) {
+      checkTokens(values, log);
+      settings.put("conclave.http.auth-token", values.text(Flag.AUTH_TOKEN));
+    }
+    if (values.isGiven(Flag.BCRYPT_COST) && isUsableCost(values.number(Flag.BCRYPT_COST), log)) {
+      settings.put("conclave.http.bcrypt-cost", values.number(Flag.BCRYPT_COST));
+    }
+    return settings;
+  }
+
+  /**
+   * Refuses the flags that restrict access, and that a proxy cannot apply. The role is known only
+   * after the data directory has been read.
+   */
+  public static void checkForProxy(FlagValues values, StartupLog log) throws StartRefused {
+    if (closesV2(values)) {
+      throw contradiction(
+          values, "the proxy mode, which forwards v2 requests: set it on the members");
+    }
+    for (Flag flag : List.of(Flag.AUTH_TOKEN, Flag.BCRYPT_COST)) {
+      if (values.isGiven(flag)) {
+        log.warn("--%s has no effect: only members log clients in".formatted(flag.flagName()));
+      }
+    }
+  }
+
+  private static boolean closesV2(FlagValues values) throws StartRefused {
+    boolean deprecated = !values.text(Flag.V2_DEPRECATION).equals("not-yet");
+    boolean enabled = values.isOn(Flag.ENABLE_V2);
+    if (deprecated && enabled && values.isGiven(Flag.ENABLE_V2)) {
+      throw contradiction(values, "--enable-v2=true");
+    }
+    boolean closes = deprecated || !enabled;
+    if (closes && values.text(Flag.V3).equals("off")) {
+      throw contradiction(values, "--v3 off: no API would be left");
+    }
+    return closes;
+  }
+
+  private static StartRefused contradiction(FlagValues values, String other) {
+    Flag flag = values.isOn(Flag.ENABLE_V2) ? Flag.V2_DEPRECATION : Flag.ENABLE_V2;
+    return StartRefused.flags(
+        "--%s=%s closes the v2 API and contradicts %s"
+            .formatted(flag.flagName(), values.text(flag), other));
+  }
+
+  /** Warns of a list that locks out the clients that follow this member's own URLs. */
+  private static void checkHosts(FlagValues values, StartupLog log) {
+    HostWhitelist hosts = HostWhitelist.of(values.list(Flag.HOST_WHITELIST));
+    for (MemberUrl url : values.urls(Flag.ADVERTISE_CLIENT_URLS)) {
+      if (url.scheme().equals("http") && !hosts.allows(url.hostPort())) {
+        log.warn(
+            "--host-whitelist lacks %s: HTTP requests for %s are refused, also those of conclavectl"
+                .formatted(url.host(), url));
+      }
+    }
+  }
+
+  private static void checkTokens(FlagValues values, StartupLog log) throws StartRefused {
+    TokenOptions options;
+    try {
+      options = TokenOptions.parse(values.text(Flag.AUTH_TOKEN));
+    } catch (TokenOptions.Invalid invalid) {
+      throw StartRefused.because(
+          "--auth-token: auth: invalid auth options: %s", invalid.getMessage());
+    }
+    for (String name : options.unknown()) {
+      log.warn("--auth-token: the option %s is unknown and has no effect".formatted(name));
+    }
+    if (options.jwt().isPresent() && values.isGiven(Flag.AUTH_TOKEN_TTL)) {
+      log.warn("--auth-token-ttl has no effect on a JWT: its lifetime is ttl= in --auth-token");
+    }
+  }
+
+  /** As in etcd, a cost that bcrypt does not define is replaced by the default. */
+  private static boolean isUsableCost(long cost, StartupLog log) {
+    if (cost < AccessSettings.BCRYPT_COST_MIN || cost > AccessSettings.BCRYPT_COST_MAX) {
+      log.warn(
+          "--bcrypt-cost=%d is not between %d and %d: the default applies"
+              .formatted(cost, AccessSettings.BCRYPT_COST_MIN, AccessSettings.BCRYPT_COST_MAX));
+      return false;
+    }
+    if (cost > Passwords.USUAL_COST_MAX) {
+      log.warn(
+          "--bcrypt-cost=%d makes each password check %d times as slow as the default: logins may time out"
+              .formatted(cost, 1L << (cost - Long.parseLong(Flag.BCRYPT_COST.defaultText()))));
+    }
+    return true;
+  }
+}
