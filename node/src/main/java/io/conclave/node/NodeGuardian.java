@@ -301,6 +301,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
           .addKeyValue("peers", MemberUrl.join(settings.listenPeerUrls()))
           .addKeyValue("data", settings.dataDirectory())
           .log("ready to serve clients");
+      // Test suites and start scripts that were written for etcd 3 wait for these words.
+      LOG.info("ready to serve client requests");
     }
     return this;
   }
