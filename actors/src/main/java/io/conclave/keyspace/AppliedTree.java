@@ -29,6 +29,7 @@ public final class AppliedTree {
    */
   private static final long HELD_BYTES_MAX = 1 << 20;
 
+  private final Observer observer;
   private KeySpace tree;
   private LogPosition position;
 
@@ -41,10 +42,26 @@ public final class AppliedTree {
    */
   public record Applied(List<Outcome> outcomes, List<LiveEvent> events, boolean omitsEvents) {}
 
+  /** Is notified of the work of {@link #apply}, for the metrics. */
+  public interface Observer {
+    Observer NONE = new Observer() {};
+
+    default void batchBegins(KeySpace tree) {}
+
+    default void commandApplied(Command command, Outcome outcome) {}
+
+    default void batchEnds(KeySpace tree) {}
+  }
+
   /**
    * @param position the position of the last entry applied to {@code tree}
    */
   public AppliedTree(KeySpace tree, LogPosition position) {
+    this(tree, position, Observer.NONE);
+  }
+
+  AppliedTree(KeySpace tree, LogPosition position, Observer observer) {
+    this.observer = observer;
     this.tree = tree;
     this.position = position;
   }
@@ -62,6 +79,7 @@ public final class AppliedTree {
    *     the next command may be unreadable
    */
   public Applied apply(List<LogEntry> entries) {
+    observer.batchBegins(tree);
     KeySpaceBatch batch = tree.batch();
     List<Outcome> outcomes = new ArrayList<>();
     List<LiveEvent> events = new ArrayList<>();
@@ -75,6 +93,7 @@ public final class AppliedTree {
       omitsEvents |= step.omitsEvents();
     }
     tree = batch.seal();
+    observer.batchEnds(tree);
     CommandCodec.requireReadable(tree.commandVersion());
     return new Applied(outcomes, events, omitsEvents);
   }
@@ -88,7 +107,12 @@ public final class AppliedTree {
     position = entry.position();
     return switch (entry.payload()) {
       case Payload.Empty() -> new KeySpaceBatch.Applied(new Outcome.Done(batch.index()), List.of());
-      case Payload.Command(var bytes) -> batch.apply(decode(bytes), entry.stamp());
+      case Payload.Command(var bytes) -> {
+        Command command = decode(bytes);
+        KeySpaceBatch.Applied applied = batch.apply(command, entry.stamp());
+        observer.commandApplied(command, applied.outcome());
+        yield applied;
+      }
       case Payload.Bootstrap(var membership) -> batch.applyBootstrap(membership, entry.stamp());
       case Payload.Reconfigure(var membership, var change) ->
           batch.applyReconfigure(membership, change, entry.stamp());

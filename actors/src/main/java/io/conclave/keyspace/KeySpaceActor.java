@@ -60,9 +60,10 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
       KeySpace tree,
       LogPosition applied,
       Published<KeySpace> published,
-      WatchFeed feed) {
+      WatchFeed feed,
+      AppliedTree.Observer observer) {
     super(context);
-    this.applied = new AppliedTree(tree, applied);
+    this.applied = new AppliedTree(tree, applied, observer);
     this.published = published;
     this.feed = feed;
     // After a restart, the tree may come from a snapshot that was being installed.
@@ -76,11 +77,16 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
    *     that a restart from an older snapshot begins with
    */
   public static Behavior<Command> create(
-      KeySpace tree, LogPosition applied, Published<KeySpace> published, WatchFeed feed) {
+      KeySpace tree,
+      LogPosition applied,
+      Published<KeySpace> published,
+      WatchFeed feed,
+      AppliedTree.Observer observer) {
     // The behaviour lives as long as its actor, so it must not keep a reference to the first tree.
     AtomicReference<KeySpace> first = new AtomicReference<>(tree);
     return Behaviors.setup(
-        context -> new KeySpaceActor(context, first.getAndSet(null), applied, published, feed));
+        context ->
+            new KeySpaceActor(context, first.getAndSet(null), applied, published, feed, observer));
   }
 
   @Override

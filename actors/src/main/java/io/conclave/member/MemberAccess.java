@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -57,6 +58,7 @@ public final class MemberAccess {
   public record Limits(int proposalsMax, long proposalBytesMax, int readsMax) {}
 
   private final Limits limits;
+  private final LongAdder failedReads = new LongAdder();
   private volatile Session session = Session.ended(new Failure.NotYet(STARTING));
 
   public MemberAccess(Limits limits) {
@@ -177,6 +179,11 @@ public final class MemberAccess {
     return session.reads.get();
   }
 
+  /** Number of linearizable reads that were refused or have failed. */
+  public long failedReads() {
+    return failedReads.sum();
+  }
+
   /**
    * Starts a session for a newly started member, with all counts at zero.
    *
@@ -236,9 +243,17 @@ public final class MemberAccess {
     }
   }
 
-  private static final class ReadReply extends PendingReply<KeySpace> implements Request.Reader {
+  private final class ReadReply extends PendingReply<KeySpace> implements Request.Reader {
     private ReadReply(Runnable release) {
       super(release);
+    }
+
+    @Override
+    public void failed(Failure why) {
+      if (!isDone()) {
+        failedReads.increment();
+      }
+      super.failed(why);
     }
   }
 

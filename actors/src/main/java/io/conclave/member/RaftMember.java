@@ -159,6 +159,7 @@ final class RaftMember implements MemberPort {
         if (now - tickedNanos < setup.raft().tick().toNanos() / 2) {
           return behavior; // skips the burst of timer messages after a pause
         }
+        countIfLate(now - tickedNanos);
         tickedNanos = now;
         loop.tick();
         setup.published().now().set(loop.now());
@@ -192,6 +193,15 @@ final class RaftMember implements MemberPort {
       self.tell(new MemberCommand.Flush());
     }
     return behavior;
+  }
+
+  /** A leader whose timer was delayed this long has not sent its heartbeats in time. */
+  private void countIfLate(long nanosSinceTick) {
+    long heartbeatNanos =
+        setup.raft().tick().toNanos() * setup.raft().core().timing().heartbeatTicks();
+    if (nanosSinceTick > 2 * heartbeatNanos && behavior instanceof LeaderBehavior) {
+      setup.published().replication().heartbeatLate();
+    }
   }
 
   /** Switches the behaviour if the core has changed its role. */

@@ -14,6 +14,7 @@ import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerStreams;
 import io.conclave.member.peer.PeerTransport;
 import io.conclave.member.peer.SnapshotTransferActor;
+import io.conclave.metrics.Metrics;
 import io.conclave.watch.WatchFeed;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -64,7 +65,11 @@ final class RaftSubtree {
     keySpace =
         context.spawn(
             KeySpaceActor.create(
-                start.tree(), start.recovered().covered(), setup.published().tree(), feed),
+                start.tree(),
+                start.recovered().covered(),
+                setup.published().tree(),
+                feed,
+                new ApplyMetrics(Metrics.of(context.getSystem()), setup.published())),
             "keyspace",
             dispatcher);
     PeerStreams streams = setup.streams();
@@ -77,6 +82,7 @@ final class RaftSubtree {
                 directory,
                 setup.peers().pins(),
                 streams,
+                peer -> setup.published().reachable().get().contains(peer),
                 files,
                 onPinsSaved,
                 refused -> supervisor.tell(new RaftSupervisor.SelfRefused(refused)));

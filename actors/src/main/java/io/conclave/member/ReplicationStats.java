@@ -30,6 +30,7 @@ public final class ReplicationStats {
   private final ConcurrentSkipListMap<MemberId, FollowerStats> followers =
       new ConcurrentSkipListMap<>();
   private final LongAdder leadersSeen = new LongAdder();
+  private final LongAdder lateHeartbeats = new LongAdder();
 
   /** The unacknowledged messages with entries, by follower. Used only by the member's thread. */
   private final Map<MemberId, Deque<Sent>> unacknowledged = new HashMap<>();
@@ -61,6 +62,15 @@ public final class ReplicationStats {
 
   void leaderSeen() {
     leadersSeen.increment();
+  }
+
+  /** Returns how often this member, as the leader, stalled for over two heartbeat intervals. */
+  public long lateHeartbeats() {
+    return lateHeartbeats.sum();
+  }
+
+  void heartbeatLate() {
+    lateHeartbeats.increment();
   }
 
   /** Resets the followers' statistics, because this member has become leader. */

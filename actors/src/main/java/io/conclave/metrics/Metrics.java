@@ -1,8 +1,6 @@
 package io.conclave.metrics;
 
 import io.prometheus.metrics.core.metrics.Counter;
-import io.prometheus.metrics.core.metrics.CounterWithCallback;
-import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
@@ -13,9 +11,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -28,13 +29,16 @@ import org.apache.pekko.actor.Extension;
  * Declares all metrics that {@code /metrics} shows for one member, in addition to the JVM's own.
  * Code that measures something updates its counter or histogram here, or registers a supplier once
  * with its {@link Value}. Names are those of etcd 2.3.8 where it has them, otherwise those of etcd
- * 3 or our own. Thread-safe. No behaviour depends on a metric.
+ * 3 or our own. A metric that etcd 3 has renamed is shown under both names. Thread-safe. No
+ * behaviour depends on a metric.
  */
-public final class Metrics implements Extension {
+public final class Metrics extends Declarations implements Extension {
   private static final Id ID = new Id();
   private static final String RESIDENT_MEMORY = "process_resident_memory_bytes";
 
-  final PrometheusRegistry registry = new PrometheusRegistry();
+  public final GrpcMetrics grpc = new GrpcMetrics(registry);
+  public final V3Metrics v3 = new V3Metrics(registry);
+  public final PeerMetrics peers = new PeerMetrics(registry);
 
   // The versions of /version.
   public final Value serverVersion =
@@ -124,10 +128,27 @@ public final class Metrics implements Extension {
       gauge("etcd_server_pending_proposal_bytes", "Bytes of pending proposals.");
   public final Value readsPending =
       gauge("etcd_server_pending_reads", "Pending linearizable reads.");
+  public final Value readsFailed =
+      total(
+          "etcd_server_read_indexes_failed_total",
+          "Linearizable reads that were refused or not confirmed in time.");
+
+  // Responses to /health.
+  public final LongAdder healthSuccesses =
+      untypedAdder("etcd_server_health_success", "Requests for /health that passed.");
+  public final LongAdder healthFailures =
+      untypedAdder("etcd_server_health_failures", "Requests for /health that failed.");
 
   // Raft. The indexes are called totals in etcd 3, and are gauges there, too.
   public final Value hasLeader = gauge("etcd_server_has_leader", "1 if a leader is known.");
   public final Value isLeader = gauge("etcd_server_is_leader", "1 if this member is the leader.");
+  public final Value isLearner = gauge("etcd_server_is_learner", "1 if this member has no vote.");
+  public final Value memberId =
+      gauge("etcd_server_id", "Always 1; the label is the id of this member.", "server_id");
+  public final Value lateHeartbeats =
+      total(
+          "etcd_server_heartbeat_send_failures_total",
+          "Times that this member, as the leader, stalled for more than two heartbeat intervals.");
   public final Value leadersSeen =
       total(
           "etcd_server_leader_changes_seen_total",
@@ -155,6 +176,12 @@ public final class Metrics implements Extension {
       gauge("etcd_store_tree_limit_bytes", "Limit on the bytes of heap that the keys use.");
   public final Value historyBytes =
       gauge("etcd_store_history_bytes", "Bytes that the event history holds.");
+  public final Histogram applies =
+      durations(
+          "etcd_disk_backend_commit_duration_seconds",
+          "Time to apply one batch of committed entries to the keys, which are in memory.");
+  public final LongAdder slowApplies =
+      adder("etcd_server_slow_apply_total", "Batches that took more than 100 ms to apply.");
 
   // The disk.
   public final Histogram journalAppends =
@@ -233,11 +260,44 @@ public final class Metrics implements Extension {
   // The process.
   public final Value fileDescriptors =
       gauge("etcd_server_file_descriptors_used_total", "Open file descriptors.");
+  public final Value fileDescriptorsMax = gauge("os_fd_limit", "Limit on open file descriptors.");
   public final Value build =
       gauge("conclave_build_info", "Always 1; the label is the version of Conclave.", "version");
 
   private Metrics() {
+    super(new PrometheusRegistry());
     JvmMetrics.builder().register(registry);
+    addNamesOfEtcd3();
+  }
+
+  /** Shows metrics that are declared above under the names that they have in etcd 3. */
+  private void addNamesOfEtcd3() {
+    gauge(proposalsPending, "etcd_server_proposals_pending", "Pending proposals.");
+    total("etcd_server_proposals_failed_total", "Proposals refused or not applied in time.")
+        .read(proposalsFailed::getLongValue);
+    gauge(fileDescriptors, "os_fd_used", "Open file descriptors.");
+
+    // There is no database file: the size is that of the keys, as in the call Status.
+    String size = "Estimated bytes of heap that the keys use.";
+    gauge(treeBytes, "etcd_mvcc_db_total_size_in_bytes", size);
+    gauge(treeBytes, "etcd_mvcc_db_total_size_in_use_in_bytes", size);
+    gauge(treeBytes, "etcd_debugging_mvcc_db_total_size_in_bytes", size);
+    gauge(treeLimitBytes, "etcd_server_quota_backend_bytes", "Limit on the heap of the keys.");
+
+    alias(journalAppends, "etcd_disk_wal_fsync_duration_seconds");
+    gauge("etcd_disk_wal_write_bytes_total", "Bytes of events appended to the journal.")
+        .read(journalBytes::getLongValue);
+    alias(snapshots, "etcd_debugging_snap_save_total_duration_seconds");
+    alias(snapshotMarshalling, "etcd_debugging_snap_save_marshalling_duration_seconds");
+
+    total(storeWrites, "etcd_debugging_store_writes_total", "Writes of v1 and v2.", "action");
+    total(storeExpires, "etcd_debugging_store_expires_total", "Keys whose TTL has run out.");
+    total(watchRequests, "etcd_debugging_store_watch_requests_total", "Watches of v1 and v2.");
+    gauge(watchers, "etcd_debugging_store_watchers", "Open watches of v1 and v2.");
+    Value reads = total("etcd_debugging_store_reads_total", "Reads of v1 and v2.", "action");
+    for (String action : List.of("get", "getRecursive")) {
+      reads.read(action, storeReads.labelValues(action)::getLongValue);
+    }
   }
 
   /** Returns the metrics of the member that runs in {@code system}. */
@@ -251,7 +311,7 @@ public final class Metrics implements Extension {
    */
   @Override
   public String toString() {
-    var text = new ByteArrayOutputStream(16 << 10);
+    var text = new ByteArrayOutputStream(96 << 10);
     try {
       PrometheusTextFormatWriter.builder().build().write(text, registry.scrape());
     } catch (IOException e) {
@@ -271,60 +331,15 @@ public final class Metrics implements Extension {
     return OptionalLong.empty();
   }
 
-  private Value gauge(String name, String help, String... labels) {
-    Value value = new Value();
-    GaugeWithCallback.builder()
-        .name(name)
-        .help(help)
-        .labelNames(labels)
-        .callback(callback -> value.collect(callback::call))
-        .register(registry);
-    return value;
-  }
-
-  private Value total(String name, String help, String... labels) {
-    Value value = new Value();
-    CounterWithCallback.builder()
-        .name(name)
-        .help(help)
-        .labelNames(labels)
-        .callback(callback -> value.collect(callback::call))
-        .register(registry);
-    return value;
-  }
-
-  private Counter counter(String name, String help, String... labels) {
-    return Counter.builder()
-        .name(name)
-        .help(help)
-        .labelNames(labels)
-        .withoutExemplars()
-        .register(registry);
-  }
-
-  private Histogram durations(String name, String help) {
-    return durations(0.001, 14, name, help);
-  }
-
-  /** Registers a histogram in seconds, with buckets whose bounds double, as etcd's do. */
-  private Histogram durations(
-      double first, int buckets, String name, String help, String... labels) {
-    return Histogram.builder()
-        .name(name)
-        .help(help)
-        .labelNames(labels)
-        .classicOnly()
-        .classicExponentialUpperBounds(first, 2, buckets)
-        .withoutExemplars()
-        .register(registry);
-  }
-
   /** A gauge or counter whose value is read from a supplier at each scrape. */
   public static final class Value {
     private final Map<String, LongSupplier> values = new ConcurrentHashMap<>();
     private volatile Supplier<Map<String, Long>> changing = Map::of;
 
-    private Value() {}
+    /** The value of a label that comes before the changing one; empty if there is none. */
+    private volatile Optional<String> firstLabel = Optional.empty();
+
+    Value() {}
 
     /** Sets the supplier of the value. It must be fast and must not block. */
     public void read(LongSupplier value) {
@@ -341,6 +356,12 @@ public final class Metrics implements Extension {
       changing = byLabel;
     }
 
+    /** Like {@link #readAll(Supplier)}, for a metric with two labels of which one is constant. */
+    public void readAll(String first, Supplier<Map<String, Long>> bySecondLabel) {
+      firstLabel = Optional.of(first);
+      changing = bySecondLabel;
+    }
+
     /** Returns the current values, one for each label. */
     public LongStream current() {
       LongStream.Builder all = LongStream.builder();
@@ -354,8 +375,14 @@ public final class Metrics implements Extension {
       return value == null ? OptionalLong.empty() : OptionalLong.of(value.getAsLong());
     }
 
-    private void collect(Listener callback) {
-      changing.get().forEach((label, value) -> callback.accept(value, label));
+    void collect(Listener callback) {
+      changing
+          .get()
+          .forEach(
+              (label, value) ->
+                  firstLabel.ifPresentOrElse(
+                      first -> callback.accept(value, first, label),
+                      () -> callback.accept(value, label)));
       values.forEach(
           (label, value) -> {
             String[] labels = label.isEmpty() ? new String[0] : new String[] {label};
@@ -363,7 +390,7 @@ public final class Metrics implements Extension {
           });
     }
 
-    private interface Listener {
+    interface Listener {
       void accept(double value, String... labels);
     }
   }

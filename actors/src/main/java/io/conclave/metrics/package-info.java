@@ -1,5 +1,5 @@
 /**
- * The Prometheus metrics of a member. {@code Metrics} declares all of them, with etcd's names where
- * etcd has one. It depends on no other package of Conclave.
+ * The Prometheus metrics of a member. {@code Metrics} and its groups declare all of them, with
+ * etcd's names where etcd has one. It depends on no other package of Conclave.
  */
 package io.conclave.metrics;

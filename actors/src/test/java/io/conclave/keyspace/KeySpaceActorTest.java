@@ -222,7 +222,12 @@ final class KeySpaceActorTest {
 
   private BehaviorTestKit<KeySpaceActor.Command> start(KeySpace tree, LogPosition applied) {
     return BehaviorTestKit.create(
-        KeySpaceActor.create(tree, applied, published, new WatchFeed(hub.getRef(), eventLog)));
+        KeySpaceActor.create(
+            tree,
+            applied,
+            published,
+            new WatchFeed(hub.getRef(), eventLog),
+            AppliedTree.Observer.NONE));
   }
 
   private void apply(Payload... payloads) {

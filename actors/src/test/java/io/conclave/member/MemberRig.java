@@ -1,5 +1,6 @@
 package io.conclave.member;
 
+import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.command.Command;
@@ -49,7 +50,11 @@ final class MemberRig {
     ActorRef<KeySpaceActor.Command> keySpace =
         kit.spawn(
             KeySpaceActor.create(
-                KeySpace.initial(1000), LogPosition.ORIGIN, single.published.tree(), single.feed));
+                KeySpace.initial(1000),
+                LogPosition.ORIGIN,
+                single.published.tree(),
+                single.feed,
+                AppliedTree.Observer.NONE));
     var self = new Origin(7, SingleMember.SELF, new Incarnation(1, 1), new Boot(1, 7), 0);
     RaftMember.Environment environment =
         new RaftMember.Environment(

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 
 final class MetricsTest {
   private static final ActorTestKit KIT = ActorTestKit.create();
-  private static final Pattern NAME = Pattern.compile("\\b(?:etcd|conclave|jvm|process)_\\w+");
+  private static final Pattern NAME =
+      Pattern.compile("\\b(?:etcd|grpc_server|conclave|jvm|process)_\\w+");
   private static final Path DEPLOY = Path.of("../deploy");
 
   private final Metrics metrics = Metrics.of(KIT.system());
@@ -62,6 +63,11 @@ final class MetricsTest {
             "etcd_wal_fsync_durations_seconds_bucket{le=\"8.192\"} 1",
             "etcd_http_successful_duration_second_bucket{method=\"GET\",le=\"5.0E-4\"} 0",
             "etcd_http_successful_duration_second_bucket{method=\"GET\",le=\"2.048\"} 1",
+            "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.002\"} 1",
+            "# TYPE etcd_server_proposals_failed_total counter",
+            "etcd_server_proposals_pending 7.0",
+            "etcd_server_health_failures 0.0",
+            "# TYPE etcd_debugging_lease_ttl_total histogram",
             "# TYPE etcd_server_pending_proposal_total gauge",
             "etcd_server_pending_proposal_total 7.0")) {
       assertTrue(text.contains("\n" + line + "\n"), line + " is not in\n" + text);

@@ -2,6 +2,7 @@ package io.conclave.api;
 
 import io.conclave.member.MemberReply;
 import io.conclave.member.Publications;
+import io.conclave.metrics.Metrics;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
@@ -27,12 +28,13 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  *
  * <p>The metrics URLs follow etcd 3.5, for which the probes of Kubernetes are written. The client
  * URLs keep the {@code /health} of etcd 2.3.8, which v2 clients parse (spec v2-cluster §9), and a
- * {@code /readyz} for load balancers, which also fails when the disk is full.
+ * {@code /readyz} for load balancers, which also fails when the disk is full. Under the conventions
+ * of etcd 3, they follow etcd 3.5 as well.
  */
 public final class Probes implements RequestHandler {
   public static final String LIVE = HttpServer.LIVENESS_PATH;
   private static final String READY = "/readyz";
-  private static final String HEALTH = "/health";
+  public static final String HEALTH = "/health";
 
   /** A member that takes longer to confirm its leader is of no use to a client. */
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(1);
@@ -55,6 +57,7 @@ public final class Probes implements RequestHandler {
   private final Publications published;
   private final BooleanSupplier hasSpaceAlarm;
   private final boolean followsEtcd3;
+  private final Metrics metrics;
 
   private enum Check {
     /** Always passes: a restart would not help a member that responds, even one that starts. */
@@ -72,22 +75,28 @@ public final class Probes implements RequestHandler {
     }
   }
 
-  private Probes(MemberGateways gateways, BooleanSupplier hasSpaceAlarm, boolean followsEtcd3) {
+  private Probes(
+      MemberGateways gateways,
+      Metrics metrics,
+      BooleanSupplier hasSpaceAlarm,
+      boolean followsEtcd3) {
     this.gateways = gateways;
     this.published = gateways.published();
     this.hasSpaceAlarm = hasSpaceAlarm;
     this.followsEtcd3 = followsEtcd3;
+    this.metrics = metrics;
   }
 
-  public static Probes atClientUrls(MemberGateways gateways) {
-    return new Probes(gateways, () -> false, false);
+  public static Probes ofEtcd2(MemberGateways gateways, Metrics metrics) {
+    return new Probes(gateways, metrics, () -> false, false);
   }
 
   /**
    * @param hasSpaceAlarm whether the alarm NOSPACE is raised
    */
-  public static Probes atMetricsUrls(MemberGateways gateways, BooleanSupplier hasSpaceAlarm) {
-    return new Probes(gateways, hasSpaceAlarm, true);
+  public static Probes ofEtcd3(
+      MemberGateways gateways, Metrics metrics, BooleanSupplier hasSpaceAlarm) {
+    return new Probes(gateways, metrics, hasSpaceAlarm, true);
   }
 
   /** Whether the path is {@code /livez}, {@code /readyz}, or one of their single checks. */
@@ -213,6 +222,7 @@ public final class Probes implements RequestHandler {
 
   private HttpResponse healthResponse(String problem) {
     boolean healthy = problem.equals(PASSED);
+    (healthy ? metrics.healthSuccesses : metrics.healthFailures).increment();
     String json =
         followsEtcd3
             ? "{\"health\":\"%s\",\"reason\":\"%s\"}".formatted(healthy, problem)

@@ -323,6 +323,15 @@ public final class KeySpace {
     return Optional.ofNullable(leases.findOrNull(id));
   }
 
+  /** Returns the number of v3 keys, in constant time. */
+  public int keyCount() {
+    return root.keys();
+  }
+
+  public int leaseCount() {
+    return leases.size();
+  }
+
   /** Returns all leases, ordered by id. */
   public Iterable<Lease> allLeases() {
     return leases;

@@ -33,18 +33,21 @@ public final class Leases implements Iterable<Lease> {
       };
 
   public static final Leases NONE =
-      new Leases(OrderedMap.empty(BY_ID), ExpiryIndex.EMPTY, LeaseClock.ZERO, 0);
+      new Leases(OrderedMap.empty(BY_ID), ExpiryIndex.EMPTY, LeaseClock.ZERO, 0, 0);
 
   private final OrderedMap<Lease> byId;
   private final ExpiryIndex expiry;
   private final LeaseClock clock;
   private final long heapBytes;
+  private final int size;
 
-  private Leases(OrderedMap<Lease> byId, ExpiryIndex expiry, LeaseClock clock, long heapBytes) {
+  private Leases(
+      OrderedMap<Lease> byId, ExpiryIndex expiry, LeaseClock clock, long heapBytes, int size) {
     this.byId = byId;
     this.expiry = expiry;
     this.clock = clock;
     this.heapBytes = heapBytes;
+    this.size = size;
   }
 
   private static byte[] name(long id) {
@@ -65,6 +68,10 @@ public final class Leases implements Iterable<Lease> {
     return byId.iterator();
   }
 
+  public int size() {
+    return size;
+  }
+
   public long heapBytes() {
     return heapBytes;
   }
@@ -74,7 +81,7 @@ public final class Leases implements Iterable<Lease> {
   }
 
   public Leases with(LeaseClock changed) {
-    return new Leases(byId, expiry, changed, heapBytes);
+    return new Leases(byId, expiry, changed, heapBytes, size);
   }
 
   /** The earliest {@link Lease#checkAt}, or {@link Deadline#NEVER}. */
@@ -108,7 +115,8 @@ public final class Leases implements Iterable<Lease> {
         clock,
         heapBytes
             + (afterOrNull == null ? 0 : afterOrNull.heapBytes())
-            - (beforeOrNull == null ? 0 : beforeOrNull.heapBytes()));
+            - (beforeOrNull == null ? 0 : beforeOrNull.heapBytes()),
+        size + (afterOrNull == null ? 0 : 1) - (beforeOrNull == null ? 0 : 1));
   }
 
   /** Attaches {@code key}, which must not be attached yet, to an existing lease. */

@@ -51,6 +51,11 @@ public final class PeerHandshakes {
     /** Sends a greeting, or the response to one, to the process at {@code address}. */
     void send(String address, Boot receiver, PeerMessage message);
 
+    /** Sends a greeting to one of the addresses of {@code member}. */
+    default void greet(MemberId member, String address, Greeting greeting) {
+      send(address, Boot.NONE, greeting);
+    }
+
     /** Closes the connections to {@code address}. The next message opens new ones. */
     void reconnect(String address);
 
@@ -199,7 +204,7 @@ public final class PeerHandshakes {
   public void greet(MemberId member) {
     Optional.ofNullable(contacts.get(member))
         .flatMap(PeerContact::nextAddress)
-        .ifPresent(address -> effects.send(address, Boot.NONE, new Greeting(introduction)));
+        .ifPresent(address -> effects.greet(member, address, new Greeting(introduction)));
   }
 
   /** Merges what the leader's heartbeat reports about the members into the pins. */

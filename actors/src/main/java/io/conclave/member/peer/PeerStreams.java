@@ -1,5 +1,6 @@
 package io.conclave.member.peer;
 
+import io.conclave.metrics.PeerMetrics.Traffic;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -10,8 +11,12 @@ public interface PeerStreams {
   /** Registers the actor that receives the envelopes for {@code boot} on {@code lane}. */
   void receive(Boot boot, PeerLane lane, ActorRef<PeerEnvelope> receiver);
 
-  /** Connects to the boot of a member that has completed a handshake at {@code address}. */
-  void connect(String address, Boot boot);
+  /**
+   * Connects to the boot of a member that has completed a handshake at {@code address}.
+   *
+   * @param traffic the counters for the messages to and from that member
+   */
+  void connect(String address, Boot boot, Traffic traffic);
 
   /** Reconnects to {@code address}, because messages to it seem to get lost. */
   void reconnect(String address);

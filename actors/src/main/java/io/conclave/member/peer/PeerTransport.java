@@ -1,5 +1,8 @@
 package io.conclave.member.peer;
 
+import io.conclave.metrics.Metrics;
+import io.conclave.metrics.PeerMetrics;
+import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.util.EnumMap;
@@ -9,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -29,6 +33,8 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   private final PeerDirectory directory;
   private final PinStore pins;
   private final PeerStreams streams;
+  private final Predicate<MemberId> isReachable;
+  private final PeerMetrics metrics;
   private final Executor files;
   private final Consumer<Boolean> onPinsSaved;
   private final Consumer<SelfRefused> onSelfRefused;
@@ -43,6 +49,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   public record SelfRefused(MemberId by, IdentityRefusal why, String text) {}
 
   /**
+   * @param isReachable whether a member has sent a message lately; used only for the metrics
    * @param files the executor for the blocking calls to {@code pins}
    * @param onPinsSaved called on {@code files} after each save, with whether it succeeded
    * @param onSelfRefused called when the process has to exit
@@ -52,6 +59,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
       PeerDirectory directory,
       PinStore pins,
       PeerStreams streams,
+      Predicate<MemberId> isReachable,
       Executor files,
       Consumer<Boolean> onPinsSaved,
       Consumer<SelfRefused> onSelfRefused) {
@@ -59,6 +67,8 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     this.directory = directory;
     this.pins = pins;
     this.streams = streams;
+    this.isReachable = isReachable;
+    this.metrics = Metrics.of(system).peers;
     this.files = files;
     this.onPinsSaved = onPinsSaved;
     this.onSelfRefused = onSelfRefused;
@@ -75,6 +85,15 @@ public final class PeerTransport implements PeerHandshakes.Effects {
         .tell(
             new PeerEnvelope(directory.origin(), receiver, 0, message),
             org.apache.pekko.actor.ActorRef.noSender());
+  }
+
+  /** Artery reports no failure, so a greeting to an unreachable member counts as one. */
+  @Override
+  public void greet(MemberId member, String address, PeerMessage.Greeting greeting) {
+    if (!isReachable.test(member)) {
+      metrics.of(member.toString()).sendFailures().increment();
+    }
+    send(address, Boot.NONE, greeting);
   }
 
   @Override
@@ -95,10 +114,16 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     for (PeerLane lane : PeerLane.values()) {
       targets.put(lane, resolver.resolveActorRef(PeerAddress.path(address, lane.path(boot))));
     }
-    streams.connect(address, boot);
+    Traffic traffic = metrics.of(member.toString());
+    streams.connect(address, boot, traffic);
     return (lane, envelope) -> {
       if (!streams.send(address, lane, envelope)) {
         targets.get(lane).tell(envelope);
+        if (isReachable.test(member)) {
+          traffic.sentBytes().add(PeerEnvelopeCodec.encode(envelope).length());
+        } else {
+          traffic.sendFailures().increment();
+        }
       }
     };
   }

@@ -1,6 +1,8 @@
 package io.conclave.member.peer;
 
 import io.conclave.base.Bytes;
+import io.conclave.metrics.Metrics;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.JSerializer;
 
 /**
@@ -13,6 +15,12 @@ public final class PekkoPeerSerializer extends JSerializer {
    * change.
    */
   private static final int IDENTIFIER = 2379;
+
+  private final ExtendedActorSystem system;
+
+  public PekkoPeerSerializer(ExtendedActorSystem system) {
+    this.system = system;
+  }
 
   @Override
   public int identifier() {
@@ -31,6 +39,14 @@ public final class PekkoPeerSerializer extends JSerializer {
 
   @Override
   public Object fromBinaryJava(byte[] bytes, Class<?> manifest) {
-    return PeerEnvelopeCodec.decode(Bytes.adopt(bytes));
+    PeerEnvelope envelope = PeerEnvelopeCodec.decode(Bytes.adopt(bytes));
+    // Handshakes have no number. The sender does not count their bytes either.
+    if (envelope.number() > 0) {
+      Metrics.of(system)
+          .peers
+          .find(envelope.origin().member().toString())
+          .ifPresent(traffic -> traffic.receivedBytes().add(bytes.length));
+    }
+    return envelope;
   }
 }

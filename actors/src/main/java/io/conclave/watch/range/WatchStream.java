@@ -174,6 +174,18 @@ public final class WatchStream {
     return bytes;
   }
 
+  /** Returns the number of open watches. */
+  public int size() {
+    return watches.size();
+  }
+
+  /** Returns the number of watches that have not read the changes up to {@code revision} yet. */
+  public int watchesBehind(long revision) {
+    return behind.isEmpty()
+        ? 0
+        : (int) behind.stream().filter(watch -> watch.next() <= revision).count();
+  }
+
   /** Returns the number of queued responses, which grows if a client sends without reading. */
   public int responses() {
     return responses.size();

@@ -1,5 +1,6 @@
 package io.conclave.member.peer;
 
+import io.conclave.metrics.PeerMetrics.Traffic;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -10,7 +11,7 @@ public final class NoStreams implements PeerStreams {
   public void receive(Boot boot, PeerLane lane, ActorRef<PeerEnvelope> receiver) {}
 
   @Override
-  public void connect(String address, Boot boot) {}
+  public void connect(String address, Boot boot, Traffic traffic) {}
 
   @Override
   public void reconnect(String address) {}

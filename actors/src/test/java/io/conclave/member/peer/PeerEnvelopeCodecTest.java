@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.metrics.Metrics;
 import io.conclave.raft.codec.GoldenValues;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -23,6 +24,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.Test;
 
 final class PeerEnvelopeCodecTest {
@@ -127,11 +130,19 @@ final class PeerEnvelopeCodecTest {
   }
 
   @Test
-  void theSerializerCarriesEnvelopes() {
-    PekkoPeerSerializer serializer = new PekkoPeerSerializer();
-    PeerEnvelope envelope = samples().get("chunk");
-    assertEquals(envelope, serializer.fromBinaryJava(serializer.toBinary(envelope), null));
-    assertEquals(2379, serializer.identifier(), "stands in every message");
+  void theSerializerCarriesEnvelopesAndCountsTheirBytes() {
+    ActorTestKit kit = ActorTestKit.create();
+    try {
+      var serializer = new PekkoPeerSerializer((ExtendedActorSystem) kit.system().classicSystem());
+      PeerEnvelope envelope = samples().get("chunk");
+      var traffic = Metrics.of(kit.system()).peers.of(envelope.origin().member().toString());
+      byte[] bytes = serializer.toBinary(envelope);
+      assertEquals(envelope, serializer.fromBinaryJava(bytes, null));
+      assertEquals(bytes.length, traffic.receivedBytes().sum());
+      assertEquals(2379, serializer.identifier(), "stands in every message");
+    } finally {
+      kit.shutdownTestKit();
+    }
   }
 
   @Test

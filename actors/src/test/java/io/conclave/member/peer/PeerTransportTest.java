@@ -262,6 +262,7 @@ final class PeerTransportTest {
                             directory,
                             new PinStore(recovered, this::save),
                             new NoStreams(),
+                            _ -> true,
                             Runnable::run,
                             saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),
                             news::add);

@@ -13,6 +13,7 @@ import io.conclave.metrics.Metrics;
 import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.Responses;
+import io.conclave.raft.core.MemberId;
 import io.conclave.watch.WatchStats;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
@@ -62,7 +63,9 @@ public final class MetricsRoutes {
     registerVersions(version);
     registerMember();
     registerStore();
+    registerV3Keys();
     metrics.fileDescriptors.read(() -> fileDescriptors().getOpenFileDescriptorCount());
+    metrics.fileDescriptorsMax.read(() -> fileDescriptors().getMaxFileDescriptorCount());
   }
 
   /** etcd's label for the cluster has no patch number. */
@@ -80,12 +83,32 @@ public final class MetricsRoutes {
     metrics.hasLeader.read(() -> view.get().hasLeader() ? 1 : 0);
     metrics.isLeader.read(() -> view.get().isLeader() ? 1 : 0);
     metrics.leadersSeen.read(() -> gateways.published().replication().leadersSeen());
+    metrics.isLearner.read(() -> isLearner(view.get().self()) ? 1 : 0);
+    metrics.memberId.read(view.get().self().toString(), () -> 1);
+    metrics.lateHeartbeats.read(gateways.published().replication()::lateHeartbeats);
     metrics.term.read(() -> view.get().term());
     metrics.committed.read(() -> view.get().commitIndex());
     metrics.applied.read(() -> view.get().appliedIndex());
     metrics.proposalsPending.read(gateways.member()::proposals);
     metrics.proposalBytesPending.read(gateways.member()::proposalBytes);
     metrics.readsPending.read(gateways.member()::reads);
+    metrics.readsFailed.read(gateways.member()::failedReads);
+  }
+
+  private boolean isLearner(MemberId member) {
+    return gateways.published().tree().get().membership().learners().contains(member);
+  }
+
+  private void registerV3Keys() {
+    Supplier<KeySpace> tree = gateways.published().tree()::get;
+    metrics.v3.keys.read(() -> tree.get().keyCount());
+    metrics.v3.leases.read(() -> tree.get().leaseCount());
+    metrics.v3.revision.read(() -> tree.get().revision());
+    metrics.v3.compactRevision.read(
+        () -> {
+          long compacted = tree.get().changes().compacted();
+          return compacted == 0 ? -1 : compacted;
+        });
   }
 
   private void registerStore() {

@@ -4,10 +4,12 @@ import io.conclave.api.MemberGateways;
 import io.conclave.api.ReadCounters;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.OperationCounts;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
@@ -57,6 +59,7 @@ public final class KeyGateway {
 
   private final MemberGateways gateways;
   private final Metrics metrics;
+  private final OperationCounts operations;
   private final ResponseBudget budget;
   private final ReadCounters counters;
   private final Executor largeReads;
@@ -74,9 +77,15 @@ public final class KeyGateway {
       Executor largeReads) {
     this.gateways = gateways;
     this.metrics = metrics;
+    this.operations = new OperationCounts(metrics.v3);
     this.budget = budget;
     this.counters = counters;
     this.largeReads = largeReads;
+  }
+
+  /** Counts the v3 operations that were run on this member without a log entry. */
+  public void countRead(KeyResult result) {
+    operations.count(result);
   }
 
   /** Returns this member's published tree, which may be stale. No actor is involved. */

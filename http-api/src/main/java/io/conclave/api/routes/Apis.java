@@ -39,6 +39,7 @@ import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.WatchCalls;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.http.HeldConnections;
@@ -89,6 +90,7 @@ public final class Apis {
   private final OpenWatches watches;
   private final boolean v3;
   private final KeyCalls keyCalls;
+  private final WatchCalls watchCalls;
   private final LongResponses longResponses;
   private final GrpcServer grpc;
   private final OtherProtocol grpcOnceStarted;
@@ -134,7 +136,6 @@ public final class Apis {
     EtcdVersion version = EtcdVersion.of(settings.v3());
     this.status = new StatusRoutes(gateways, version);
     this.peerStatus = new StatusRoutes(gateways, EtcdVersion.V2);
-    this.probes = Probes.atClientUrls(gateways);
     this.metrics = new MetricsRoutes(system, gateways, bodies, version);
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
@@ -149,7 +150,7 @@ public final class Apis {
     this.keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, header);
     this.longResponses =
         new LongResponses(responseBudget, gateway::newest, gateways.treeLimit().bytesMax());
-    var watchCalls =
+    this.watchCalls =
         new WatchCalls(
             gateways.published().tree(),
             gateway,
@@ -158,8 +159,11 @@ public final class Apis {
             MemberLoops.of(system.classicSystem()).all(),
             settings.watchBytesMax(),
             settings.v3Api().progressInterval());
+    watchCalls.registerMetrics(metrics.v3);
     var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, header);
-    this.monitoringProbes = Probes.atMetricsUrls(gateways, maintenance::hasSpaceAlarm);
+    this.monitoringProbes = Probes.ofEtcd3(gateways, metrics, maintenance::hasSpaceAlarm);
+    this.probes =
+        settings.v3Api().etcd3Conventions() ? monitoringProbes : Probes.ofEtcd2(gateways, metrics);
     var calls =
         new EtcdCalls(
             gateways,
@@ -173,8 +177,10 @@ public final class Apis {
             new AuthCalls(gateways, v3Access, header));
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
+    var callCounters = new CallCounters(metrics.grpc, settings.v3Api().extensiveMetrics());
     this.gateway =
-        new GatewayRoute(calls, bodies, responseBudget, longResponses, settings.messageBytesMax());
+        new GatewayRoute(
+            calls, bodies, responseBudget, longResponses, callCounters, settings.messageBytesMax());
     this.grpc =
         new GrpcServer(
             slow.timed(calls),
@@ -183,6 +189,7 @@ public final class Apis {
             bodies.budget(),
             responseBudget,
             longResponses,
+            callCounters,
             () -> gateways.published().view().get().hasLeader());
     this.grpcOnceStarted =
         new HeldConnections(
@@ -217,6 +224,7 @@ public final class Apis {
     access.refreshRights();
     watches.sweep();
     keyCalls.sweep();
+    watchCalls.sweep();
     longResponses.sweep();
     grpc.sweep();
   }

@@ -1,6 +1,7 @@
 package io.conclave.api.routes;
 
 import io.conclave.api.MemberGateways;
+import io.conclave.api.Probes;
 import io.conclave.api.RecoveryGate;
 import io.conclave.api.v1.V1Route;
 import io.conclave.api.v2.KeysRoute;
@@ -128,11 +129,18 @@ public final class RootHandlers {
   }
 
   private RequestHandler afterRecovery(RequestHandler handler) {
-    return new RecoveryGate(
-        handler,
-        gateways.published().caughtUp(),
-        gateways.requestTimeout(),
-        system.executionContext());
+    RequestHandler gate =
+        new RecoveryGate(
+            handler,
+            gateways.published().caughtUp(),
+            gateways.requestTimeout(),
+            system.executionContext());
+    if (!settings.v3Api().etcd3Conventions()) {
+      return gate;
+    }
+    // The /health of etcd 3 is also a liveness probe, so it must not wait.
+    return (request, target) ->
+        (target.pathText().equals(Probes.HEALTH) ? handler : gate).handle(request, target);
   }
 
   private static RequestHandler withOwnBudget(RequestHandler handler) {

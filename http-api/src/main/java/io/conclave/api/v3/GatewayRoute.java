@@ -1,5 +1,7 @@
 package io.conclave.api.v3;
 
+import io.conclave.metrics.GrpcMetrics;
+import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
@@ -24,6 +26,7 @@ import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -45,6 +48,7 @@ public final class GatewayRoute {
   private final RequestBodies bodies;
   private final ResponseBudget budget;
   private final LongResponses longResponses;
+  private final CallCounters counters;
 
   /**
    * Maximum size of a request in its protobuf encoding. Members cannot forward much larger ones.
@@ -61,7 +65,9 @@ public final class GatewayRoute {
       RequestBodies bodies,
       ResponseBudget budget,
       LongResponses longResponses,
+      CallCounters counters,
       int requestBytesMax) {
+    this.counters = counters;
     this.longResponses = longResponses;
     this.calls = calls;
     this.bodies = bodies;
@@ -120,7 +126,7 @@ public final class GatewayRoute {
       if (parsed.encodedBytes() > requestBytesMax) {
         return tooLarge();
       }
-      CompletionStage<Reply> reply = calls.handle(call, parsed, from);
+      CompletionStage<Reply> reply = handleCounted(call, parsed, from);
       if (reply instanceof LongReply longReply) {
         request
             .getAttribute(ClientGone.KEY)
@@ -130,6 +136,31 @@ public final class GatewayRoute {
     } catch (MalformedMessage malformed) {
       return failed(Code.INVALID_ARGUMENT, malformed.getMessage());
     }
+  }
+
+  private CompletionStage<Reply> handleCounted(
+      EtcdApi.Call call, Message request, Credentials from) {
+    GrpcMetrics.Method method = counters.of(call);
+    long start = method.started();
+    method.received();
+    CompletionStage<Reply> reply = calls.handle(call, request, from);
+    reply.whenComplete(
+        (given, failure) -> {
+          if (given instanceof Reply.Done) {
+            method.sent();
+          }
+          method.handled(code(given, failure).number(), start);
+        });
+    return reply;
+  }
+
+  private static Code code(Reply replyOrNull, Throwable failure) {
+    return switch (replyOrNull) {
+      case null -> failure instanceof CancellationException ? Code.CANCELED : Code.INTERNAL;
+      case Reply.Done _ -> Code.OK;
+      case Reply.OverBudget _ -> Status.TOO_MANY_REQUESTS.code();
+      case Reply.Failed(Status status) -> status.code();
+    };
   }
 
   private static CompletionStage<HttpResponse> tooLarge() {
@@ -143,7 +174,8 @@ public final class GatewayRoute {
   private HttpResponse stream(
       EtcdApi.Call call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
     GatewayStream stream = new GatewayStream(budget, longResponses, open::remove);
-    StreamedCall streamed = calls.open(call, from, stream::wakeUp);
+    StreamedCall streamed =
+        new CountedStream(calls.open(call, from, stream::wakeUp), counters.of(call));
     requests.forEach(streamed::receive);
     opened.accept(streamed);
     Optional<Status> failure = stream.attach(streamed);

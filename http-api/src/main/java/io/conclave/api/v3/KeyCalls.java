@@ -201,6 +201,7 @@ public final class KeyCalls implements Calls {
       return refused((Outcome.Rejected) outcome);
     }
     KeyResult result = operated.result();
+    keys.countRead(result);
     Message message = KeyMessages.of(operated, header.at(operated.revision()));
     if (result.bytes() <= ResponseBudget.SMALL_BYTES) {
       return Reply.of(message);

@@ -10,6 +10,7 @@ import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.metrics.V3Metrics;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
@@ -31,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 
 /**
@@ -58,6 +60,7 @@ public final class WatchCalls {
   private final ReplyHeader header;
   private final ByteBudget budget;
   private final List<Loop> loops;
+  private final LongAdder eventsSent = new LongAdder();
 
   /**
    * @param loops the event loops that serve connections
@@ -81,6 +84,23 @@ public final class WatchCalls {
     tree.onChange(() -> this.loops.forEach(Loop::treeChanged));
   }
 
+  /** Registers the metrics for streams, watches and events. */
+  public void registerMetrics(V3Metrics metrics) {
+    metrics.watchStreams.read(() -> loops.stream().mapToLong(loop -> loop.streams.size()).sum());
+    metrics.watches.read(() -> loops.stream().mapToLong(loop -> loop.watchCount).sum());
+    metrics.slowWatches.read(() -> loops.stream().mapToLong(loop -> loop.slowCount).sum());
+    metrics.events.read(eventsSent::sum);
+  }
+
+  /** Has each event loop count its watches for the metrics. Must be called every second. */
+  public void sweep() {
+    for (Loop loop : loops) {
+      if (!loop.streams.isEmpty() || loop.watchCount > 0) {
+        loop.thread.execute(loop::countWatches);
+      }
+    }
+  }
+
   /** The watches and streams of one event loop. */
   private final class Loop {
     private final EventLoop thread;
@@ -91,6 +111,12 @@ public final class WatchCalls {
 
     /** The tree whose changes the watches read; null while there is no stream. */
     private KeySpace currentOrNull;
+
+    private volatile long watchCount;
+    private volatile long slowCount;
+
+    /** The newest revision at the last count. A watch that has not reached it yet is slow. */
+    private long countedRevision;
 
     private Loop(EventLoop thread, Duration progressInterval) {
       this.thread = thread;
@@ -109,6 +135,18 @@ public final class WatchCalls {
       if (!streams.isEmpty() && !woken.getAndSet(true)) {
         thread.execute(this::advance);
       }
+    }
+
+    private void countWatches() {
+      long all = 0;
+      long slow = 0;
+      for (WatchStream stream : streams) {
+        all += stream.size();
+        slow += stream.watchesBehind(countedRevision);
+      }
+      watchCount = all;
+      slowCount = slow;
+      countedRevision = tree.get().revision();
     }
 
     private void advance() {
@@ -167,6 +205,9 @@ public final class WatchCalls {
     private AuthState auth;
 
     private boolean closed;
+
+    /** The events of the last response. They count as sent once it can no longer be taken back. */
+    private int uncountedEvents;
 
     private Optional<Status> end = Optional.empty();
 
@@ -273,6 +314,7 @@ public final class WatchCalls {
 
     /** Like {@link #next}, but does not convert the response to a message. */
     Optional<WatchResponse> nextResponse() {
+      countEvents();
       if (closed) {
         return Optional.empty();
       }
@@ -291,11 +333,22 @@ public final class WatchCalls {
       if (next.isEmpty() && watches.isBehind()) {
         loop.thread.execute(wakeUp);
       }
+      if (next.orElse(null) instanceof WatchResponse.Changes changes) {
+        uncountedEvents = changes.changes().size();
+      }
       return next;
+    }
+
+    private void countEvents() {
+      if (uncountedEvents > 0) {
+        eventsSent.add(uncountedEvents);
+        uncountedEvents = 0;
+      }
     }
 
     @Override
     public void takeBack() {
+      uncountedEvents = 0;
       watches.takeBack();
     }
 
@@ -338,6 +391,7 @@ public final class WatchCalls {
     @Override
     public void close() {
       closed = true;
+      countEvents();
       loop.streams.remove(watches);
       if (loop.streams.isEmpty()) {
         loop.currentOrNull = null;

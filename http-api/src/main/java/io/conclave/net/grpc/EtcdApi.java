@@ -261,7 +261,8 @@ public final class EtcdApi {
                       names[1],
                       type(messages + "Request"),
                       type(messages + "Response"),
-                      streams);
+                      streams,
+                      BY_NAME.size());
               BY_NAME.put(known.path(), known);
               rest(call).forEach(json -> BY_PATH.put(json, known));
             });
@@ -275,9 +276,15 @@ public final class EtcdApi {
    * @param path the gRPC request path with package and service, without the leading slash
    * @param streams whether any number of messages may go in both directions; see {@link
    *     StreamedCall}
+   * @param index the position among all calls, from 0
    */
   public record Call(
-      String path, String name, MessageType request, MessageType response, boolean streams) {
+      String path,
+      String name,
+      MessageType request,
+      MessageType response,
+      boolean streams,
+      int index) {
     /**
      * Whether the call never changes anything, so that it may still be refused after it has run.
      */

@@ -118,16 +118,22 @@ final class GrpcCall {
    * @param admitted false if the server has too many calls in progress; the call is then refused
    */
   void begin(Http2Headers headers, boolean admitted) {
-    if (!admitted) {
-      end(Status.TOO_MANY_REQUESTS);
-      return;
-    }
     CharSequence type = headers.get(GrpcResponseWriter.CONTENT_TYPE);
     if (!POST.contentEquals(headers.method())
         || type == null
         || !AsciiString.of(type).startsWith(GrpcResponseWriter.GRPC)) {
       inputDone = true;
       response.refuse();
+      return;
+    }
+    String rawPath = headers.path() == null ? "" : headers.path().toString();
+    String path = rawPath.startsWith("/") ? rawPath.substring(1) : rawPath;
+    method = EtcdApi.ofGrpc(path).orElse(null);
+    if (method != null) {
+      response.countAs(method);
+    }
+    if (!admitted) {
+      end(Status.TOO_MANY_REQUESTS);
       return;
     }
     if (!readDeadline(headers.get(TIMEOUT))) {
@@ -143,11 +149,7 @@ final class GrpcCall {
       end(NO_LEADER);
       return;
     }
-    String rawPath = headers.path() == null ? "" : headers.path().toString();
-    String path = rawPath.startsWith("/") ? rawPath.substring(1) : rawPath;
-    Optional<EtcdApi.Call> known = EtcdApi.ofGrpc(path);
-    if (known.isPresent()) {
-      method = known.get();
+    if (method != null) {
       from = credentials(headers);
       streamed = method.streams() ? server.calls().open(method, from, this::wakeUp) : null;
       if (needsLeader && streamed != null) {
@@ -278,6 +280,8 @@ final class GrpcCall {
       end(Status.TOO_MANY_REQUESTS);
       return;
     }
+    server.counters().of(method).received();
+    server.counters().countReceivedBytes(wantedBytes);
     calling = true;
     try {
       Message request = Protobuf.decode(method.request(), Bytes.adopt(whole));

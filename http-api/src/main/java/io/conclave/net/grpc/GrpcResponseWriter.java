@@ -1,6 +1,7 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
@@ -68,6 +69,12 @@ final class GrpcResponseWriter {
   /** Whether the call ends successfully once {@link #bodyOrNull} has been sent. */
   private boolean endsWithBody;
 
+  /** The counters of the call's method; null if it is unknown, and once its end is counted. */
+  private GrpcMetrics.Method countersOrNull;
+
+  /** The result of {@link GrpcMetrics.Method#started}. */
+  private long start;
+
   private final Runnable sendingPiece = this::sendPiece;
 
   /**
@@ -84,6 +91,27 @@ final class GrpcResponseWriter {
     this.context = context;
     this.stream = stream;
     this.onWritable = onWritable;
+  }
+
+  /** Counts the start of the call, and from now on its responses and its status. */
+  void countAs(EtcdApi.Call method) {
+    countersOrNull = server.counters().of(method);
+    start = countersOrNull.started();
+  }
+
+  /** Marks the response as complete. Only the first status of a call is counted. */
+  private void markEnded(Code code) {
+    ended = true;
+    if (countersOrNull != null) {
+      countersOrNull.handled(code.number(), start);
+      countersOrNull = null;
+    }
+  }
+
+  private void countMessage() {
+    if (countersOrNull != null) {
+      countersOrNull.sent();
+    }
   }
 
   /** Whether a message, or the status, has been sent. */
@@ -144,7 +172,11 @@ final class GrpcResponseWriter {
     Bytes encoded = Protobuf.encode(message);
     ShortFrames frames = connection.shortFrames();
     boolean isShort = frames.fits(stream, encoded);
-    ended = isLast && isShort;
+    countMessage();
+    server.counters().countSentBytes(length);
+    if (isLast && isShort) {
+      markEnded(Code.OK);
+    }
     queued = !isShort;
     ChannelFuture written =
         isShort
@@ -202,6 +234,7 @@ final class GrpcResponseWriter {
         begun = true;
         write(HEAD, false);
       }
+      server.counters().countSentBytes(piece.get().remaining());
       queued = true;
       write(Unpooled.wrappedBuffer(piece.get()))
           .addListener(
@@ -210,6 +243,7 @@ final class GrpcResponseWriter {
                 connection.tasks().add(sendingPiece);
               });
     } else if (!queued && bodyOrNull.state() == StreamedBody.State.WHOLE) {
+      countMessage();
       closeBody();
       if (endsWithBody) {
         end(DONE, true);
@@ -279,7 +313,7 @@ final class GrpcResponseWriter {
     if (ended) {
       return;
     }
-    ended = true;
+    markEnded(status.code());
     boolean isWithinMessage = bodyOrNull != null && begun;
     closeBody();
     if (isWithinMessage) {
@@ -310,7 +344,7 @@ final class GrpcResponseWriter {
 
   /** Releases resources after the stream has closed, whether or not the response was complete. */
   void close() {
-    ended = true;
+    markEnded(Code.CANCELED);
     closeBody();
   }
 

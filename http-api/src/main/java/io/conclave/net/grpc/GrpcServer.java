@@ -41,6 +41,7 @@ public final class GrpcServer implements OtherProtocol {
   private final TransferBudget requestBudget;
   private final ResponseBudget responseBudget;
   private final LongResponses longResponses;
+  private final CallCounters counters;
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   /**
@@ -64,12 +65,14 @@ public final class GrpcServer implements OtherProtocol {
       TransferBudget requestBudget,
       ResponseBudget responseBudget,
       LongResponses longResponses,
+      CallCounters counters,
       BooleanSupplier hasLeader) {
     this.calls = calls;
     this.limits = limits;
     this.requestBudget = requestBudget;
     this.responseBudget = responseBudget;
     this.longResponses = longResponses;
+    this.counters = counters;
     this.hasLeader = hasLeader;
   }
 
@@ -137,6 +140,10 @@ public final class GrpcServer implements OtherProtocol {
 
   Calls calls() {
     return calls;
+  }
+
+  CallCounters counters() {
+    return counters;
   }
 
   Limits limits() {

@@ -19,6 +19,7 @@ public record Status(Code code, String message) {
   /** The gRPC status codes in use, each with the HTTP status that etcd's gateway maps it to. */
   public enum Code {
     OK(0, 200),
+    CANCELED(1, 408),
     UNKNOWN(2, 500),
     INVALID_ARGUMENT(3, 400),
     DEADLINE_EXCEEDED(4, 504),

@@ -14,6 +14,7 @@ import java.time.Duration;
  * @param progressInterval time between the progress notifications of a quiet watch
  * @param tokenTtl time after its last use at which an authentication token expires
  * @param gateway whether the calls are also served as JSON over HTTP/1.1
+ * @param extensiveMetrics whether the durations of calls are recorded
  * @param etcd3Conventions whether etcd 3's behaviour applies where it differs from etcd 2's
  * @param strictRemoval whether {@code MemberRemove} refuses a removal that would cost the quorum
  */
@@ -23,6 +24,7 @@ public record V3Settings(
     Duration progressInterval,
     Duration tokenTtl,
     boolean gateway,
+    boolean extensiveMetrics,
     boolean etcd3Conventions,
     boolean strictRemoval) {
   /** The shortest progress interval, as in etcd. */
@@ -41,6 +43,7 @@ public record V3Settings(
         http.duration("progress-interval", PROGRESS_INTERVAL_MIN, DURATION_MAX),
         http.duration("token-ttl", Duration.ofSeconds(1), DURATION_MAX),
         http.flag("gateway"),
+        http.flag("extensive-metrics"),
         http.flag("etcd3-conventions"),
         http.flag("strict-removal"));
   }

@@ -88,6 +88,20 @@ final class ProbesTest {
   }
 
   @Test
+  void underTheConventionsOfEtcd3TheClientUrlsRespondLikeTheMetricsUrls() throws IOException {
+    try (TestServer etcd3 = TestServer.start("conclave.http.etcd3-conventions = on")) {
+      int port = etcd3.clientPort();
+      assertEquals("200 {\"health\":\"true\",\"reason\":\"\"}", get(port, "/health"));
+      etcd3.loseLeader();
+      for (String target : List.of("/health", "/livez?verbose", "/readyz", "/readyz/non_learner")) {
+        assertEquals(get(etcd3.metricsPort(), target), get(port, target), target);
+      }
+      assertEquals(1, etcd3.metric("etcd_server_health_success"));
+      assertEquals(2, etcd3.metric("etcd_server_health_failures"));
+    }
+  }
+
+  @Test
   void aMemberWithoutALeaderIsAliveButNotReady() throws IOException {
     try (TestServer alone = TestServer.start()) {
       var view = alone.gateways().published().view();

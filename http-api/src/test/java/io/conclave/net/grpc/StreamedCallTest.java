@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
@@ -13,6 +14,7 @@ import io.conclave.net.wire.TransferBudget;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +62,7 @@ final class StreamedCallTest {
             new TransferBudget(1 << 20, minute, System::nanoTime),
             answers,
             new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20),
+            new CallCounters(new GrpcMetrics(new PrometheusRegistry()), false),
             hasLeader::get);
     Channel listener =
         loops

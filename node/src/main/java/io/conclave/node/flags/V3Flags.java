@@ -60,6 +60,10 @@ public final class V3Flags {
       long learners = Math.clamp(values.number(Flag.MAX_LEARNERS), 0, Membership.MEMBERS_MAX);
       settings.put("conclave.raft.max-learners", learners);
     }
+    if (values.isGiven(Flag.METRICS)) {
+      settings.put(
+          "conclave.http.extensive-metrics", values.text(Flag.METRICS).equals("extensive"));
+    }
     settings.put("conclave.http.etcd3-conventions", values.followsEtcd3());
     return Map.copyOf(settings);
   }

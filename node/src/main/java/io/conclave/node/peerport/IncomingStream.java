@@ -2,8 +2,10 @@ package io.conclave.node.peerport;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
+import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.raft.core.Sizes;
 import io.netty.buffer.ByteBuf;
@@ -11,6 +13,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +30,9 @@ final class IncomingStream extends ByteToMessageDecoder {
   private final PeerConnection connection;
   private final PeerPort.Messages receiver;
   private boolean ackScheduled;
+
+  /** The counters for the sender; empty until a message has identified it. */
+  private Optional<Traffic> traffic = Optional.empty();
 
   IncomingStream(PeerConnection connection, PeerPort.Messages receiver) {
     this.connection = connection;
@@ -71,13 +77,22 @@ final class IncomingStream extends ByteToMessageDecoder {
       connection.received(true, 0);
       if (lane >= 0 && lane < LANES.length) {
         receive(LANES[lane], Bytes.adopt(envelope));
+      } else if (lane == MessageStreams.PING && context.channel().isWritable()) {
+        context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {MessageStreams.PONG}));
       }
     }
   }
 
   private void receive(PeerLane lane, Bytes envelope) {
     try {
-      receiver.receive(lane, PeerEnvelopeCodec.decode(envelope));
+      PeerEnvelope decoded = PeerEnvelopeCodec.decode(envelope);
+      if (traffic.isEmpty()) {
+        traffic = receiver.trafficOf(decoded.origin().boot());
+      }
+      if (traffic.isPresent()) {
+        traffic.get().receivedBytes().add(envelope.length());
+      }
+      receiver.receive(lane, decoded);
     } catch (MalformedData malformed) {
       LOG.atDebug()
           .addKeyValue("remote", connection.address())

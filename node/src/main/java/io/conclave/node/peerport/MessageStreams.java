@@ -6,6 +6,7 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerStreams;
+import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.transport.EventLoops;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
@@ -31,6 +32,15 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   /** The byte with which the receiver accepts a stream, and later acknowledges messages. */
   static final byte ACK = 1;
 
+  /**
+   * The content of a frame that asks for a {@link #PONG}, to measure the round trip. It takes the
+   * place of the lane, so earlier releases drop the frame.
+   */
+  static final byte PING = -1;
+
+  /** The byte with which the receiver responds to a {@link #PING}, at once. */
+  static final byte PONG = 2;
+
   /** The ALPN protocol name (RFC 7301) of streams that use TLS. */
   static final byte[] PROTOCOL = "conclave-messages/1".getBytes(US_ASCII);
 
@@ -41,7 +51,7 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   private final Map<PeerLane, ActorRef<PeerEnvelope>> receivers = new ConcurrentHashMap<>();
   private volatile Boot ownBoot = Boot.NONE;
 
-  private record Pair(Boot boot, OutgoingStream urgent, OutgoingStream large) {
+  private record Pair(Boot boot, Traffic traffic, OutgoingStream urgent, OutgoingStream large) {
     private void end() {
       urgent.end();
       large.end();
@@ -80,13 +90,22 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   }
 
   @Override
-  public void connect(String address, Boot boot) {
-    var target = new OutgoingStream.Target(address, boot, tls, from);
+  public Optional<Traffic> trafficOf(Boot sender) {
+    return peers.values().stream()
+        .filter(pair -> pair.boot.equals(sender))
+        .map(Pair::traffic)
+        .findAny();
+  }
+
+  @Override
+  public void connect(String address, Boot boot, Traffic traffic) {
+    var target = new OutgoingStream.Target(address, boot, tls, from, traffic);
     Pair before =
         peers.put(
             address,
             new Pair(
                 boot,
+                traffic,
                 new OutgoingStream(target, loops.getFirst()),
                 new OutgoingStream(target, loops.getLast())));
     if (before != null) {
@@ -96,7 +115,8 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
 
   @Override
   public void reconnect(String address) {
-    Optional.ofNullable(peers.get(address)).ifPresent(known -> connect(address, known.boot()));
+    Optional.ofNullable(peers.get(address))
+        .ifPresent(known -> connect(address, known.boot(), known.traffic()));
   }
 
   @Override

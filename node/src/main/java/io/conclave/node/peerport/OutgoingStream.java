@@ -6,6 +6,7 @@ import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
+import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.transport.EventLoops;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -53,6 +54,9 @@ final class OutgoingStream {
    */
   private static final long ACK_TIMEOUT_NANOS = 5_000_000_000L;
 
+  /** Minimum time between two measurements of the round trip. */
+  private static final long PING_INTERVAL_NANOS = 1_000_000_000L;
+
   private final Target target;
   private final EventLoop loop;
   private final AtomicLong nextAttemptNanos = new AtomicLong(System.nanoTime());
@@ -64,9 +68,14 @@ final class OutgoingStream {
    *
    * @param tls the peer TLS configuration, if this member has one
    * @param from the local address to connect from; if empty, the operating system chooses
+   * @param traffic the counters for that peer
    */
   record Target(
-      String address, Boot boot, Optional<PeerTls> tls, Optional<InetSocketAddress> from) {}
+      String address,
+      Boot boot,
+      Optional<PeerTls> tls,
+      Optional<InetSocketAddress> from,
+      Traffic traffic) {}
 
   OutgoingStream(Target target, EventLoop loop) {
     this.target = target;
@@ -151,6 +160,11 @@ final class OutgoingStream {
 
     private volatile boolean accepted;
 
+    /** The time of the last ping. Used only on the event loop, like {@link #awaitsPong}. */
+    private long pingNanos = System.nanoTime() - PING_INTERVAL_NANOS;
+
+    private boolean awaitsPong;
+
     Connection(Channel channel) {
       this.channel = channel;
     }
@@ -166,6 +180,7 @@ final class OutgoingStream {
       }
       if (channel.isWritable()) {
         Bytes bytes = PeerEnvelopeCodec.encode(envelope);
+        target.traffic().sentBytes().add(bytes.length());
         int length = 1 + bytes.length();
         ByteBuf frame = channel.alloc().directBuffer(Integer.BYTES + length);
         frames.add(
@@ -175,6 +190,8 @@ final class OutgoingStream {
         } else if (queued.compareAndSet(false, true)) {
           writeSoon();
         }
+      } else {
+        target.traffic().sendFailures().increment();
       }
       return true;
     }
@@ -189,10 +206,22 @@ final class OutgoingStream {
 
     private void write() {
       queued.set(false);
+      pingIfDue();
       for (ByteBuf frame = frames.poll(); frame != null; frame = frames.poll()) {
         channel.write(frame, channel.voidPromise());
       }
       channel.flush();
+    }
+
+    /** A ping precedes other frames, so it needs neither a timer nor a packet of its own. */
+    private void pingIfDue() {
+      long now = System.nanoTime();
+      if (!awaitsPong && now - pingNanos >= PING_INTERVAL_NANOS && channel.isActive()) {
+        awaitsPong = true;
+        pingNanos = now;
+        ByteBuf ping = channel.alloc().directBuffer(Integer.BYTES + 1);
+        channel.write(ping.writeInt(1).writeByte(MessageStreams.PING), channel.voidPromise());
+      }
     }
 
     void end() {
@@ -227,6 +256,10 @@ final class OutgoingStream {
       unacknowledgedSinceNanos.set(0);
       accepted |=
           response.isReadable() && response.getByte(response.readerIndex()) == MessageStreams.ACK;
+      if (awaitsPong && response.bytesBefore(MessageStreams.PONG) >= 0) {
+        awaitsPong = false;
+        target.traffic().roundTripSeconds().accept((System.nanoTime() - pingNanos) / 1e9);
+      }
       response.release();
       if (!accepted) {
         end();

@@ -1,8 +1,10 @@
 package io.conclave.node.peerport;
 
 import io.conclave.log.LogInterval;
+import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
+import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.transport.EventLoops;
 import io.netty.channel.Channel;
 import java.io.IOException;
@@ -78,6 +80,11 @@ public final class PeerPort implements AutoCloseable {
     boolean isFor(long counter, long nonce);
 
     void receive(PeerLane lane, PeerEnvelope envelope);
+
+    /** Returns the counters for the member with this boot; empty before its handshake. */
+    default Optional<Traffic> trafficOf(Boot sender) {
+      return Optional.empty();
+    }
   }
 
   /**

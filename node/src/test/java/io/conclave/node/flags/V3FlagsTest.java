@@ -32,7 +32,7 @@ final class V3FlagsTest {
   void flagsAndVariablesBecomeSettings() throws StartRefused {
     var expected =
         new V3Settings(
-            1024, 100_000, Duration.ofSeconds(5), Duration.ofMinutes(1), false, false, true);
+            1024, 100_000, Duration.ofSeconds(5), Duration.ofMinutes(1), false, true, false, true);
     assertEquals(
         expected,
         settings(
@@ -40,6 +40,7 @@ final class V3FlagsTest {
             "--max-request-bytes=100000",
             "--watch-progress-notify-interval=5s",
             "--auth-token-ttl=60",
+            "--metrics=extensive",
             "--enable-grpc-gateway=false"));
     assertEquals(List.of(), log.lines());
     assertEquals(
@@ -47,6 +48,7 @@ final class V3FlagsTest {
         settings(
             Map.of(
                 "ETCD_MAX_TXN_OPS", "1024",
+                "ETCD_METRICS", "extensive",
                 "ETCD_MAX_REQUEST_BYTES", "100000",
                 "ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL", "5s",
                 "ETCD_AUTH_TOKEN_TTL", "60",

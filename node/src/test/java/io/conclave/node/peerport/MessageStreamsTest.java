@@ -9,8 +9,10 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage;
+import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.transport.EventLoops;
@@ -47,6 +49,8 @@ final class MessageStreamsTest {
 
   @TempDir private static Path directory;
 
+  private final BlockingQueue<Double> roundTrips = new LinkedBlockingQueue<>();
+  private final Traffic traffic = new Traffic(roundTrips::add);
   private final EventLoops loops = new EventLoops(true);
   private final List<AutoCloseable> opened = new ArrayList<>(List.of(loops));
   private final BlockingQueue<Map.Entry<PeerLane, PeerEnvelope>> received =
@@ -78,6 +82,16 @@ final class MessageStreamsTest {
   }
 
   @Test
+  void theSenderCountsItsBytesAndMeasuresTheRoundTrip() throws Exception {
+    String address = address(port(Optional.empty()));
+    MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
+    streams.connect(address, BOOT, traffic);
+    await(() -> streams.send(address, PeerLane.MEMBER, message(1)));
+    assertEquals(PeerEnvelopeCodec.encode(message(1)).length(), traffic.sentBytes().sum());
+    assertTrue(roundTrips.poll(PATIENCE_SECONDS, TimeUnit.SECONDS) > 0);
+  }
+
+  @Test
   void theyArriveOnNewConnectionsWhenTheOldOnesHaveEnded() throws Exception {
     PeerPort port = port(Optional.empty());
     String address = address(port);
@@ -99,7 +113,7 @@ final class MessageStreamsTest {
     for (String stranger : List.of("strangers/m1", "ours/alice")) {
       long before = port.refused(ResetReason.TLS);
       MessageStreams streams = new MessageStreams(loops, Optional.of(tls(stranger)), "");
-      streams.connect(address(port), BOOT);
+      streams.connect(address(port), BOOT, traffic);
       assertFalse(streams.send(address(port), PeerLane.MEMBER, message(0)));
       await(() -> port.refused(ResetReason.TLS) > before);
       assertFalse(streams.send(address(port), PeerLane.MEMBER, message(0)));
@@ -114,7 +128,7 @@ final class MessageStreamsTest {
       frozen.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
       MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
       String address = "127.0.0.1:" + frozen.getLocalPort();
-      streams.connect(address, BOOT);
+      streams.connect(address, BOOT, traffic);
       assertFalse(streams.send(address, PeerLane.MEMBER, message(1)));
       Socket accepted = keep(frozen.accept());
       assertEquals(20, accepted.getInputStream().readNBytes(20).length);
@@ -140,7 +154,7 @@ final class MessageStreamsTest {
     try (ServerSocket earlier = new ServerSocket(0, 1, HERE)) {
       MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
       String address = "127.0.0.1:" + earlier.getLocalPort();
-      streams.connect(address, BOOT);
+      streams.connect(address, BOOT, traffic);
       assertFalse(streams.send(address, PeerLane.BULK, message(1)));
       earlier.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
       earlier.accept().close();
@@ -157,7 +171,7 @@ final class MessageStreamsTest {
 
   private void assertArrive(MessageStreams streams, PeerPort port) throws Exception {
     String address = address(port);
-    streams.connect(address, BOOT);
+    streams.connect(address, BOOT, traffic);
     for (PeerLane lane : PeerLane.values()) {
       await(() -> streams.send(address, lane, message(0)));
       for (int number = 1; number <= 1000; number++) {

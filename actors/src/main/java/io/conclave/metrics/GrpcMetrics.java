@@ -1,0 +1,160 @@
+package io.conclave.metrics;
+
+import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.Unit;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+
+/**
+ * The {@code grpc_server_*} metrics of etcd 3, and the bytes of gRPC messages. A server registers
+ * each {@link Method} once and keeps it, so that counting a call needs no look-up and no
+ * allocation. Thread-safe.
+ */
+public final class GrpcMetrics extends Declarations {
+  /** The label of each gRPC status code, in the order of their numbers. */
+  private static final List<String> CODES =
+      List.of(
+          "OK",
+          "Canceled",
+          "Unknown",
+          "InvalidArgument",
+          "DeadlineExceeded",
+          "NotFound",
+          "AlreadyExists",
+          "PermissionDenied",
+          "ResourceExhausted",
+          "FailedPrecondition",
+          "Aborted",
+          "OutOfRange",
+          "Unimplemented",
+          "Internal",
+          "Unavailable",
+          "DataLoss",
+          "Unauthenticated");
+
+  private static final String[] LABELS = {"grpc_type", "grpc_service", "grpc_method"};
+
+  public final LongAdder receivedBytes =
+      adder(
+          "etcd_network_client_grpc_received_bytes_total",
+          "Bytes of the messages that gRPC clients have sent.");
+  public final LongAdder sentBytes =
+      adder(
+          "etcd_network_client_grpc_sent_bytes_total",
+          "Bytes of the messages that were sent to gRPC clients.");
+
+  private final Histogram durations =
+      histogram(
+              "grpc_server_handling_seconds",
+              "Time from the start of a v3 call to its end; only with --metrics=extensive.",
+              LABELS)
+          .register(registry);
+
+  private final List<Method> methods = new CopyOnWriteArrayList<>();
+
+  public GrpcMetrics(PrometheusRegistry registry) {
+    super(registry);
+    perMethod("grpc_server_started_total", "Calls of v3 that have started.", m -> m.started);
+    perMethod("grpc_server_msg_received_total", "Request messages of v3.", m -> m.received);
+    perMethod("grpc_server_msg_sent_total", "Response messages of v3.", m -> m.sent);
+    totals(
+        series -> methods.forEach(method -> method.reportHandled(series)),
+        "grpc_server_handled_total",
+        "Calls of v3 that have ended, by status code.",
+        with(LABELS, "grpc_code"));
+  }
+
+  private void perMethod(String name, String help, Function<Method, LongAdder> count) {
+    totals(
+        series -> methods.forEach(method -> series.call(count.apply(method).sum(), method.labels)),
+        name,
+        help,
+        LABELS);
+  }
+
+  private static String[] with(String[] labels, String last) {
+    String[] all = Arrays.copyOf(labels, labels.length + 1);
+    all[labels.length] = last;
+    return all;
+  }
+
+  /**
+   * Adds the series of a method. Must be called only once for each.
+   *
+   * @param type {@code unary}, {@code server_stream} or {@code bidi_stream}
+   * @param service the name of the service, with its package
+   * @param showsAllCodes whether each status code has a series from the start; otherwise an error
+   *     code gets one when it first occurs
+   * @param isTimed whether to record the durations of calls
+   */
+  public Method register(
+      String type, String service, String name, boolean showsAllCodes, boolean isTimed) {
+    Method method = new Method(new String[] {type, service, name}, showsAllCodes, isTimed);
+    methods.add(method);
+    return method;
+  }
+
+  /** The counters of one method. */
+  public final class Method {
+    private final String[] labels;
+    private final boolean showsAllCodes;
+    private final LongAdder started = new LongAdder();
+    private final LongAdder received = new LongAdder();
+    private final LongAdder sent = new LongAdder();
+    private final LongAdder[] handledByCode = new LongAdder[CODES.size()];
+
+    /** Null unless the durations are recorded. */
+    private final DistributionDataPoint secondsOrNull;
+
+    private Method(String[] labels, boolean showsAllCodes, boolean isTimed) {
+      this.labels = labels;
+      this.showsAllCodes = showsAllCodes;
+      this.secondsOrNull = isTimed ? durations.labelValues(labels) : null;
+      Arrays.setAll(handledByCode, _ -> new LongAdder());
+    }
+
+    /** Counts the start of a call, and returns the value to pass to {@link #handled}. */
+    public long started() {
+      started.increment();
+      return secondsOrNull == null ? 0 : System.nanoTime();
+    }
+
+    /** Counts a request message. */
+    public void received() {
+      received.increment();
+    }
+
+    /** Counts a response message. */
+    public void sent() {
+      sent.increment();
+    }
+
+    /**
+     * Counts the end of a call.
+     *
+     * @param code the number of its gRPC status code
+     * @param start the result of {@link #started}
+     */
+    public void handled(int code, long start) {
+      handledByCode[code].increment();
+      if (secondsOrNull != null) {
+        secondsOrNull.observe(Unit.nanosToSeconds(System.nanoTime() - start));
+      }
+    }
+
+    private void reportHandled(CounterWithCallback.Callback series) {
+      for (int code = 0; code < handledByCode.length; code++) {
+        long calls = handledByCode[code].sum();
+        if (calls > 0 || code == 0 || showsAllCodes) {
+          series.call(calls, with(labels, CODES.get(code)));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.conclave.net.grpc;
+
+import io.conclave.metrics.GrpcMetrics;
+import java.util.Collection;
+import java.util.Set;
+
+/**
+ * The counters of each call of {@link EtcdApi}. As in etcd, gRPC and the JSON gateway share them.
+ */
+public final class CallCounters {
+  /**
+   * The services whose error codes all have a series from the start, so that an alert sees the
+   * first failure. etcd does that for every service, which takes 90 kB of each scrape.
+   */
+  private static final Set<String> BUSY_SERVICES = Set.of("KV", "Watch", "Lease");
+
+  /** The streaming calls in which the client, too, sends any number of messages. */
+  private static final Set<String> BIDIRECTIONAL =
+      Set.of("etcdserverpb.Watch/Watch", "etcdserverpb.Lease/LeaseKeepAlive");
+
+  private final GrpcMetrics metrics;
+  private final GrpcMetrics.Method[] byIndex;
+
+  /**
+   * @param isTimed whether to record the durations of calls
+   */
+  public CallCounters(GrpcMetrics metrics, boolean isTimed) {
+    this.metrics = metrics;
+    Collection<EtcdApi.Call> calls = EtcdApi.grpcCalls().values();
+    this.byIndex = new GrpcMetrics.Method[calls.size()];
+    for (EtcdApi.Call call : calls) {
+      String service = call.path().substring(0, call.path().indexOf('/'));
+      boolean isBusy = BUSY_SERVICES.contains(call.service());
+      byIndex[call.index()] = metrics.register(type(call), service, call.name(), isBusy, isTimed);
+    }
+  }
+
+  private static String type(EtcdApi.Call call) {
+    if (!call.streams()) {
+      return "unary";
+    }
+    return BIDIRECTIONAL.contains(call.path()) ? "bidi_stream" : "server_stream";
+  }
+
+  public GrpcMetrics.Method of(EtcdApi.Call call) {
+    return byIndex[call.index()];
+  }
+
+  void countReceivedBytes(int bytes) {
+    metrics.receivedBytes.add(bytes);
+  }
+
+  void countSentBytes(long bytes) {
+    metrics.sentBytes.add(bytes);
+  }
+}
