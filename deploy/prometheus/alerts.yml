@@ -37,6 +37,34 @@ groups:
           severity: warning
         annotations:
           summary: "writes fail on {{ $labels.instance }}"
+      - alert: ConclaveCallsFail
+        # Other codes are mistakes of the client, or the normal end of a stream.
+        expr: |
+          sum by (job, instance, grpc_method) (rate(grpc_server_handled_total{grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DeadlineExceeded"}[5m]))
+            / sum by (job, instance, grpc_method) (rate(grpc_server_handled_total[5m])) > 0.05
+          and on (job, instance) conclave_build_info
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the v3 calls {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
+      - alert: ConclaveSlowCalls
+        # Needs --metrics=extensive. Other services have calls that wait on purpose, such as Lock.
+        expr: |
+          histogram_quantile(0.99, rate(grpc_server_handling_seconds_bucket{grpc_service="etcdserverpb.KV"}[5m])) > 0.5
+          and on (job, instance) conclave_build_info
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "1 % of the v3 calls {{ $labels.grpc_method }} take more than {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+      - alert: ConclaveSlowNetwork
+        expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "1 % of the round trips from {{ $labels.instance }} to member {{ $labels.To }} take more than {{ $value | humanizeDuration }}"
       - alert: ConclaveMemberSilent
         expr: etcd_peer_active == 0
         for: 5m
@@ -71,6 +99,13 @@ groups:
           severity: info
         annotations:
           summary: "{{ $labels.instance }} ended watches whose readers fell behind"
+      - alert: ConclaveWatchesLag
+        expr: etcd_debugging_mvcc_slow_watcher_total > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} v3 watches on {{ $labels.instance }} receive their events late"
       - alert: ConclaveFileDescriptors
         # A member refuses clients long before it has none left.
         expr: etcd_server_file_descriptors_used_total > 0.5 * clamp_max(process_max_fds, 24502)
