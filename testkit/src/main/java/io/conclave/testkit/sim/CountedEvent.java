@@ -49,6 +49,8 @@ public enum CountedEvent {
   SNAPSHOT_RESUMED("snapshot transfer resumed"),
   MEMBER_ADDED("member added"),
   LEARNER_PROMOTED("learner promoted"),
+  STANDBY_ADDED("standby added"),
+  STANDBY_PROMOTED("standby promoted on request"),
   MEMBER_REMOVED("member removed"),
   URLS_CHANGED("peer URLs changed"),
   REMOVED_STOPPED("removed member stopped"),

@@ -33,9 +33,14 @@ final class Operator {
 
   private final SimCluster cluster;
   private final RandomGenerator random;
+  private final boolean usesStandbys;
   private long nextMember = 100;
 
-  Operator(SimCluster cluster, RandomGenerator random) {
+  /**
+   * @param usesStandbys whether it also adds standbys and promotes them
+   */
+  Operator(SimCluster cluster, RandomGenerator random, boolean usesStandbys) {
+    this.usesStandbys = usesStandbys;
     this.cluster = cluster;
     this.random = random;
   }
@@ -45,6 +50,10 @@ final class Operator {
    */
   void act() {
     if (repair()) {
+      return;
+    }
+    if (usesStandbys && random.nextInt(3) > 0) {
+      proposeAtAnyMember(Optional.of(changeOfStandby()));
       return;
     }
     boolean hasty = cluster.plan.kind() == RunPlan.Kind.RECONFIGURATION && random.nextBoolean();
@@ -58,6 +67,27 @@ final class Operator {
     Optional<SimHost> lost = lost().stream().findFirst();
     lost.ifPresent(host -> proposeAtAnyMember(Optional.of(new Change.Remove(host.id))));
     return lost.isPresent();
+  }
+
+  /** Proposes to promote a standby, if there is one. */
+  void promoteStandby() {
+    proposeAtAnyMember(cluster.applied().standbys().stream().findFirst().map(this::promotion));
+  }
+
+  /** Adds a standby, or moves or promotes one. The leader refuses an addition above its limit. */
+  private Change changeOfStandby() {
+    List<MemberId> standbys = cluster.applied().standbys();
+    if (standbys.isEmpty() || random.nextInt(5) == 0) {
+      MemberId id = new MemberId(nextMember++);
+      cluster.standbys.additionRequested(id);
+      return new Change.Add(Membership.Member.standby(id, SimCluster.member(id, true).peerUrls()));
+    }
+    return random.nextBoolean() ? promotion(standbys.getFirst()) : secondUrl(standbys.getFirst());
+  }
+
+  private Change promotion(MemberId standby) {
+    cluster.standbys.promotionRequested(standby);
+    return new Change.Promote(standby);
   }
 
   /** Returns the members of the configuration whose disk was wiped, replaced or damaged. */
@@ -84,13 +114,15 @@ final class Operator {
         : Optional.empty();
   }
 
-  /** Returns a change that gives a member a second peer URL, at which nothing listens. */
   private Optional<Change> changePeerUrls() {
     List<MemberId> ids = new ArrayList<>(cluster.applied().members().keySet());
-    MemberId id = ids.get(random.nextInt(ids.size()));
-    return Optional.of(
-        new Change.UpdatePeerUrls(
-            id, List.of("http://m" + id + ":2380", "http://n" + nextMember++ + ":2380")));
+    return Optional.of(secondUrl(ids.get(random.nextInt(ids.size()))));
+  }
+
+  /** Returns a change that gives a member a second peer URL, at which nothing listens. */
+  private Change secondUrl(MemberId id) {
+    return new Change.UpdatePeerUrls(
+        id, List.of("http://m" + id + ":2380", "http://n" + nextMember++ + ":2380"));
   }
 
   private void proposeAtAnyMember(Optional<Change> change) {

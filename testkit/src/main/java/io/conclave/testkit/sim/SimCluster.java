@@ -48,6 +48,7 @@ final class SimCluster {
   final SimNetwork network;
   final SafetyChecker checker = new SafetyChecker();
   final PromiseChecker promises = new PromiseChecker();
+  final StandbyChecker standbys = new StandbyChecker();
   final History history = new History();
   final KnownChanges changes = new KnownChanges();
   final Optional<LeaseRules> leaseRules;
@@ -203,11 +204,15 @@ final class SimCluster {
   private void changed(LogEntry entry, Change change) {
     switch (change) {
       case Change.Add(Membership.Member added) -> {
-        tally.count(CountedEvent.MEMBER_ADDED);
+        tally.count(added.standby() ? CountedEvent.STANDBY_ADDED : CountedEvent.MEMBER_ADDED);
         SimHost host = memberHost(added);
         clock.after(random.nextLong(300_000), host::start);
       }
-      case Change.Promote ignored -> tally.count(CountedEvent.LEARNER_PROMOTED);
+      case Change.Promote(MemberId id) ->
+          tally.count(
+              standbys.wasAdded(id)
+                  ? CountedEvent.STANDBY_PROMOTED
+                  : CountedEvent.LEARNER_PROMOTED);
       case Change.Remove(MemberId gone) -> {
         tally.count(CountedEvent.MEMBER_REMOVED);
         if (checker.isLeader(gone, entry.term())) {

@@ -337,6 +337,7 @@ final class SimMember implements MemberPort {
     if (message instanceof RaftMessage.ReadIndexRequest) {
       readIndexRequests++;
     }
+    cluster.standbys.sends(host.id, to, message);
     directory.send(to, message);
   }
 
@@ -390,6 +391,7 @@ final class SimMember implements MemberPort {
 
   private void appends(JournalEvent.Appended appended) {
     cluster.checker.writes(host.id, appended);
+    appended.entries().forEach(cluster.standbys::writes);
     long last = appended.entries().getLast().index();
     if (appended.before().index() < lastWritten) {
       host.count(CountedEvent.TAIL_OVERWRITTEN);

@@ -52,7 +52,12 @@ public final class Simulation {
     this.cluster =
         new SimCluster(RunPlan.draw(random), random.split(), new SplittableRandom(~seed));
     this.faults = new FaultPlan(cluster, cluster.faults, random.split());
-    this.operator = new Operator(cluster, random.split());
+    this.operator = new Operator(cluster, random.split(), usesStandbys(seed));
+  }
+
+  /** Every tenth run has standbys. This takes no random draw, which would alter the other runs. */
+  private static boolean usesStandbys(long seed) {
+    return Math.floorMod(seed, 20) >= 18;
   }
 
   /**
@@ -103,6 +108,7 @@ public final class Simulation {
     events += cluster.clock.runUntil(pace.faultsMicros());
     faults.heal();
     expectProgress(cluster.clock.nowMicros() + pace.recoveryMicros());
+    expectPromotions(cluster.clock.nowMicros() + pace.recoveryMicros());
     clients.forEach(SimClient::end);
     trial.ifPresent(LeaseTrial::finish);
     expectQuiet(cluster.clock.nowMicros() + pace.recoveryMicros());
@@ -171,6 +177,17 @@ public final class Simulation {
                 && cluster.faults.areTransfersDone();
     runUntil(deadline, allResponded);
     SafetyChecker.check(allResponded.getAsBoolean(), "some requests are never answered");
+  }
+
+  /** Checks that repeated requests promote the remaining standbys of the recovered cluster. */
+  private void expectPromotions(long deadline) {
+    BooleanSupplier allPromoted = () -> cluster.applied().standbys().isEmpty();
+    while (!allPromoted.getAsBoolean()) {
+      SafetyChecker.check(
+          cluster.clock.nowMicros() < deadline, "a standby stays in %s", cluster.applied());
+      operator.promoteStandby();
+      runUntil(cluster.clock.nowMicros() + REPAIR_MICROS, allPromoted);
+    }
   }
 
   /**
