@@ -36,6 +36,7 @@ import java.util.regex.Pattern;
  *                 snapshots/
  *                 witness      how far the journal was synced
  *                 backup.snapshot  in a backup, instead of all others
+ *          fixtures/           self-signed certificates, which do not count as content
  *          discovery           where this member has registered, until its cluster has formed
  * </pre>
  *
