@@ -176,17 +176,9 @@ public record Bootstrap(
 
   private static List<String> hints(NodeSettings settings) {
     String usual = Flag.INITIAL_ADVERTISE_PEER_URLS.defaultText();
-    List<String> hints = new ArrayList<>();
-    if (!settings.initialClusterGiven()) {
-      hints.add("forgot to set --initial-cluster flag?");
-    }
-    if (MemberUrl.join(settings.advertisePeerUrls()).equals(usual)) {
-      hints.add("forgot to set --initial-advertise-peer-urls flag?");
-    }
-    if (!settings.initialClusterGiven()) {
-      hints.add("if you want to use discovery service, please set --discovery flag.");
-    }
-    return hints;
+    return MemberUrl.join(settings.advertisePeerUrls()).equals(usual)
+        ? List.of("forgot to set --initial-advertise-peer-urls flag?")
+        : List.of();
   }
 
   /**

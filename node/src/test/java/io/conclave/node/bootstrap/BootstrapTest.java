@@ -118,13 +118,14 @@ final class BootstrapTest {
             "--initial-cluster must include s=http://127.0.0.1:1,s=http://127.0.0.1:2 given"
                 + " --initial-advertise-peer-urls=http://127.0.0.1:1,http://127.0.0.1:2"),
         refused(member("s", "http://127.0.0.1:2,http://127.0.0.1:1", "s=http://127.0.0.1:1")));
-    assertEquals(
-        List.of(
-            "--initial-cluster must include default=http://127.0.0.1:1 given"
-                + " --initial-advertise-peer-urls=http://127.0.0.1:1",
-            "forgot to set --initial-cluster flag?",
-            "if you want to use discovery service, please set --discovery flag."),
-        refused(settings("--initial-advertise-peer-urls", "http://127.0.0.1:1")));
+  }
+
+  @Test
+  void withoutAnInitialClusterAMemberFoundsAClusterOfOne() throws StartRefused {
+    NodeSettings alone =
+        settings("--name=s", "--initial-advertise-peer-urls", "http://127.0.0.1:1");
+    Bootstrap.verify(alone);
+    assertEquals("s=http://127.0.0.1:1", alone.initialCluster().toString());
   }
 
   @Test
