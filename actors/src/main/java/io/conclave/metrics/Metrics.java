@@ -290,7 +290,7 @@ public final class Metrics extends Declarations implements Extension {
     alias(snapshots, "etcd_debugging_snap_save_total_duration_seconds");
     alias(snapshotMarshalling, "etcd_debugging_snap_save_marshalling_duration_seconds");
 
-    total(storeWrites, "etcd_debugging_store_writes_total", "Writes of v1 and v2.", "action");
+    total(storeWrites, "etcd_debugging_store_writes_total", "Writes of all APIs.", "action");
     total(storeExpires, "etcd_debugging_store_expires_total", "Keys whose TTL has run out.");
     total(watchRequests, "etcd_debugging_store_watch_requests_total", "Watches of v1 and v2.");
     gauge(watchers, "etcd_debugging_store_watchers", "Open watches of v1 and v2.");

@@ -10,7 +10,7 @@ import java.util.Set;
 public final class CallCounters {
   /**
    * The services whose error codes all have a series from the start, so that an alert sees the
-   * first failure. etcd does that for every service, which takes 90 kB of each scrape.
+   * first failure. etcd does that for every service, which would double the size of a scrape.
    */
   private static final Set<String> BUSY_SERVICES = Set.of("KV", "Watch", "Lease");
 

@@ -44,6 +44,10 @@ final class MemberReportingTest {
         put(member, "y"); // until the log is long enough for a snapshot
       }
       assertTrue(text(member).contains("\nconclave_build_info{version=\""));
+      assertTrue(sample(member, "etcd_disk_backend_commit_duration_seconds_count") > 0);
+      while (!member.log().contains("ready to serve client requests")) {
+        member.requireAlive();
+      }
     }
   }
 
