@@ -87,8 +87,8 @@ final class RestartChecksTest {
     assertEquals("[::1]:1", address("http://127.0.0.1:9"));
     assertEquals(
         "W | node: --initial-advertise-peer-urls=http://127.0.0.1:9 is ignored: the cluster knows"
-            + " member 5 at http://[::1]:1,http://a.invalid:2 until that is changed with PUT"
-            + " /v2/members/5",
+            + " member 5 at http://[::1]:1,http://a.invalid:2 until that is changed with"
+            + " 'conclavectl member update 5 URL'",
         log.lines().getLast());
   }
 
