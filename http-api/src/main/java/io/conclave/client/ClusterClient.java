@@ -1,6 +1,7 @@
 package io.conclave.client;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.TlsPolicy;
 import java.io.IOException;
@@ -223,13 +224,18 @@ public final class ClusterClient {
       } else {
         exchange.startStreaming(readTimeout.get());
       }
-      preferred = endpoints.indexOf(endpoint);
-      return exchange;
     } catch (IOException failed) {
       exchange.close();
       boolean maybeDone = exchange.sent() && !Request.isSafe(request.method());
       throw new NoResponse(endpoint + ": " + reason(failed), maybeDone, failed);
     }
+    if (exchange.status() == HostWhitelist.STATUS) {
+      exchange.close();
+      String why = ": status 421, the host name is probably not in its --host-whitelist";
+      throw new NoResponse(endpoint + why, false, null);
+    }
+    preferred = endpoints.indexOf(endpoint);
+    return exchange;
   }
 
   private static NoResponse combineFailures(List<Failover.Failed<MemberUrl>> all) {

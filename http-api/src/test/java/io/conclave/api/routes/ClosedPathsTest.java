@@ -1,6 +1,7 @@
 package io.conclave.api.routes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient;
@@ -75,13 +76,24 @@ final class ClosedPathsTest {
     assertEquals("{\"v2Off\":true}", Wire.ask(server.clientPort(), "GET", "/ui/user").body());
   }
 
+  private static ClusterClient client(String url) {
+    Duration wait = Duration.ofMinutes(1);
+    return new ClusterClient(
+        MemberUrl.parseList(url),
+        new ClusterClient.Settings(wait, wait, 1 << 20, Optional.empty(), Optional.empty()));
+  }
+
+  @Test
+  void ourClientNamesTheWhitelist() {
+    ClusterClient client = client("http://localhost:" + server.clientPort());
+    String why =
+        assertThrows(IOException.class, () -> client.send(Request.get("/version"))).getMessage();
+    assertTrue(why.contains("--host-whitelist"), why);
+  }
+
   @Test
   void ourClientFindsTheMembers() throws IOException {
-    Duration wait = Duration.ofMinutes(1);
-    var client =
-        new ClusterClient(
-            MemberUrl.parseList(server.url()),
-            new ClusterClient.Settings(wait, wait, 1 << 20, Optional.empty(), Optional.empty()));
+    ClusterClient client = client(server.url());
     assertTrue(client.send(Request.get("/v2/members")).body().utf8().contains("\"golden\""));
     assertEquals(404, client.send(Request.get("/v2/keys/v2/members")).status());
   }
