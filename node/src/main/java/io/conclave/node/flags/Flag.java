@@ -253,7 +253,8 @@ public enum Flag {
       OBEYED,
       BOOLEAN,
       "false",
-      "Whether to refuse changes of members that would leave no running quorum."),
+      "Whether to refuse changes of members that would leave no running quorum."
+          + " The v3 API checks removals unless this is set to false."),
   MAX_LEARNERS(
       Section.CLUSTERING,
       OBEYED_IF_VALID,

@@ -31,7 +31,8 @@ import java.util.stream.Stream;
  * @param corsOrigins the origins allowed for browsers, {@code *} for all
  * @param ui whether {@code /ui} is served
  * @param v3 whether the v3 API is served
- * @param v3Settings the values of the v3 flags, by their keys in the configuration
+ * @param v3Settings the values of the flags that concern the v3 API, by their keys in the
+ *     configuration
  * @param initialCluster the founding members, which may lack this one; used only while the data
  *     directory is empty
  * @param clusterToken distinguishes clusters with equal URLs
