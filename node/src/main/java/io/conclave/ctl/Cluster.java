@@ -318,6 +318,9 @@ final class Cluster {
     List<Endpoint> published = new ArrayList<>();
     for (Json member : members.at("members").items()) {
       for (String url : member.at("clientURLs").texts()) {
+        if (MemberUrl.isUnix(url)) {
+          continue;
+        }
         Endpoint endpoint = Endpoint.parse(url);
         if (endpoint.url().isHttps() || !asked.url().isHttps()) {
           published.add(endpoint.equals(asked) ? 0 : published.size(), endpoint);

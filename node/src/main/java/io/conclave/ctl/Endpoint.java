@@ -39,6 +39,9 @@ record Endpoint(MemberUrl url, String path) {
 
   /** Parses a URL. It may have a path, and a missing port defaults to that of the scheme. */
   static Endpoint parse(String text) throws Failure {
+    if (text.matches("(?i)unixs?:/.*")) {
+      throw refused(true, text, "this client does not connect to Unix sockets: use a TCP URL");
+    }
     int slashes = text.indexOf("://");
     if (slashes < 0) {
       throw refused(false, text, "it lacks a scheme, as in http://" + text);

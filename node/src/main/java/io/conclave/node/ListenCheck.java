@@ -3,6 +3,7 @@ package io.conclave.node;
 import io.conclave.log.Causes;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.transport.SocketFile;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.peerport.AddressUnavailable;
@@ -28,16 +29,17 @@ final class ListenCheck {
   private ListenCheck() {}
 
   /**
-   * Binds all URLs in the given order, and releases them again.
+   * Binds all URLs in the given order, and releases them again. Stale socket files are deleted.
    *
-   * @return their addresses
+   * @return the TCP addresses
    * @throws StartRefused naming the first address that can't be bound, and why
    */
   static List<InetSocketAddress> check(List<MemberUrl> urls) throws StartRefused {
     List<Socket> bound = new ArrayList<>();
     List<InetSocketAddress> addresses = new ArrayList<>();
+    checkSocketFiles(urls.stream().filter(MemberUrl::isUnix).toList());
     try {
-      for (MemberUrl url : urls.stream().distinct().toList()) {
+      for (MemberUrl url : urls.stream().filter(url -> !url.isUnix()).distinct().toList()) {
         InetSocketAddress address = address(url);
         if (addresses.stream().anyMatch(other -> conflict(address, other))) {
           throw refused(address, new BindException("Address already in use"));
@@ -48,6 +50,20 @@ final class ListenCheck {
       return addresses;
     } finally {
       bound.forEach(ListenCheck::close);
+    }
+  }
+
+  private static void checkSocketFiles(List<MemberUrl> urls) throws StartRefused {
+    for (MemberUrl url : urls) {
+      try {
+        if (urls.stream().filter(url::hasAddressOf).count() > 1) {
+          throw new BindException("two listen URLs name this file");
+        }
+        SocketFile.makeRoom(url.socketFile());
+      } catch (IOException why) {
+        throw StartRefused.because(
+            "%s", new AddressUnavailable(url.socketFile(), why).getMessage());
+      }
     }
   }
 
@@ -87,8 +103,12 @@ final class ListenCheck {
     }
     return cause instanceof HttpServer.BindFailed bind
             && Causes.root(cause) instanceof IOException reason
-        ? new AddressUnavailable(
-                new InetSocketAddress(bind.url().getHost(), bind.url().getPort()), reason)
+        ? MemberUrl.socketFileOf(bind.url())
+            .map(file -> new AddressUnavailable(file, reason))
+            .orElseGet(
+                () ->
+                    new AddressUnavailable(
+                        new InetSocketAddress(bind.url().getHost(), bind.url().getPort()), reason))
             .getMessage()
         : "cannot listen: " + cause.getMessage();
   }

@@ -5,9 +5,12 @@ import io.conclave.metrics.Metrics;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.Responses;
 import io.conclave.net.tls.ServerTls;
+import io.conclave.net.tls.ServerTls.Preferred;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.net.transport.MemberLoops;
 import io.conclave.node.flags.NodeSettings;
@@ -59,6 +62,9 @@ final class Listeners {
   private static final long UNFINISHED_BYTES_MIN = 8 << 20;
 
   private static final String FRAMES = "pekko.remote.artery.advanced.maximum-";
+
+  private static final String ONLY_GRPC =
+      "this URL serves only gRPC: send HTTP requests to the member's --listen-client-http-urls";
 
   private final HttpServer clients;
   private final HttpServer monitoring;
@@ -129,17 +135,15 @@ final class Listeners {
                           handlers.monitoring(),
                           Optional.empty())
                       .toCompletableFuture();
-              List<URI> urls = MemberUrl.bindable(settings.listenClientUrls());
               return monitoring
                   .thenCompose(
                       _ ->
                           HttpServer.start(
                               system,
                               http,
-                              urls,
+                              clientServices(settings, handlers),
                               certificates.clients(),
-                              handlers.clients(),
-                              handlers.other()))
+                              System::nanoTime))
                   .whenCompleteAsync(
                       (clients, failure) -> {
                         if (failure != null) {
@@ -157,6 +161,20 @@ final class Listeners {
             });
   }
 
+  /** As in etcd, URLs for HTTP leave the client URLs only gRPC. */
+  private static List<HttpServer.Service> clientServices(NodeSettings settings, Handlers handlers) {
+    List<URI> urls = MemberUrl.bindable(settings.listenClientUrls());
+    List<URI> httpUrls = MemberUrl.bindable(settings.listenClientHttpUrls());
+    if (httpUrls.isEmpty()) {
+      return List.of(new HttpServer.Service(urls, handlers.clients(), handlers.other()));
+    }
+    RequestHandler misdirected =
+        (_, _) -> Responses.now(MessageErrors.of(421, ONLY_GRPC, List.of()));
+    return List.of(
+        new HttpServer.Service(httpUrls, handlers.clients(), Optional.empty()),
+        new HttpServer.Service(urls, misdirected, handlers.other()));
+  }
+
   /**
    * The server certificates of the client side and the peer side, each present if that side has an
    * {@code https} URL.
@@ -164,12 +182,13 @@ final class Listeners {
   private record Certificates(Optional<ServerTls> clients, Optional<ServerTls> peers) {
     static Certificates open(NodeSettings settings, Metrics metrics) throws UnusableFile {
       return new Certificates(
-          open(settings.clientTls(), settings.clientAndMetricsUrls(), metrics),
-          open(settings.peerTls(), settings.listenPeerUrls(), metrics));
+          open(settings.clientTls(), settings.clientAndMetricsUrls(), Preferred.HTTP_2, metrics),
+          open(settings.peerTls(), settings.listenPeerUrls(), Preferred.HTTP_1_1, metrics));
     }
 
     private static Optional<ServerTls> open(
-        TlsSettings settings, List<MemberUrl> urls, Metrics metrics) throws UnusableFile {
+        TlsSettings settings, List<MemberUrl> urls, Preferred preferred, Metrics metrics)
+        throws UnusableFile {
       String side = settings.side().text();
       long unenforced = settings.leavesCaUnenforced(urls) ? 1 : 0;
       metrics.caUnenforced.read(side, () -> unenforced);
@@ -177,7 +196,8 @@ final class Listeners {
         return Optional.empty();
       }
       ServerTls tls =
-          ServerTls.open(settings.files(), settings.demandsCertificate(), settings.policy());
+          ServerTls.open(
+              settings.files(), settings.demandsCertificate(), settings.policy(), preferred);
       metrics.certificateExpiry.read(side, tls::secondsLeft);
       metrics.tlsRefused.read(side, tls::refused);
       return Optional.of(tls);

@@ -17,8 +17,9 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.V3Flags;
 import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.StartupLog;
-import io.conclave.node.peerport.PeerPort;
 import io.conclave.proxy.Proxy;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -141,14 +142,24 @@ public final class Main {
       log.warn("--listen-metrics-urls has no effect: a proxy does not listen there");
     }
     AccessFlags.checkForProxy(values, log);
+    if (!settings.listenClientHttpUrls().isEmpty()) {
+      log.warn("--listen-client-http-urls has no effect: a proxy serves HTTP on its client URLs");
+    }
+    if (!settings.http2Settings().isEmpty()) {
+      log.warn(
+          "--max-concurrent-streams and --grpc-keepalive-* have no effect: a proxy forwards HTTP/2"
+              + " unchanged, so set them on the members");
+    }
     V3Flags.warnOfNoEffect(values, "a proxy stores no keys and only forwards requests", log);
     settings.clientTls().prepare(settings.listenClientUrls(), log);
     settings.peerTls().provideSelfSigned(List.of(), log);
     DescriptorBudget.check();
     ListenCheck.check(settings.listenClientUrls());
-    List<PeerPort.Listen> listen = new ArrayList<>();
+    List<Proxy.Listen> listen = new ArrayList<>();
     for (MemberUrl url : settings.listenClientUrls().stream().distinct().toList()) {
-      listen.add(new PeerPort.Listen(ListenCheck.address(url), url.isHttps()));
+      SocketAddress address =
+          url.isUnix() ? UnixDomainSocketAddress.of(url.socketFile()) : ListenCheck.address(url);
+      listen.add(new Proxy.Listen(address, url.isHttps()));
     }
     log.info(BuildVersion.running() + ", proxy, data " + settings.dataDirectory());
     LogFlags.levels(values, log).apply();
@@ -171,7 +182,7 @@ public final class Main {
                 DescriptorBudget.ofProxy()),
             listen);
     NettyLibraries.logTransport(
-        listen.stream().anyMatch(PeerPort.Listen::tls), settings.clientTls().demandsCertificate());
+        listen.stream().anyMatch(Proxy.Listen::tls), settings.clientTls().demandsCertificate());
     notifySupervisor();
     return proxy::close;
   }

@@ -256,7 +256,10 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     if (!headers.contains(HOST)) {
       headers.set(HOST, endpoint.url().hostPort());
     }
-    String address = ((InetSocketAddress) client.remoteAddress()).getAddress().getHostAddress();
+    String address =
+        client.remoteAddress() instanceof InetSocketAddress remote
+            ? remote.getAddress().getHostAddress()
+            : "127.0.0.1"; // the client of a Unix socket
     List<String> before = headers.getAll(FORWARDED_FOR);
     headers.set(
         FORWARDED_FOR, before.isEmpty() ? address : String.join(", ", before) + ", " + address);

@@ -1,6 +1,5 @@
 package io.conclave.proxy;
 
-import io.conclave.net.wire.HeadWriter;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -12,6 +11,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * A response to a client of the proxy, either built locally or forwarded from a member.
@@ -44,12 +44,12 @@ record ProxyResponse(
   }
 
   @Override
-  public void writeHeaders(HeadWriter to) {
+  public void writeHeaders(BiConsumer<String, String> to) {
     Iterator<Map.Entry<String, String>> all = headers.iteratorAsString();
     while (all.hasNext()) {
       Map.Entry<String, String> header = all.next();
       if (NOT_PASSED.stream().noneMatch(own -> own.contentEqualsIgnoreCase(header.getKey()))) {
-        to.header(header.getKey(), header.getValue());
+        to.accept(header.getKey(), header.getValue());
       }
     }
   }

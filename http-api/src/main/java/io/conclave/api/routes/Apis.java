@@ -184,8 +184,7 @@ public final class Apis {
     this.grpc =
         new GrpcServer(
             slow.timed(calls),
-            new GrpcServer.Limits(
-                settings.messageBytesMax(), settings.idleTimeout(), settings.stopGrace()),
+            new GrpcServer.Limits(settings.messageBytesMax()),
             bodies.budget(),
             responseBudget,
             longResponses,

@@ -79,11 +79,14 @@ public final class MachinesRoute {
             .sorted((a, b) -> a.clientUrls().toString().compareTo(b.clientUrls().toString())));
   }
 
-  /** Returns a member's client address, or empty if the member has not started yet. */
+  /**
+   * Returns a member's client address, or empty if it has not started yet or has only Unix sockets.
+   */
   private static Optional<String> clientAddress(ClusterMember member) {
-    return member.clientUrls().isEmpty()
+    List<String> urls = member.clientUrls().stream().filter(url -> !MemberUrl.isUnix(url)).toList();
+    return urls.isEmpty()
         ? Optional.empty()
-        : Optional.of(address(member.clientUrls(), CLIENT_PORT, ownHost(member)));
+        : Optional.of(address(urls, CLIENT_PORT, ownHost(member)));
   }
 
   private static String peerAddress(ClusterMember member) {

@@ -3,6 +3,7 @@ package io.conclave.net.grpc;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.StreamHandler;
 import io.conclave.net.wire.TransferBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.netty.buffer.ByteBuf;
@@ -25,8 +26,7 @@ import java.util.concurrent.TimeUnit;
  * one request, one response and a status; a {@link StreamedCall} has any number of requests and
  * responses. gRPC puts five bytes before each message: a compression flag and the length.
  */
-final class GrpcCall {
-  private static final AsciiString POST = AsciiString.cached("POST");
+final class GrpcCall implements StreamHandler {
   private static final AsciiString PATH = Http2Headers.PseudoHeaderName.PATH.value();
   private static final AsciiString TOKEN = AsciiString.cached("token");
   private static final AsciiString AUTHORIZATION = AsciiString.cached("authorization");
@@ -118,14 +118,6 @@ final class GrpcCall {
    * @param admitted false if the server has too many calls in progress; the call is then refused
    */
   void begin(Http2Headers headers, boolean admitted) {
-    CharSequence type = headers.get(GrpcResponseWriter.CONTENT_TYPE);
-    if (!POST.contentEquals(headers.method())
-        || type == null
-        || !AsciiString.of(type).startsWith(GrpcResponseWriter.GRPC)) {
-      inputDone = true;
-      response.refuse();
-      return;
-    }
     String rawPath = headers.path() == null ? "" : headers.path().toString();
     String path = rawPath.startsWith("/") ? rawPath.substring(1) : rawPath;
     method = EtcdApi.ofGrpc(path).orElse(null);
@@ -206,7 +198,8 @@ final class GrpcCall {
     return new Credentials(token(headers).toString(), connection.client(context), () -> over);
   }
 
-  void receive(ByteBuf data, boolean end) {
+  @Override
+  public void receive(ByteBuf data, boolean end) {
     clientHasEnded |= end;
     while (data.isReadable() && !inputDone) {
       if (prefixBytes < prefix.length) {
@@ -394,7 +387,7 @@ final class GrpcCall {
     end(new Status(code, text));
   }
 
-  private void end(Status status) {
+  void end(Status status) {
     response.end(status, clientHasEnded);
     ended();
   }
@@ -412,19 +405,22 @@ final class GrpcCall {
   }
 
   /** Whether a message, or the status, has been sent. */
-  boolean hasResponded() {
+  @Override
+  public boolean hasResponded() {
     return response.hasResponded();
   }
 
   /** Ends a streaming call when the server stops, since it would otherwise delay the shutdown. */
-  void stop() {
+  @Override
+  public void stop() {
     if (streamed != null) {
       fail(Code.UNAVAILABLE, "etcdserver: server stopped");
     }
   }
 
   /** Releases the call's resources, however it ended. Nothing more can be sent. */
-  void ended() {
+  @Override
+  public void ended() {
     over = true;
     deadlineTimer.cancel(false);
     response.close();

@@ -3,6 +3,7 @@ package io.conclave.net.grpc;
 import io.conclave.base.Bytes;
 import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -27,8 +28,8 @@ import java.util.function.Consumer;
  */
 final class GrpcResponseWriter {
   static final int PREFIX_BYTES = 5;
-  static final AsciiString GRPC = AsciiString.cached("application/grpc");
-  static final AsciiString CONTENT_TYPE = AsciiString.cached("content-type");
+  private static final AsciiString GRPC = OtherProtocol.GRPC;
+  private static final AsciiString CONTENT_TYPE = AsciiString.cached("content-type");
   private static final AsciiString STATUS = AsciiString.cached("grpc-status");
   private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");
   private static final AsciiString OK = AsciiString.cached("200");
@@ -334,12 +335,6 @@ final class GrpcResponseWriter {
           .encoder()
           .writeRstStream(context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
     }
-  }
-
-  /** Refuses a request that is not gRPC, with HTTP status 415. */
-  void refuse() {
-    ended = true;
-    write(new DefaultHttp2Headers().status("415"), true);
   }
 
   /** Releases resources after the stream has closed, whether or not the response was complete. */

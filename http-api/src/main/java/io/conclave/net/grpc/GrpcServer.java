@@ -2,26 +2,16 @@ package io.conclave.net.grpc;
 
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.Http2ServerConnection;
+import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.handler.timeout.IdleStateHandler;
-import io.netty.util.concurrent.GlobalEventExecutor;
-import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
-/**
- * Serves gRPC on HTTP/2 connections, and holds the limits and budgets that they share. It serves
- * nothing else: all other requests must use HTTP/1.1.
- */
+/** Serves gRPC on HTTP/2 connections, and holds the limits and budgets that they share. */
 public final class GrpcServer implements OtherProtocol {
   /** Maximum number of calls in progress, over all clients. Even an idle call uses memory. */
   private static final int CALLS_MAX = 100_000;
@@ -42,17 +32,13 @@ public final class GrpcServer implements OtherProtocol {
   private final ResponseBudget responseBudget;
   private final LongResponses longResponses;
   private final CallCounters counters;
-  private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   /**
    * The limits of a gRPC server.
    *
    * @param requestBytesMax maximum size of a request message
-   * @param idleTimeout time after which a silent client is pinged; after a second such period its
-   *     connection is closed
-   * @param stopGrace time that calls get to finish when the server stops
    */
-  public record Limits(int requestBytesMax, Duration idleTimeout, Duration stopGrace) {}
+  public record Limits(int requestBytesMax) {}
 
   /**
    * @param requestBudget the budget for request messages while they are received
@@ -77,29 +63,8 @@ public final class GrpcServer implements OtherProtocol {
   }
 
   @Override
-  public void accept(Channel channel) {
-    open.add(channel);
-    channel.config().setAutoRead(true);
-    channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-    long idleMillis = limits.idleTimeout.toMillis();
-    channel
-        .pipeline()
-        .addLast(
-            new IdleStateHandler(idleMillis, 0, 0, TimeUnit.MILLISECONDS),
-            new GrpcConnection.Builder(this).build());
-  }
-
-  @Override
-  public int connections() {
-    return open.size();
-  }
-
-  /** Sends GOAWAY to all clients, then closes their connections. */
-  @Override
-  public CompletionStage<Void> stop() {
-    CompletableFuture<Void> closed = new CompletableFuture<>();
-    open.close().addListener(all -> closed.complete(null));
-    return closed;
+  public void accept(Channel channel, Http2Setup setup) {
+    Http2ServerConnection.serve(channel, setup, codec -> new GrpcConnection(this, setup, codec));
   }
 
   /**

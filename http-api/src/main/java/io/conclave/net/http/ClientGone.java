@@ -6,7 +6,8 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
  * A request attribute that notifies the handler of a waiting request when its client disconnects.
- * There is one for each connection, which has one request in progress at a time. Thread-safe.
+ * There is one for each HTTP/1.1 connection or HTTP/2 stream, which has one request in progress at
+ * a time. Thread-safe.
  */
 public final class ClientGone {
   /** The key of the request attribute. */

@@ -1,5 +1,6 @@
 package io.conclave.net.http;
 
+import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -10,7 +11,6 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +19,10 @@ import java.util.concurrent.TimeUnit;
  * Holds HTTP/2 connections back until the member has started, as {@code RecoveryGate} does with
  * requests of HTTP/1.1. A gRPC client uses a connection as soon as the server's SETTINGS arrive,
  * and does not repeat a refused write. Until then it sends its calls to the other members.
+ *
+ * <p>Other clients send a request without waiting for the SETTINGS. If that is not a gRPC call, the
+ * connection is served at once, so that probes get their response. gRPC calls on such a connection
+ * fail until the member has started.
  */
 public final class HeldConnections implements OtherProtocol {
   /** Without our SETTINGS, flow control lets a client send 64 KiB of data and some headers. */
@@ -48,23 +52,21 @@ public final class HeldConnections implements OtherProtocol {
   }
 
   @Override
-  public void accept(Channel channel) {
-    if (started.state() == Future.State.SUCCESS) {
-      server.accept(channel);
+  public void accept(Channel channel, Http2Setup setup) {
+    if (hasStarted()) {
+      server.accept(channel, setup);
     } else {
-      channel.pipeline().addLast(new Held(channel));
+      channel.pipeline().addLast(new Held(channel, setup.admittingCallsIf(this::hasStarted)));
     }
   }
 
-  @Override
-  public int connections() {
-    return held.size() + server.connections();
+  private boolean hasStarted() {
+    return started.state() == Future.State.SUCCESS;
   }
 
-  @Override
-  public CompletionStage<Void> stop() {
-    held.forEach(connection -> connection.channel.close());
-    return server.stop();
+  /** Returns the number of connections that are held. */
+  int count() {
+    return held.size();
   }
 
   /**
@@ -73,11 +75,14 @@ public final class HeldConnections implements OtherProtocol {
    */
   private final class Held extends ChannelInboundHandlerAdapter {
     private final Channel channel;
+    private final Http2Setup setup;
+    private final FirstRequest first = new FirstRequest();
     private final ByteBuf received = Unpooled.buffer(0);
     private final TransferBudget.Reservation reservation;
     private final Future<?> expiry;
 
-    Held(Channel channel) {
+    Held(Channel channel, Http2Setup setup) {
+      this.setup = setup;
       this.channel = channel;
       this.reservation = budget.newReservation(channel::close);
       Runnable close = channel::close;
@@ -98,6 +103,9 @@ public final class HeldConnections implements OtherProtocol {
       int bytes = received.readableBytes() + more.readableBytes();
       if (bytes <= HELD_BYTES_MAX && reservation.hold(bytes, true)) {
         received.writeBytes(more);
+        if (first.isPlainHttp(context, received)) {
+          releaseSoon();
+        }
       } else {
         channel.close();
       }
@@ -129,7 +137,7 @@ public final class HeldConnections implements OtherProtocol {
         channel.close();
         return;
       }
-      server.accept(channel);
+      server.accept(channel, setup);
       context.fireChannelRead(received).fireChannelReadComplete();
       if (!context.isRemoved()) {
         channel.pipeline().remove(this);
@@ -140,6 +148,7 @@ public final class HeldConnections implements OtherProtocol {
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
       held.remove(this);
+      first.close();
       reservation.release();
       expiry.cancel(false);
     }

@@ -5,7 +5,10 @@ import io.conclave.net.tls.ServerTls;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.MemberLoops;
 import io.conclave.net.wire.Connections;
+import io.conclave.net.wire.Exchanges;
 import io.conclave.net.wire.FirstBytes;
+import io.conclave.net.wire.Http2ServerConnection;
+import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.HttpConnection;
 import io.conclave.net.wire.TransferBudget;
 import io.netty.channel.Channel;
@@ -28,16 +31,18 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.Connection;
 
 /**
- * An HTTP server that serves one handler on several URLs. A periodic sweep closes idle connections,
- * so they need no timers of their own. A connection beyond the limit gets an error response instead
- * of being left in the backlog.
+ * A server for HTTP/1.1 and HTTP/2 on several URLs. A periodic sweep closes idle connections, so
+ * they need no timers of their own. A connection beyond the limit gets an error response instead of
+ * being left in the backlog.
  */
 public final class HttpServer {
   /** The liveness probe is answered even above the limit on connections. */
   public static final String LIVENESS_PATH = "/livez";
 
   private static final Duration SWEEP = Duration.ofSeconds(1);
-  private static final CompletionStage<Void> DONE = CompletableFuture.completedFuture(null);
+
+  /** How long an HTTP/2 connection beyond the limit stays open for its error responses. */
+  private static final Duration REFUSED_HTTP2 = Duration.ofSeconds(1);
 
   /**
    * Length of the kernel's accept queue, which it caps at {@code net.core.somaxconn}. After a
@@ -46,25 +51,26 @@ public final class HttpServer {
   private static final int BACKLOG = 65_535;
 
   private final HttpSettings settings;
-  private final RequestHandler handler;
-  private final RequestHandler refusal;
-  private final Optional<OtherProtocol> other;
+  private final List<Service> services;
   private final Connections connections;
   private final EventLoops loops;
   private final List<Channel> listeners = new ArrayList<>();
   private final Cancellable sweep;
 
+  /**
+   * What a server offers on some of its URLs.
+   *
+   * @param urls URLs from {@link MemberUrl#bindable}; port 0 picks a free one
+   * @param handler serves the requests of HTTP/1.1 and HTTP/2
+   * @param grpc serves the HTTP/2 streams that are gRPC calls
+   */
+  public record Service(List<URI> urls, RequestHandler handler, Optional<OtherProtocol> grpc) {}
+
   private HttpServer(
-      ActorSystem<?> system,
-      HttpSettings settings,
-      RequestHandler handler,
-      Optional<OtherProtocol> other,
-      LongSupplier nanoTime) {
-    this.other = other;
+      ActorSystem<?> system, HttpSettings settings, List<Service> services, LongSupplier nanoTime) {
     this.loops = MemberLoops.of(system.classicSystem());
     this.settings = settings;
-    this.handler = handler;
-    this.refusal = new Refusal(settings.connectionsMax(), handler);
+    this.services = List.copyOf(services);
     this.connections =
         new Connections(
             new TransferBudget(settings.headsBytesMax(), settings.idleTimeout(), nanoTime),
@@ -80,44 +86,49 @@ public final class HttpServer {
                 system.executionContext());
   }
 
+  /** Starts a server with one {@link Service}. */
+  public static CompletionStage<HttpServer> start(
+      ActorSystem<?> system,
+      HttpSettings settings,
+      List<URI> urls,
+      Optional<ServerTls> tls,
+      RequestHandler handler,
+      Optional<OtherProtocol> grpc) {
+    return start(
+        system, settings, List.of(new Service(urls, handler, grpc)), tls, System::nanoTime);
+  }
+
   /**
-   * Starts a server that is bound to all {@code urls}, or to none.
+   * Starts a server that is bound to all URLs of its services, or to none. The services share the
+   * limit on connections.
    *
-   * @param urls URLs with a scheme, a host or address, and a port; port 0 picks a free one
-   * @param tls required if any URL is {@code https}; the caller closes it
-   * @param other serves HTTP/2 connections, and is stopped with this server
+   * @param tls required if any URL is {@code https} or {@code unixs}; the caller closes it
+   * @param nanoTime the clock for the idle timeout
    * @return a stage that fails with the first {@link BindFailed}
    */
   public static CompletionStage<HttpServer> start(
       ActorSystem<?> system,
       HttpSettings settings,
-      List<URI> urls,
+      List<Service> services,
       Optional<ServerTls> tls,
-      RequestHandler handler,
-      Optional<OtherProtocol> other) {
-    return start(system, settings, urls, tls, handler, other, System::nanoTime);
-  }
-
-  /** Starts a server with the given clock for the idle timeout of HTTP/1.1 connections. */
-  public static CompletionStage<HttpServer> start(
-      ActorSystem<?> system,
-      HttpSettings settings,
-      List<URI> urls,
-      Optional<ServerTls> tls,
-      RequestHandler handler,
-      Optional<OtherProtocol> other,
       LongSupplier nanoTime) {
-    HttpServer server = new HttpServer(system, settings, handler, other, nanoTime);
+    HttpServer server = new HttpServer(system, settings, services, nanoTime);
     CompletionStage<HttpServer> started = CompletableFuture.completedFuture(server);
-    for (URI url : urls) {
-      started = started.thenCompose(so -> so.bind(url, tls));
+    for (Service service : services) {
+      for (URI url : service.urls()) {
+        started = started.thenCompose(so -> so.bind(url, service, tls));
+      }
     }
     return started.handle((done, failure) -> failure == null ? done : server.undo(failure));
   }
 
-  /** Returns the bound addresses, in the order of the URLs. */
+  /** Returns the bound TCP addresses, in the order of the URLs. */
   public List<InetSocketAddress> addresses() {
-    return listeners.stream().map(listener -> (InetSocketAddress) listener.localAddress()).toList();
+    return listeners.stream()
+        .map(Channel::localAddress)
+        .filter(InetSocketAddress.class::isInstance)
+        .map(InetSocketAddress.class::cast)
+        .toList();
   }
 
   /** Returns the bytes currently held by large request heads. */
@@ -127,7 +138,7 @@ public final class HttpServer {
 
   /** Returns the number of open connections, of both protocols. */
   public int connections() {
-    return connections.count() + other.map(OtherProtocol::connections).orElse(0);
+    return connections.count();
   }
 
   /**
@@ -137,12 +148,7 @@ public final class HttpServer {
   public CompletionStage<Void> stop() {
     sweep.cancel();
     return EventLoops.close(listeners)
-        .thenCompose(
-            closed ->
-                connections
-                    .drain()
-                    .thenCombine(
-                        other.map(OtherProtocol::stop).orElse(DONE), (one, another) -> one))
+        .thenCompose(closed -> connections.drain())
         .toCompletableFuture()
         .orTimeout(settings.stopGrace().toMillis(), TimeUnit.MILLISECONDS)
         .handle(
@@ -154,12 +160,14 @@ public final class HttpServer {
             });
   }
 
-  private CompletionStage<HttpServer> bind(URI url, Optional<ServerTls> tls) {
-    InetSocketAddress address = new InetSocketAddress(host(url), url.getPort());
+  private CompletionStage<HttpServer> bind(URI url, Service service, Optional<ServerTls> tls) {
     Consumer<Channel> secure =
-        url.getScheme().equals("https") ? tls.orElseThrow()::secure : plain -> {};
-    return loops
-        .listen(address, BACKLOG, channel -> accept(channel, secure))
+        url.getScheme().endsWith("s") ? tls.orElseThrow()::secure : plain -> {};
+    Consumer<Channel> accepted = channel -> accept(channel, secure, service, true);
+    return MemberUrl.socketFileOf(url)
+        .map(path -> loops.listen(path, BACKLOG, accepted))
+        .orElseGet(
+            () -> loops.listen(new InetSocketAddress(host(url), url.getPort()), BACKLOG, accepted))
         .handle(
             (listener, failure) -> {
               if (failure != null) {
@@ -171,25 +179,65 @@ public final class HttpServer {
   }
 
   /**
-   * Serves a connection accepted by this server or by another listener. Must be called on the
-   * channel's event loop.
+   * Serves HTTP/1.1 of the first service on a connection that another listener has accepted. Must
+   * be called on the channel's event loop.
    *
    * @param secure adds TLS to the channel's pipeline, if the connection needs it
    */
   public void accept(Channel channel, Consumer<Channel> secure) {
+    accept(channel, secure, services.getFirst(), false);
+  }
+
+  private void accept(Channel channel, Consumer<Channel> secure, Service service, boolean http2) {
     int open = connections();
-    boolean isGone = channel.remoteAddress() == null;
-    if (isGone || open >= settings.connectionsMax() + settings.refusedMax()) {
+    Optional<Exchanges> exchanges = exchanges(channel, service, open);
+    if (EventLoops.isGone(channel) || exchanges.isEmpty()) {
       channel.close();
       return;
     }
     secure.accept(channel);
-    if (open < settings.connectionsMax()) {
-      other.map(it -> new FirstBytes(it::accept)).ifPresent(it -> channel.pipeline().addLast(it));
+    if (http2) {
+      boolean isRefused = open >= settings.connectionsMax();
+      channel.pipeline().addLast(new FirstBytes(_ -> acceptHttp2(channel, service, isRefused)));
     }
-    var exchanges =
-        new PekkoExchanges(open < settings.connectionsMax() ? handler : refusal, channel);
-    new HttpConnection(channel, exchanges, connections).start();
+    new HttpConnection(channel, exchanges.get(), connections).start();
+  }
+
+  /**
+   * A connection beyond the limit must still speak HTTP/2, because TLS may have negotiated it. It
+   * gets error responses, and is closed after a moment.
+   */
+  private void acceptHttp2(Channel channel, Service service, boolean isRefused) {
+    connections.addHttp2(channel);
+    int floor = isRefused ? settings.connectionsMax() : 0;
+    var setup =
+        new Http2Setup(
+            settings.http2(),
+            connections,
+            () -> exchanges(channel, service, Math.max(floor, connections.streams())),
+            () -> true);
+    if (isRefused) {
+      Runnable close = channel::close;
+      channel.eventLoop().schedule(close, REFUSED_HTTP2.toMillis(), TimeUnit.MILLISECONDS);
+    }
+    if (service.grpc().isPresent() && !isRefused) {
+      service.grpc().get().accept(channel, setup);
+    } else {
+      Http2ServerConnection.serve(channel, setup);
+    }
+  }
+
+  /**
+   * Returns the handler for a connection or stream, or empty if there are too many even to refuse.
+   *
+   * @param open the number of other connections, or of other streams
+   */
+  private Optional<Exchanges> exchanges(Channel channel, Service service, int open) {
+    int most = settings.connectionsMax();
+    RequestHandler handler = open < most ? service.handler() : new Refusal(most, service.handler());
+    return open < most + settings.refusedMax()
+        ? Optional.of(new PekkoExchanges(handler, channel))
+        : Optional.empty();
   }
 
   private HttpServer undo(Throwable failure) {
@@ -203,8 +251,8 @@ public final class HttpServer {
   }
 
   /**
-   * Responds with 503 to the first request on a connection beyond the limit. The liveness probe is
-   * still served, so that an overloaded process is not reported as dead.
+   * Responds with 503 to a request on a connection or stream beyond the limit. The liveness probe
+   * is still served, so that an overloaded process is not reported as dead.
    */
   private record Refusal(int connectionsMax, RequestHandler handler) implements RequestHandler {
     @Override

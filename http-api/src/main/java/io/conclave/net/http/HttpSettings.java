@@ -1,6 +1,7 @@
 package io.conclave.net.http;
 
 import com.typesafe.config.Config;
+import io.conclave.net.wire.Http2Limits;
 import io.conclave.raft.core.Sizes;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
@@ -14,6 +15,7 @@ import java.util.List;
  * @param connectionsMax maximum number of open connections of one server
  * @param idleTimeout time after which a connection without a request is closed
  * @param stopGrace time that requests in progress get to finish when the server stops
+ * @param http2 the limits of each HTTP/2 connection
  * @param slowRequest duration from which a request is logged as slow
  * @param formBytesMax maximum size of a form body
  * @param headerBytesMax maximum size of a header that the server interprets
@@ -38,6 +40,7 @@ public record HttpSettings(
     int connectionsMax,
     Duration idleTimeout,
     Duration stopGrace,
+    Http2Limits http2,
     Duration slowRequest,
     int formBytesMax,
     int headerBytesMax,
@@ -73,11 +76,18 @@ public record HttpSettings(
   public static HttpSettings from(Config root) {
     SettingsReader reader = new SettingsReader(root, "conclave.http");
     int formBytesMax = (int) reader.bytes("form-bytes-max", 1, Sizes.VALUE_MAX);
+    Duration idleTimeout = reader.duration("idle-timeout", Duration.ofSeconds(1), LONGEST);
+    Duration stopGrace = reader.duration("stop-grace", Duration.ZERO, Duration.ofMinutes(1));
     HttpSettings settings =
         new HttpSettings(
             reader.integer("connections-max", 1, 1_000_000),
-            reader.duration("idle-timeout", Duration.ofSeconds(1), LONGEST),
-            reader.duration("stop-grace", Duration.ZERO, Duration.ofMinutes(1)),
+            idleTimeout,
+            stopGrace,
+            new Http2Limits(
+                reader.integer("streams-max", 1, Http2Limits.STREAMS_MAX),
+                pingTime(reader, "ping-interval", idleTimeout),
+                pingTime(reader, "ping-timeout", idleTimeout),
+                stopGrace),
             reader.duration("slow-request", Duration.ofMillis(1), LONGEST),
             formBytesMax,
             (int) reader.bytes("pekko-server.parsing.max-header-value-length", 1, 64 << 10),
@@ -101,6 +111,12 @@ public record HttpSettings(
     return settings;
   }
 
+  /** Reads a time of the keepalive. As in gRPC for Go, it is at least a second. */
+  private static Duration pingTime(SettingsReader reader, String key, Duration ifZero) {
+    Duration time = reader.duration(key, Duration.ZERO, V3Settings.DURATION_MAX);
+    return time.isZero() ? ifZero : time.toSeconds() < 1 ? Duration.ofSeconds(1) : time;
+  }
+
   /**
    * Returns a copy whose connection limit fits into {@code descriptors} file descriptors, including
    * the connections that are accepted only to be refused.
@@ -112,6 +128,7 @@ public record HttpSettings(
         (int) Math.min(connectionsMax, fitting),
         idleTimeout,
         stopGrace,
+        http2,
         slowRequest,
         formBytesMax,
         headerBytesMax,

@@ -1,18 +1,29 @@
 package io.conclave.net.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.net.URI;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A URL on which a member listens or can be reached: scheme, host and port, nothing else.
+ * A URL on which a member listens or can be reached: scheme, host and port, nothing else. A client
+ * URL may instead name a Unix socket, as {@code unix://name:0}, {@code unix:///path} or {@code
+ * unix:path}.
  *
- * @param scheme {@code http} or {@code https}
- * @param host name or address, IPv6 without brackets; empty for all addresses of the machine
- * @param port the port's digits; as in etcd, the range is checked only when the port is bound
+ * @param scheme {@code http} or {@code https}; {@code unix} or {@code unixs} for a Unix socket
+ * @param host name or address, IPv6 without brackets; empty for all addresses of the machine. For a
+ *     Unix socket, everything behind the scheme's colon
+ * @param port the port's digits; as in etcd, the range is checked only when the port is bound.
+ *     Empty for a Unix socket
  */
 public record MemberUrl(String scheme, String host, String port) implements Comparable<MemberUrl> {
   /** Maximum number of URLs in one list. */
@@ -24,10 +35,26 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
   private static final int LIST_CHARS_MAX = 4 << 10;
 
   private static final Pattern SCHEME = Pattern.compile("([A-Za-z][A-Za-z0-9+.-]*):(.*)");
+  private static final Pattern UNIX = Pattern.compile("(?is)(unixs?):(.*)");
 
   /** Returns why the comma-separated {@code list} is invalid, in the words of etcd 2.3.8. */
   public static Optional<String> problemOfList(String list) {
     return problemOf(items(list));
+  }
+
+  /** Like {@link #problemOfList}, but also accepts Unix sockets. */
+  public static Optional<String> problemOfClientList(String list) {
+    return problemOf(items(list), url -> isUnix(url) ? problemOfUnix(url) : problem(url));
+  }
+
+  /** Whether the comma-separated {@code list} names a Unix socket. */
+  public static boolean hasUnix(String list) {
+    return items(list).stream().anyMatch(MemberUrl::isUnix);
+  }
+
+  /** Whether {@code url} names a Unix socket, which only its own machine can reach. */
+  public static boolean isUnix(String url) {
+    return UNIX.matcher(url.strip()).matches();
   }
 
   /** Parses a valid comma-separated list, and sorts the URLs by their text. */
@@ -37,6 +64,11 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
 
   /** Returns why the list, or its first invalid URL, is rejected; empty if all is valid. */
   public static Optional<String> problemOf(List<String> urls) {
+    return problemOf(urls, MemberUrl::problem);
+  }
+
+  private static Optional<String> problemOf(
+      List<String> urls, Function<String, Optional<String>> check) {
     if (urls.isEmpty()) {
       return Optional.of("no valid URLs given");
     }
@@ -46,7 +78,7 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     if (urls.stream().mapToInt(String::length).sum() > LIST_CHARS_MAX) {
       return Optional.of("URLs of more than " + LIST_CHARS_MAX + " characters");
     }
-    return urls.stream().map(url -> problem(url.strip())).flatMap(Optional::stream).findFirst();
+    return urls.stream().map(url -> check.apply(url.strip())).flatMap(Optional::stream).findFirst();
   }
 
   /** Parses valid URLs, and sorts them by their text. */
@@ -64,13 +96,43 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     return urls.stream().map(MemberUrl::bindable).toList();
   }
 
+  /** Returns the file of a {@link #bindable} URI, if that names a Unix socket. */
+  public static Optional<Path> socketFileOf(URI bindable) {
+    return bindable.getScheme().startsWith("unix")
+        ? Optional.of(Path.of(URLDecoder.decode(bindable.getRawSchemeSpecificPart(), UTF_8)))
+        : Optional.empty();
+  }
+
   private URI bindable() {
+    if (isUnix()) {
+      return URI.create(scheme + ":" + URLEncoder.encode(socketFile().toString(), UTF_8));
+    }
     String address = host.isEmpty() ? "0.0.0.0" : host;
     return URI.create(scheme + "://" + new HostPort(address, port));
   }
 
+  /** Whether connections to this URL use TLS. */
   public boolean isHttps() {
-    return scheme.equals("https");
+    return scheme.equals("https") || scheme.equals("unixs");
+  }
+
+  public boolean isUnix() {
+    return scheme.startsWith("unix");
+  }
+
+  /** Returns the file of a Unix socket. A relative path starts in the working directory. */
+  public Path socketFile() {
+    return Path.of(host.startsWith("//") ? host.substring(2) : host);
+  }
+
+  /** Whether both URLs name the same file, or the same host and port other than 0. */
+  public boolean hasAddressOf(MemberUrl other) {
+    return isUnix() && other.isUnix()
+        ? socketFile()
+            .toAbsolutePath()
+            .normalize()
+            .equals(other.socketFile().toAbsolutePath().normalize())
+        : host.equals(other.host) && port.equals(other.port) && !port.equals("0");
   }
 
   /** {@code host:port}, IPv6 addresses in brackets. */
@@ -78,9 +140,9 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     return new HostPort(host, port).toString();
   }
 
-  /** Returns the port as a number, or empty if it is out of range. */
+  /** Returns the port as a number, or empty if it is out of range or there is none. */
   public Optional<Integer> portNumber() {
-    boolean isPort = port.length() <= 5 && Integer.parseInt(port) <= 65535;
+    boolean isPort = !port.isEmpty() && port.length() <= 5 && Integer.parseInt(port) <= 65535;
     return isPort ? Optional.of(Integer.parseInt(port)) : Optional.empty();
   }
 
@@ -91,7 +153,7 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
 
   @Override
   public String toString() {
-    return scheme + "://" + hostPort();
+    return isUnix() ? scheme + ":" + host : scheme + "://" + hostPort();
   }
 
   private static List<String> items(String list) {
@@ -128,7 +190,24 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
         : Optional.empty();
   }
 
+  private static Optional<String> problemOfUnix(String url) {
+    if (url.chars().anyMatch(c -> Character.isISOControl(c) || "?#%".indexOf(c) >= 0)) {
+      return Optional.of("the path of a socket must not contain ?, #, % or control characters");
+    }
+    try {
+      return parse(url).socketFile().toString().isEmpty()
+          ? Optional.of("URL lacks the path of the socket, as in unix:///run/etcd.sock: " + url)
+          : Optional.empty();
+    } catch (InvalidPathException unusable) {
+      return Optional.of("parse " + url + ": " + unusable.getReason());
+    }
+  }
+
   private static MemberUrl parse(String url) {
+    Matcher unix = UNIX.matcher(url);
+    if (unix.matches()) {
+      return new MemberUrl(unix.group(1).toLowerCase(Locale.ROOT), unix.group(2), "");
+    }
     Matcher matcher = SCHEME.matcher(url);
     if (!matcher.matches()) {
       throw new IllegalArgumentException(url);

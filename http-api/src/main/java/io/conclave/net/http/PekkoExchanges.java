@@ -3,7 +3,6 @@ package io.conclave.net.http;
 import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.Exchanges;
 import io.conclave.net.wire.Head;
-import io.conclave.net.wire.HeadWriter;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
 import io.netty.channel.Channel;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
@@ -27,8 +27,9 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Adapts one HTTP/1.1 connection to a {@link RequestHandler}: converts each request to Pekko's HTTP
- * model, which the routes use, and passes the response back to the connection.
+ * Adapts one HTTP/1.1 connection, or one HTTP/2 stream, to a {@link RequestHandler}: converts each
+ * request to Pekko's HTTP model, which the routes use, and passes the response back to the
+ * connection.
  */
 final class PekkoExchanges implements Exchanges {
   /**
@@ -145,12 +146,12 @@ final class PekkoExchanges implements Exchanges {
     }
 
     @Override
-    public void writeHeaders(HeadWriter to) {
+    public void writeHeaders(BiConsumer<String, String> to) {
       var headers = scala().headers().iterator();
       while (headers.hasNext()) {
         HttpHeader header = headers.next();
         if (!header.is("connection")) {
-          to.header(header.name(), header.value());
+          to.accept(header.name(), header.value());
         }
       }
     }

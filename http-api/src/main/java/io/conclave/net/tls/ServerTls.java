@@ -48,18 +48,23 @@ public final class ServerTls implements AutoCloseable {
    */
   public static final String FORWARDED_HTTP_2 = "conclave-forwarded-h2";
 
-  /**
-   * The ALPN protocols. HTTP/1.1 is preferred, because HTTP/2 serves only gRPC, whose clients offer
-   * nothing else.
-   */
-  private static final ApplicationProtocolConfig PROTOCOLS =
-      new ApplicationProtocolConfig(
-          Protocol.ALPN,
-          SelectorFailureBehavior.NO_ADVERTISE,
-          SelectedListenerFailureBehavior.ACCEPT,
-          FORWARDED_HTTP_2,
-          "http/1.1",
-          "h2");
+  /** The protocol that a client gets which offers both with ALPN. The other one is offered too. */
+  public enum Preferred {
+    HTTP_1_1(FORWARDED_HTTP_2, "http/1.1", "h2"),
+    /** Lets a load balancer pass on gRPC calls and other requests alike. */
+    HTTP_2(FORWARDED_HTTP_2, "h2", "http/1.1");
+
+    private final ApplicationProtocolConfig protocols;
+
+    Preferred(String... inOrder) {
+      this.protocols =
+          new ApplicationProtocolConfig(
+              Protocol.ALPN,
+              SelectorFailureBehavior.NO_ADVERTISE,
+              SelectedListenerFailureBehavior.ACCEPT,
+              inOrder);
+    }
+  }
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
 
@@ -72,6 +77,7 @@ public final class ServerTls implements AutoCloseable {
   private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
   private final boolean demandsCertificate;
   private final TlsPolicy policy;
+  private final Preferred preferred;
   private final LiveTls<SslContext> live;
 
   /** The previous context, kept because a connection that fetched it just now may still need it. */
@@ -79,10 +85,12 @@ public final class ServerTls implements AutoCloseable {
 
   private SslContext present;
 
-  private ServerTls(TlsFiles files, boolean demandsCertificate, TlsPolicy policy)
+  private ServerTls(
+      TlsFiles files, boolean demandsCertificate, TlsPolicy policy, Preferred preferred)
       throws UnusableFile {
     this.demandsCertificate = demandsCertificate;
     this.policy = policy;
+    this.preferred = preferred;
     this.live = LiveTls.open(files, this::replace);
   }
 
@@ -94,7 +102,14 @@ public final class ServerTls implements AutoCloseable {
    */
   public static ServerTls open(TlsFiles files, boolean demandsCertificate, TlsPolicy policy)
       throws UnusableFile {
-    return new ServerTls(files, demandsCertificate, policy);
+    return open(files, demandsCertificate, policy, Preferred.HTTP_2);
+  }
+
+  /** Loads the TLS files of a server that may not serve every request over HTTP/2. */
+  public static ServerTls open(
+      TlsFiles files, boolean demandsCertificate, TlsPolicy policy, Preferred preferred)
+      throws UnusableFile {
+    return new ServerTls(files, demandsCertificate, policy, preferred);
   }
 
   /** Adds TLS at the front of a new connection's pipeline. */
@@ -201,7 +216,7 @@ public final class ServerTls implements AutoCloseable {
               .protocols(policy.versions())
               .ciphers(
                   policy.cipherSuites().isEmpty() ? CipherSuites.DEFAULT : policy.cipherSuites())
-              .applicationProtocolConfig(PROTOCOLS);
+              .applicationProtocolConfig(preferred.protocols);
       if (demandsCertificate) {
         builder.trustManager(material.trust(policy.allowedNames())).clientAuth(ClientAuth.REQUIRE);
       }

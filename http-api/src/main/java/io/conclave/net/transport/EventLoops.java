@@ -8,6 +8,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -21,19 +22,29 @@ import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Errors.NativeIoException;
+import io.netty.channel.unix.Socket;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -127,37 +138,94 @@ public final class EventLoops implements AutoCloseable {
   private CompletionStage<Channel> listen(
       InetSocketAddress address, int backlog, EventLoopGroup serving, Consumer<Channel> accepted) {
     boolean epoll = Epoll.isAvailable();
-    var gate = new AcceptThrottle();
     ServerBootstrap listener =
-        new ServerBootstrap()
-            .group(group.all.getFirst(), serving)
-            .channel(epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
-            .option(ChannelOption.SO_BACKLOG, backlog)
-            .option(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(PENDING_ACCEPTS_MAX))
-            .handler(gate)
-            .childOption(ChannelOption.AUTO_READ, false)
-            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-            .childOption(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                new SmallReadAllocator().maxMessagesPerRead(READS_MAX))
-            .childHandler(
-                new ChannelInitializer<>() {
-                  @Override
-                  protected void initChannel(Channel channel) {
-                    Loop loop = (Loop) channel.eventLoop();
-                    loop.connectionAssigned = false;
-                    accepted.accept(channel);
-                    loop.afterHandshakes(() -> gate.onSetUp(channel, channel.parent().config()));
-                  }
-                });
+        listener(backlog, serving, accepted)
+            .channel(epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
     KeepAlive.on(listener, epoll);
     if (epoll) {
       // Accepted connections inherit this option. The JDK's sockets do not support it.
       listener.option(KeepAlive.linux("TCP_NOTSENT_LOWAT", 6, 25), UNSENT_BYTES_MAX);
     }
     return done(listener.bind(address));
+  }
+
+  /**
+   * Like {@link #listen(InetSocketAddress, int, Consumer)}, for a Unix socket. It replaces a stale
+   * socket file, and deletes its own when the returned channel is closed.
+   */
+  public CompletionStage<Channel> listen(Path path, int backlog, Consumer<Channel> accepted) {
+    ServerBootstrap listener = listener(backlog, group, accepted);
+    try {
+      SocketFile.makeRoom(path);
+      ChannelFuture listening =
+          Epoll.isAvailable()
+              ? listener.channelFactory(bound(path, backlog)).register()
+              : listener
+                  .channel(NioServerDomainSocketChannel.class)
+                  .childOption(ChannelOption.ALLOW_HALF_CLOSURE, null) // not supported
+                  .bind(UnixDomainSocketAddress.of(path));
+      return done(listening).thenApply(channel -> deletingOnClose(channel, path));
+    } catch (IOException failed) {
+      return CompletableFuture.failedFuture(withPlainMessage(failed));
+    }
+  }
+
+  /**
+   * Binds a Unix socket before it becomes a channel. A channel that Netty binds would delete
+   * whatever file has its path when it is closed.
+   */
+  private static ChannelFactory<ServerChannel> bound(Path path, int backlog) throws IOException {
+    Socket socket = Socket.newSocketDomain();
+    try {
+      socket.bind(new DomainSocketAddress(path.toString()));
+      socket.listen(backlog);
+    } catch (IOException failed) {
+      socket.close();
+      throw failed;
+    }
+    return () -> new EpollServerDomainSocketChannel(socket.intValue());
+  }
+
+  private static Channel deletingOnClose(Channel listener, Path path) {
+    try {
+      SocketFile file = new SocketFile(path);
+      listener.closeFuture().addListener(closed -> file.delete());
+      return listener.read(); // a socket that Netty has not bound does not start by itself
+    } catch (IOException gone) {
+      listener.close();
+      throw new UncheckedIOException(gone);
+    }
+  }
+
+  private ServerBootstrap listener(
+      int backlog, EventLoopGroup serving, Consumer<Channel> accepted) {
+    var gate = new AcceptThrottle();
+    return new ServerBootstrap()
+        .group(group.all.getFirst(), serving)
+        .option(ChannelOption.SO_BACKLOG, backlog)
+        .option(
+            ChannelOption.RECVBUF_ALLOCATOR,
+            new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(PENDING_ACCEPTS_MAX))
+        .handler(gate)
+        .childOption(ChannelOption.AUTO_READ, false)
+        .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+        .childOption(
+            ChannelOption.RECVBUF_ALLOCATOR, new SmallReadAllocator().maxMessagesPerRead(READS_MAX))
+        .childHandler(
+            new ChannelInitializer<>() {
+              @Override
+              protected void initChannel(Channel channel) {
+                Loop loop = (Loop) channel.eventLoop();
+                loop.connectionAssigned = false;
+                accepted.accept(channel);
+                loop.afterHandshakes(() -> gate.onSetUp(channel, channel.parent().config()));
+              }
+            });
+  }
+
+  /** Whether a TCP connection was reset before it was accepted, and so has no remote address. */
+  public static boolean isGone(Channel accepted) {
+    return accepted instanceof SocketChannel && accepted.remoteAddress() == null;
   }
 
   /**

@@ -1,5 +1,9 @@
 package io.conclave.net.wire;
 
+import io.netty.channel.Channel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class Connections {
   private final Set<HttpConnection> open = ConcurrentHashMap.newKeySet();
+  private final ChannelGroup http2 = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+  private final Set<Http2Exchange> streams = ConcurrentHashMap.newKeySet();
   private final AtomicInteger count = new AtomicInteger();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private final TransferBudget heads;
@@ -49,8 +55,27 @@ public final class Connections {
     return heads.reserved();
   }
 
+  /** Returns the number of open connections, of both HTTP versions. */
   public int count() {
-    return count.get();
+    return count.get() + http2.size();
+  }
+
+  /** Returns the number of HTTP/2 requests in progress, without gRPC calls. */
+  public int streams() {
+    return streams.size();
+  }
+
+  /** Tracks a connection that has turned out to use HTTP/2, until it closes. */
+  public void addHttp2(Channel connection) {
+    http2.add(connection);
+  }
+
+  void opened(Http2Exchange stream) {
+    streams.add(stream);
+  }
+
+  void ended(Http2Exchange stream) {
+    streams.remove(stream);
   }
 
   void opened(HttpConnection connection) {
@@ -77,14 +102,24 @@ public final class Connections {
   public void sweep(Duration idleTimeout) {
     long before = nanoTime() - idleTimeout.toNanos();
     open.forEach(connection -> connection.giveUpIfIdleSince(before));
+    streams.forEach(stream -> stream.giveUpIfIdleSince(before));
+    for (Channel channel : http2) {
+      if (channel.pipeline().get(Http2ServerConnection.class)
+              instanceof Http2ServerConnection connection
+          && connection.isIdleSince(before)) {
+        channel.close();
+      }
+    }
   }
 
-  /** Closes each connection after its current request. The result completes when none is left. */
+  /** Closes each connection after its current requests. The result completes when none is left. */
   public CompletionStage<Void> drain() {
     draining = true;
     open.forEach(HttpConnection::finish);
     completeIfEmpty();
-    return drained;
+    CompletableFuture<Void> closed = new CompletableFuture<>();
+    http2.close().addListener(all -> closed.complete(null)); // sends GOAWAY, then waits for streams
+    return CompletableFuture.allOf(drained, closed);
   }
 
   /** Resets all connections that are still open. */

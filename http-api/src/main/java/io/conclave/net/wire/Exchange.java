@@ -17,7 +17,10 @@ public interface Exchange extends PendingBody {
    */
   void respond(Response response);
 
-  /** Resets the connection, so that the client knows that the response is missing or incomplete. */
+  /**
+   * Resets the connection or stream, so that the client knows that the response is missing or
+   * incomplete.
+   */
   void cut();
 
   /** Receives a request body, on the connection's event loop. */

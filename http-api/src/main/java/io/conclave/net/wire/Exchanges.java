@@ -1,6 +1,9 @@
 package io.conclave.net.wire;
 
-/** The handler for the requests of one connection. It is called on the connection's event loop. */
+/**
+ * The handler for the requests of one HTTP/1.1 connection, or of one HTTP/2 stream. It is called on
+ * the connection's event loop.
+ */
 public interface Exchanges {
   /**
    * Starts to handle a request.

@@ -1,6 +1,8 @@
 package io.conclave.net.wire;
 
 import io.conclave.raft.core.Sizes;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Headers.PseudoHeaderName;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -125,6 +127,41 @@ final class HeadReader {
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Parses the headers of an HTTP/2 request by the same rules, as the lines that they would be in
+   * HTTP/1.1. Returns empty if there is a {@link #refusal}.
+   *
+   * @param end whether the request has no body
+   */
+  Optional<Head> read(Http2Headers fields, boolean end) {
+    if (fields.method() == null || fields.method().isEmpty() || fields.path() == null) {
+      refuse(HeadRefusal.MALFORMED);
+      return Optional.empty();
+    }
+    byte[] first = latin1(fields.method() + " " + fields.path() + " HTTP/1.1");
+    readRequestLine(first, 0, first.length);
+    CharSequence authority = fields.authority();
+    readField("host", authority == null ? fields.get("host", "") : authority);
+    for (Map.Entry<CharSequence, CharSequence> field : fields) {
+      if (!PseudoHeaderName.hasPseudoHeaderFormat(field.getKey())
+          && !"host".contentEquals(field.getKey())) {
+        readField(field.getKey(), field.getValue());
+      }
+    }
+    chunked = !end && contentLength < 0;
+    upgrades = false;
+    return completeHead();
+  }
+
+  private void readField(CharSequence name, CharSequence value) {
+    byte[] line = latin1(name + ":" + value);
+    readHeader(line, 0, line.length);
+  }
+
+  private static byte[] latin1(String text) {
+    return text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
   int end() {

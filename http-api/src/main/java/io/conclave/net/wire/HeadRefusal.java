@@ -1,13 +1,16 @@
 package io.conclave.net.wire;
 
 import io.conclave.raft.core.Sizes;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
- * The reasons for rejecting a request at the HTTP level, each with its pre-encoded error response.
- * The connection is closed after that response.
+ * The reasons for rejecting a request at the HTTP level, each with its error response. An HTTP/1.1
+ * connection is closed after that response.
  */
-enum HeadRefusal {
+enum HeadRefusal implements Response {
   HEAD_TOO_LARGE(
       "431 Request Header Fields Too Large",
       ": the request line and headers have more than " + Sizes.HEAD_MAX + " bytes"),
@@ -27,12 +30,15 @@ enum HeadRefusal {
     }
   };
 
-  private final byte[] response;
+  private final String statusLine;
+  private final String text;
+  private final byte[] encoded;
 
   HeadRefusal(String status, String reason) {
-    String text = text(status, reason);
-    String type = text.isEmpty() ? "" : "Content-Type: text/plain; charset=utf-8\r\n";
-    this.response =
+    this.statusLine = status;
+    this.text = text(status, reason);
+    String type = text.isEmpty() ? "" : "Content-Type: " + contentType() + "\r\n";
+    this.encoded =
         "HTTP/1.1 %s\r\n%sConnection: close\r\nContent-Length: %s\r\n\r\n%s"
             .formatted(status, type, text.length(), text)
             .getBytes(StandardCharsets.US_ASCII);
@@ -42,7 +48,44 @@ enum HeadRefusal {
     return status + reason;
   }
 
-  byte[] response() {
-    return response;
+  /** Returns the whole response in HTTP/1.1. */
+  byte[] encoded() {
+    return encoded;
   }
+
+  @Override
+  public int status() {
+    return Integer.parseInt(statusLine, 0, statusLine.indexOf(' '), 10);
+  }
+
+  @Override
+  public String reason() {
+    return statusLine.substring(statusLine.indexOf(' ') + 1);
+  }
+
+  @Override
+  public void writeHeaders(BiConsumer<String, String> to) {}
+
+  @Override
+  public String contentType() {
+    return text.isEmpty() ? "" : "text/plain; charset=utf-8";
+  }
+
+  @Override
+  public ByteBuffer body() {
+    return ByteBuffer.wrap(HeadWriter.ascii(text));
+  }
+
+  @Override
+  public Optional<StreamedBody> stream() {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean closes() {
+    return true;
+  }
+
+  @Override
+  public void onFinished() {}
 }

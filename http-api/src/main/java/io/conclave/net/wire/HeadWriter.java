@@ -7,14 +7,15 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.function.BiConsumer;
 
 /**
  * A buffer in which the status line and headers of a response are encoded. Each event loop has one,
  * and reuses it for one response at a time.
  */
-public final class HeadWriter {
+final class HeadWriter implements BiConsumer<String, String> {
   private static final DateTimeFormatter DATE =
-      DateTimeFormatter.ofPattern("'Date: 'EEE, dd MMM yyyy HH:mm:ss 'GMT\r\n'", Locale.ROOT)
+      DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
   private static final FastThreadLocal<HeadWriter> HERE =
@@ -50,25 +51,39 @@ public final class HeadWriter {
   }
 
   /** Appends a header, or omits it if it contains a control character that could end the line. */
-  public HeadWriter header(String name, String value) {
+  @Override
+  public void accept(String name, String value) {
     int start = length;
     text(name).text(": ").text(value);
     for (int i = start; i < length; i++) {
-      if (bytes[i] >= 0 && bytes[i] < ' ' && bytes[i] != '\t') {
+      if (isControl(bytes[i])) {
         length = start;
-        return this;
+        return;
       }
     }
-    return text("\r\n");
+    text("\r\n");
+  }
+
+  static boolean isControl(int character) {
+    return character >= 0 && character < ' ' && character != '\t';
+  }
+
+  /** Returns the value of the Date header. Must be called on an event loop. */
+  static String currentDate() {
+    return HERE.get().now();
   }
 
   HeadWriter date() {
+    return text("Date: ").text(now()).text("\r\n");
+  }
+
+  private String now() {
     long now = System.currentTimeMillis() / 1000;
     if (now != dateSecond) {
       dateSecond = now;
       date = DATE.format(Instant.ofEpochSecond(now));
     }
-    return text(date);
+    return date;
   }
 
   /** Appends {@code text}, one byte for each character. */

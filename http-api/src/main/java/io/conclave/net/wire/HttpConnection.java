@@ -48,7 +48,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
    * #LINGER_BYTES_MIN} in this time. If it were closed at once, a client that reads only when it
    * has sent its whole request would see a network error instead of the response.
    */
-  private static final long LINGER_MILLIS = 1_000;
+  static final long LINGER_MILLIS = 1_000;
 
   private static final long LINGER_BYTES_MIN = 64 << 10;
 
@@ -431,13 +431,13 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     try {
       channel.eventLoop().execute(() -> onResponse(response));
     } catch (RejectedExecutionException ended) {
-      drop(response);
+      response.discard();
     }
   }
 
   private void onResponse(Response response) {
     if (state != State.WAITING) {
-      drop(response);
+      response.discard();
       return;
     }
     // A client that got no 100 Continue may or may not send its body, so the start of the next
@@ -453,11 +453,6 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
       answer = Optional.of(response);
       takeBody(Optional.empty());
     }
-  }
-
-  private static void drop(Response response) {
-    response.onFinished();
-    response.stream().ifPresent(StreamedBody::close);
   }
 
   private void send(Response response) {
@@ -507,7 +502,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
 
   /** Sends the error response for an invalid or incomplete request, and ends the connection. */
   private void refuse(HeadRefusal why) {
-    outgoing.sendNow(why.response());
+    outgoing.sendNow(why.encoded());
     if (peerClosed) {
       close();
     } else {
@@ -546,7 +541,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     stopIdleTimer();
     incoming.close();
     exchanges.clientGone();
-    answer.ifPresent(HttpConnection::drop);
+    answer.ifPresent(Response::discard);
     answer = Optional.empty();
     outgoing.close();
     connections.ended(this);

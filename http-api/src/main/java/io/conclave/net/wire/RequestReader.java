@@ -14,7 +14,7 @@ final class RequestReader {
   private static final int SMALL_BODY_BYTES = TransferBudget.OWN_BYTES;
 
   /** A client that sends fewer body bytes than this within the idle timeout counts as stalled. */
-  private static final int STEP_BYTES = 64 << 10;
+  static final int STEP_BYTES = 64 << 10;
 
   private static final byte[] NOTHING = {};
 

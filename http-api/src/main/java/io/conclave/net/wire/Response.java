@@ -2,6 +2,7 @@ package io.conclave.net.wire;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /** An HTTP response. Any thread may create it; the connection's event loop sends it. */
 public interface Response {
@@ -10,7 +11,12 @@ public interface Response {
   String reason();
 
   /** Writes all headers except Date, Content-Type and those for framing and the connection. */
-  void writeHeaders(HeadWriter to);
+  void writeHeaders(BiConsumer<String, String> to);
+
+  /** Returns false for the statuses that have neither a body nor a Content-Length. */
+  default boolean mayHaveBody() {
+    return status() != 204 && status() != 304;
+  }
 
   /** Returns the content type, or "" for none. */
   String contentType();
@@ -26,10 +32,16 @@ public interface Response {
   /**
    * Called when {@code bytes} of the response are buffered because the client is not reading.
    *
-   * @param cut resets the connection; any thread that needs the memory may run it
+   * @param cut resets the connection or stream; any thread that needs the memory may run it
    */
   default void onBlocked(int bytes, Runnable cut) {}
 
   /** Called when the kernel has accepted the last byte, or the response will never be sent. */
   void onFinished();
+
+  /** Releases the response and its streamed body, of which nothing more will be sent. */
+  default void discard() {
+    onFinished();
+    stream().ifPresent(StreamedBody::close);
+  }
 }

@@ -18,7 +18,7 @@ final class ResponseWriter {
   /**
    * Maximum size of one write, so that a client that reads a long response slowly shows progress.
    */
-  private static final int PIECE_BYTES_MAX = 64 << 10;
+  static final int PIECE_BYTES_MAX = 64 << 10;
 
   /** Maximum framing around the data of a chunk: eight digits and two CRLFs. */
   private static final int FRAMING_BYTES = 12;
@@ -103,7 +103,7 @@ final class ResponseWriter {
     if (!outgoing.contentType().isEmpty()) {
       text.text("Content-Type: ").text(outgoing.contentType()).text("\r\n");
     }
-    if (length >= 0 && outgoing.status() != 204 && outgoing.status() != 304) {
+    if (length >= 0 && outgoing.mayHaveBody()) {
       text.text("Content-Length: ").number(length).text("\r\n");
     }
     return text.text("\r\n");

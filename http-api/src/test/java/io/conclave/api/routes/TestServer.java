@@ -247,10 +247,10 @@ public final class TestServer implements AutoCloseable {
     return HttpServer.start(
             kit.system(),
             settings,
-            List.of(URI.create("http://127.0.0.1:" + port)),
+            List.of(
+                new HttpServer.Service(
+                    List.of(URI.create("http://127.0.0.1:" + port)), handler, other)),
             Optional.empty(),
-            handler,
-            other,
             nanoTime)
         .toCompletableFuture()
         .join();

@@ -97,8 +97,8 @@ final class GrpcServerTest {
       ReceivedResponse unknown = client.call("/etcdserverpb.KV/Nothing", get("/a"));
       assertEquals("unknown method Nothing for service etcdserverpb.KV", unknown.text());
       assertEquals("12", client.call("/", get("/a")).status());
-      var page = client.send("/v2/keys", "text/plain", List.of(), true);
-      assertEquals("415", page.get(20, TimeUnit.SECONDS).http());
+      var page = client.send("/nothing", "text/plain", List.of(), true);
+      assertEquals("404", page.get(20, TimeUnit.SECONDS).http());
       assertEquals("0", client.call(RANGE, get("/a")).status());
     }
   }

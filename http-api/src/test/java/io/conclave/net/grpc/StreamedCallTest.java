@@ -10,6 +10,9 @@ import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
+import io.conclave.net.wire.Connections;
+import io.conclave.net.wire.Http2Limits;
+import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -47,6 +50,8 @@ final class StreamedCallTest {
   private volatile int answerBytes = LARGE;
   private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
   private volatile Runnable whenAsked = () -> {};
+  private final Connections connections =
+      new Connections(new TransferBudget(1, Duration.ZERO, System::nanoTime), 1, false);
   private GrpcServer server;
   private int port;
   private GrpcClient client;
@@ -58,12 +63,14 @@ final class StreamedCallTest {
     server =
         new GrpcServer(
             new Counting(),
-            new GrpcServer.Limits(1 << 20, minute, Duration.ofMinutes(10)),
+            new GrpcServer.Limits(1 << 20),
             new TransferBudget(1 << 20, minute, System::nanoTime),
             answers,
             new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20),
             new CallCounters(new GrpcMetrics(new PrometheusRegistry()), false),
             hasLeader::get);
+    var limits = new Http2Limits(Http2Limits.STREAMS_MAX, minute, minute, Duration.ofMinutes(10));
+    var setup = new Http2Setup(limits, connections, Optional::empty, () -> true);
     Channel listener =
         loops
             .listen(
@@ -71,7 +78,8 @@ final class StreamedCallTest {
                 16,
                 connection -> {
                   accepted.complete(connection);
-                  server.accept(connection);
+                  connections.addHttp2(connection);
+                  server.accept(connection, setup);
                 })
             .toCompletableFuture()
             .get();
@@ -308,7 +316,7 @@ final class StreamedCallTest {
     GrpcStream stream = client.open(WATCH);
     stream.send(count(1));
     stream.next();
-    server.stop();
+    connections.drain();
     assertEquals("14 etcdserver: server stopped", stream.status());
     assertTrue(client.closed().await(20, TimeUnit.SECONDS));
   }

@@ -5,17 +5,26 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.net.wire.Connections;
+import io.conclave.net.wire.Http2Limits;
+import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Headers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -26,29 +35,21 @@ final class HeldConnectionsTest {
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private final TransferBudget room = new TransferBudget(1 << 20, TIMEOUT, () -> 0);
   private final List<Channel> served = new ArrayList<>();
-  private final HeldConnections held = new HeldConnections(new Server(), started, room, TIMEOUT);
+  private final Connections connections = new Connections(room, 1 << 10, false);
+  private final List<Http2Setup> setups = new ArrayList<>();
+  private final HeldConnections held = new HeldConnections(this::serve, started, room, TIMEOUT);
 
-  private final class Server implements OtherProtocol {
-    @Override
-    public void accept(Channel channel) {
-      served.add(channel);
-    }
-
-    @Override
-    public int connections() {
-      return served.size();
-    }
-
-    @Override
-    public CompletionStage<Void> stop() {
-      return CompletableFuture.completedFuture(null);
-    }
+  private void serve(Channel channel, Http2Setup setup) {
+    served.add(channel);
+    setups.add(setup);
   }
 
   private EmbeddedChannel connect(String... sent) {
     EmbeddedChannel client = new EmbeddedChannel();
     client.freezeTime();
-    held.accept(client);
+    connections.addHttp2(client);
+    var limits = new Http2Limits(1, TIMEOUT, TIMEOUT, TIMEOUT);
+    held.accept(client, new Http2Setup(limits, connections, Optional::empty, () -> true));
     for (String part : sent) {
       client.writeInbound(Unpooled.copiedBuffer(part, US_ASCII));
     }
@@ -59,7 +60,7 @@ final class HeldConnectionsTest {
     started.complete(null);
     client.runPendingTasks();
     assertFalse(client.isOpen());
-    assertEquals(0, held.connections());
+    assertEquals(0, held.count());
     assertEquals(0, room.reserved());
   }
 
@@ -67,13 +68,13 @@ final class HeldConnectionsTest {
   void aConnectionIsServedFromItsFirstByteOnceTheMemberHasStarted() {
     EmbeddedChannel client = connect("PRI ", "x".repeat(10_000));
     assertEquals(List.of(), served);
-    assertEquals(1, held.connections());
+    assertEquals(1, held.count());
     assertTrue(room.reserved() > 0);
     started.complete(null);
     client.runPendingTasks();
     assertEquals(List.of(client), served);
     assertEquals("PRI " + "x".repeat(10_000), client.<ByteBuf>readInbound().toString(US_ASCII));
-    assertEquals(1, held.connections());
+    assertEquals(0, held.count());
     assertEquals(0, room.reserved());
     client.advanceTimeBy(1, TimeUnit.HOURS);
     client.runPendingTasks();
@@ -95,6 +96,35 @@ final class HeldConnectionsTest {
   }
 
   @Test
+  void aProbeIsServedAtOnceButNoCallUntilTheMemberHasStarted() throws Exception {
+    EmbeddedChannel probe = request(new DefaultHttp2Headers().method("GET").path("/livez"));
+    EmbeddedChannel call =
+        request(new DefaultHttp2Headers().method("POST").set("content-type", "application/grpc"));
+    assertEquals(List.of(probe), served);
+    assertFalse(setups.getFirst().admitsCalls().getAsBoolean());
+    started.complete(null);
+    call.runPendingTasks();
+    assertEquals(List.of(probe, call), served);
+    assertTrue(setups.getFirst().admitsCalls().getAsBoolean());
+  }
+
+  /** Sends the preface and one request, a byte at a time. */
+  private EmbeddedChannel request(Http2Headers headers) throws Exception {
+    ByteBuf block = Unpooled.buffer();
+    new DefaultHttp2HeadersEncoder().encodeHeaders(1, headers, block);
+    ByteBuf all = Unpooled.buffer().writeBytes(Http2CodecUtil.connectionPrefaceBuf());
+    all.writeMedium(0).writeByte(Http2FrameTypes.SETTINGS).writeByte(0).writeInt(0);
+    all.writeMedium(block.readableBytes()).writeByte(Http2FrameTypes.HEADERS);
+    all.writeByte(Http2Flags.END_HEADERS).writeInt(1).writeBytes(block);
+    EmbeddedChannel client = connect();
+    while (all.isReadable()) {
+      client.writeInbound(all.readRetainedSlice(1));
+    }
+    client.runPendingTasks();
+    return client;
+  }
+
+  @Test
   void theWaitEnds() {
     EmbeddedChannel client = connect("PRI");
     client.advanceTimeBy(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -112,7 +142,7 @@ final class HeldConnectionsTest {
   @Test
   void aStopClosesHeldConnections() {
     EmbeddedChannel client = connect("PRI");
-    held.stop();
+    connections.drain();
     assertForgotten(client);
   }
 }

@@ -301,7 +301,7 @@ final class ServerTlsTest {
       offer.setApplicationProtocols(new String[] {"h2", "http/1.1"});
       client.setSSLParameters(offer);
       client.startHandshake();
-      assertEquals("http/1.1", client.getApplicationProtocol());
+      assertEquals("h2", client.getApplicationProtocol());
 
       weak.setEnabledProtocols(new String[] {"TLSv1.2"});
       weak.setEnabledCipherSuites(new String[] {"TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA"});

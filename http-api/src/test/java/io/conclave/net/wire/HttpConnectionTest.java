@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -426,7 +427,7 @@ final class HttpConnectionTest {
     }
 
     @Override
-    public void writeHeaders(HeadWriter to) {}
+    public void writeHeaders(BiConsumer<String, String> to) {}
 
     @Override
     public String contentType() {

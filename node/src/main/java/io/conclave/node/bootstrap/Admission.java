@@ -142,7 +142,10 @@ final class Admission {
   private void change(RemoteCluster running, Request request) throws StartRefused {
     List<MemberUrl> clientUrls =
         MemberUrl.parse(
-            running.members().stream().flatMap(member -> member.clientUrls().stream()).toList());
+            running.members().stream()
+                .flatMap(member -> member.clientUrls().stream())
+                .filter(url -> !MemberUrl.isUnix(url))
+                .toList());
     if (clientUrls.isEmpty()) {
       problems.add("none of its members serves clients yet");
       return;
@@ -167,7 +170,7 @@ final class Admission {
    * same.
    */
   private List<MemberUrl> withClientScheme(List<MemberUrl> urls) {
-    String scheme = settings.listenClientUrls().getFirst().scheme();
+    String scheme = settings.listenClientUrls().getFirst().isHttps() ? "https" : "http";
     return urls.stream().map(url -> new MemberUrl(scheme, url.host(), url.port())).toList();
   }
 

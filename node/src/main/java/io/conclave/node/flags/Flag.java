@@ -3,6 +3,7 @@ package io.conclave.node.flags;
 import static io.conclave.node.flags.FlagKind.ADDRESS;
 import static io.conclave.node.flags.FlagKind.BOOLEAN;
 import static io.conclave.node.flags.FlagKind.CHOICE;
+import static io.conclave.node.flags.FlagKind.CLIENT_URLS;
 import static io.conclave.node.flags.FlagKind.DURATION;
 import static io.conclave.node.flags.FlagKind.GATES;
 import static io.conclave.node.flags.FlagKind.IGNORED;
@@ -65,19 +66,19 @@ public enum Flag {
   LISTEN_CLIENT_URLS(
       Section.MEMBER,
       OBEYED,
-      URLS,
+      CLIENT_URLS,
       Defaults.CLIENT_URLS,
-      "The URLs on which to listen for clients."),
+      "The URLs on which to listen for clients: http, https, unix or unixs."),
   LISTEN_CLIENT_HTTP_URLS(
       Section.MEMBER,
       OBEYED,
-      URLS,
+      CLIENT_URLS,
       "",
       "URLs that serve clients HTTP only. The client URLs then serve only gRPC."),
   LISTEN_METRICS_URLS(
       Section.MEMBER,
       OBEYED,
-      URLS,
+      CLIENT_URLS,
       "",
       "URLs that serve only /metrics, /health, /livez and /readyz."),
   MAX_SNAPSHOTS(
@@ -118,16 +119,11 @@ public enum Flag {
       "The maximum number of past events that a v2 watch can go back to."),
   SOCKET_REUSE_PORT(
       Section.MEMBER,
-      OBEYED_IF_VALID,
+      NO_EFFECT,
       BOOLEAN,
       "false",
-      "Whether to set SO_REUSEPORT on the listening sockets."),
-  SOCKET_REUSE_ADDRESS(
-      Section.MEMBER,
-      OBEYED_IF_VALID,
-      BOOLEAN,
-      "false",
-      "Whether to set SO_REUSEADDR on the listening sockets."),
+      "a port is free again as soon as its member has stopped, and is never shared"),
+  SOCKET_REUSE_ADDRESS(Section.MEMBER, NO_EFFECT, BOOLEAN, "false", "SO_REUSEADDR is always set"),
 
   MAX_TXN_OPS(
       Section.V3,
@@ -157,29 +153,26 @@ public enum Flag {
   ENABLE_GRPC_GATEWAY(
       Section.V3, OBEYED, BOOLEAN, "true", "Whether to serve the v3 API as JSON, too."),
   MAX_CONCURRENT_STREAMS(
-      Section.V3,
+      Section.MEMBER,
       OBEYED_IF_VALID,
       NUMBER,
       "",
-      "The maximum number of concurrent calls on one connection."),
+      "The maximum number of concurrent streams on one HTTP/2 connection, up to the default of"
+          + " 10000."),
   GRPC_KEEPALIVE_INTERVAL(
-      Section.V3,
+      Section.MEMBER,
       OBEYED_IF_VALID,
       DURATION,
       "",
-      "The time of silence after which a client is pinged."),
+      "The time of silence after which an HTTP/2 client is pinged; by default 5m."),
   GRPC_KEEPALIVE_TIMEOUT(
-      Section.V3,
+      Section.MEMBER,
       OBEYED_IF_VALID,
       DURATION,
       "",
-      "The time within which a client must respond to a ping."),
+      "The time within which an HTTP/2 client must respond to a ping; by default 5m."),
   GRPC_KEEPALIVE_MIN_TIME(
-      Section.V3,
-      OBEYED_IF_VALID,
-      DURATION,
-      "",
-      "The shortest time that a client must leave between its pings."),
+      Section.V3, NO_EFFECT, DURATION, "", "clients may send pings at any rate"),
   QUOTA_BACKEND_BYTES(
       Section.V3, UNSUPPORTED, NUMBER, "0", "the size of the heap (-Xmx) limits the keys"),
   AUTO_COMPACTION_RETENTION(Section.V3, UNSUPPORTED, TEXT, "0", Defaults.HISTORY),
@@ -212,7 +205,7 @@ public enum Flag {
   ADVERTISE_CLIENT_URLS(
       Section.CLUSTERING,
       OBEYED,
-      URLS,
+      CLIENT_URLS,
       Defaults.CLIENT_URLS,
       "The URLs at which clients reach this member."),
   DISCOVERY(Section.CLUSTERING, OBEYED, TEXT, "", "The URL of a v2 discovery service."),

@@ -106,7 +106,7 @@ final class FlagHelp {
       case NUMBER -> "N";
       case DURATION -> "TIME";
       case GATES -> "NAME=true|false,...";
-      case URLS -> "URL,...";
+      case URLS, CLIENT_URLS -> "URL,...";
       case CHOICE -> String.join("|", flag.choices());
       case ADDRESS -> "IP:PORT";
       case TEXT, IGNORED, REMOVED -> "TEXT";

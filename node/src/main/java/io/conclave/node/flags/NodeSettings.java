@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * @param electionTimeout the election timeout: at least five heartbeats, at most 50 s
  * @param listenPeerUrls the URLs to listen on for peers; sorted and not empty, like the other peer
  *     and client URL lists
+ * @param listenClientHttpUrls the URLs that serve HTTP instead of the client URLs; may be empty
  * @param listenMetricsUrls the URLs to listen on for monitoring; sorted, and may be empty
  * @param maxSnapshots number of snapshot files to keep, 0 for all
  * @param watchHistory number of past events that watches can go back to, 1 to {@value
@@ -33,6 +34,7 @@ import java.util.stream.Stream;
  * @param v3 whether the v3 API is served
  * @param v3Settings the values of the flags that concern the v3 API, by their keys in the
  *     configuration
+ * @param http2Settings the values of the HTTP/2 flags, by their keys in the configuration
  * @param initialCluster the founding members, which may lack this one; used only while the data
  *     directory is empty
  * @param clusterToken distinguishes clusters with equal URLs
@@ -50,6 +52,7 @@ public record NodeSettings(
     Duration electionTimeout,
     List<MemberUrl> listenPeerUrls,
     List<MemberUrl> listenClientUrls,
+    List<MemberUrl> listenClientHttpUrls,
     List<MemberUrl> listenMetricsUrls,
     List<MemberUrl> advertisePeerUrls,
     boolean advertisePeerUrlsGiven,
@@ -60,6 +63,7 @@ public record NodeSettings(
     boolean ui,
     boolean v3,
     Map<String, Object> v3Settings,
+    Map<String, Object> http2Settings,
     InitialCluster initialCluster,
     String clusterToken,
     boolean joinsCluster,
@@ -121,6 +125,7 @@ public record NodeSettings(
         Duration.ofMillis(values.number(Flag.ELECTION_TIMEOUT)),
         listenPeerUrls,
         listenClientUrls,
+        ListenFlags.httpUrls(values, listenClientUrls, log),
         values.urls(Flag.LISTEN_METRICS_URLS),
         advertisePeerUrls,
         values.isGiven(Flag.INITIAL_ADVERTISE_PEER_URLS) || values.isGiven(Flag.PEER_ADDR),
@@ -131,6 +136,7 @@ public record NodeSettings(
         values.text(Flag.UI).equals("on"),
         values.text(Flag.V3).equals("on"),
         V3Flags.settings(values, log),
+        ListenFlags.settings(values, log),
         initialCluster(values, advertisePeerUrls),
         values.text(Flag.INITIAL_CLUSTER_TOKEN),
         values.text(Flag.INITIAL_CLUSTER_STATE).equals("existing"),
@@ -163,6 +169,7 @@ public record NodeSettings(
         electionTimeout,
         listenPeerUrls,
         listenClientUrls,
+        listenClientHttpUrls,
         listenMetricsUrls,
         advertisePeerUrls,
         advertisePeerUrlsGiven,
@@ -173,6 +180,7 @@ public record NodeSettings(
         ui,
         v3,
         v3Settings,
+        http2Settings,
         InitialCluster.parse(members),
         token,
         joinsCluster,
@@ -186,7 +194,9 @@ public record NodeSettings(
 
   /** The listen URLs to which the certificates of the client side apply, as in etcd. */
   public List<MemberUrl> clientAndMetricsUrls() {
-    return Stream.concat(listenClientUrls.stream(), listenMetricsUrls.stream()).toList();
+    return Stream.of(listenClientUrls, listenClientHttpUrls, listenMetricsUrls)
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static void refuseTwoWaysToBootstrap(FlagValues values) throws StartRefused {

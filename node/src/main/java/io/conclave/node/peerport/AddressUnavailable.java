@@ -2,6 +2,7 @@ package io.conclave.node.peerport;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.Locale;
 
 /** Thrown when a listen address cannot be bound. The message is the one that etcd prints. */
@@ -10,6 +11,10 @@ public final class AddressUnavailable extends IOException {
 
   public AddressUnavailable(InetSocketAddress address, IOException cause) {
     super("listen tcp " + text(address) + ": bind: " + reason(cause), cause);
+  }
+
+  public AddressUnavailable(Path socketFile, IOException cause) {
+    super("listen unix " + socketFile + ": bind: " + reason(cause), cause);
   }
 
   static String text(InetSocketAddress address) {

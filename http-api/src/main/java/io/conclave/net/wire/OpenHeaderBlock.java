@@ -1,4 +1,4 @@
-package io.conclave.net.grpc;
+package io.conclave.net.wire;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2CodecUtil;

@@ -1,4 +1,4 @@
-package io.conclave.net.grpc;
+package io.conclave.net.wire;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

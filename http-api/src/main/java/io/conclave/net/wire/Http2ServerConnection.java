@@ -1,0 +1,385 @@
+package io.conclave.net.wire;
+
+import io.conclave.net.transport.EventLoops;
+import io.conclave.net.transport.SharedTaskQueue;
+import io.conclave.raft.core.Sizes;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
+import io.netty.handler.codec.http2.DefaultHttp2Connection;
+import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionDecoder;
+import io.netty.handler.codec.http2.Http2ConnectionEncoder;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameAdapter;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.UniformStreamByteDistributor;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.handler.timeout.IdleStateHandler;
+import java.io.IOException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * The server side of one HTTP/2 connection. Each stream is an {@link Http2Exchange}, unless a
+ * subclass serves it. Netty implements the protocol itself; this class adds limits, keepalive and
+ * fairness between connections. Everything runs on the event loop of the channel.
+ */
+public class Http2ServerConnection extends Http2ConnectionHandler {
+  /**
+   * In this time a client may cancel {@link Http2Limits#STREAMS_MAX} streams before their response.
+   * Such streams cost the member work without counting against the limit of concurrent streams.
+   */
+  private static final int RESETS_SECONDS = 30;
+
+  /**
+   * Flow control window of a stream and of the connection: a large request needs no further round
+   * trip. It costs no memory, because received data is moved into a budget at once.
+   */
+  private static final int WINDOW_BYTES = 16 << 20;
+
+  private static final long PING = 1;
+
+  private final Http2Setup setup;
+  private final TransferBudget headerBudget;
+  private final Http2Connection.PropertyKey handlers = connection().newKey();
+  private final OpenHeaderBlock headerBlock = new OpenHeaderBlock();
+
+  /**
+   * The queue of the streams' tasks, which limits their share of the event loop. In each stream, a
+   * request of a few bytes can ask for the whole history.
+   */
+  private SharedTaskQueue tasks;
+
+  /** The timeout of a keepalive PING after which nothing has been received, or null. */
+  private Future<?> pingTimeoutOrNull;
+
+  /** The reservation for the incomplete header block, or null while there is none. */
+  private TransferBudget.Reservation headerReservationOrNull;
+
+  private long resetsSinceNanos = System.nanoTime();
+  private int earlyResets;
+
+  /** Whether a subclass has served a stream. */
+  private boolean hasServedCalls;
+
+  /**
+   * The time since which there has been no stream, or 0. It stays 0 for a gRPC client, which would
+   * only connect again at once if its idle connection were closed.
+   */
+  private volatile long idleSinceNanos;
+
+  /** Netty's parts of a connection. */
+  public record Codec(
+      Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings) {}
+
+  /** Configures and creates a connection. Netty requires a builder subclass for this. */
+  private static final class Builder
+      extends AbstractHttp2ConnectionHandlerBuilder<Http2ServerConnection, Builder> {
+    private final Function<Codec, Http2ServerConnection> create;
+
+    Builder(Http2Limits limits, Function<Codec, Http2ServerConnection> create) {
+      this.create = create;
+      Http2Connection streams = new DefaultHttp2Connection(true);
+      // Priorities are ignored, so no tree of them is kept.
+      var inTurn = new UniformStreamByteDistributor(streams);
+      streams.remote().flowController(new DefaultHttp2RemoteFlowController(streams, inTurn));
+      connection(streams);
+      frameListener(new Http2FrameAdapter());
+      gracefulShutdownTimeoutMillis(limits.stopGrace().toMillis());
+      decoderEnforceMaxRstFramesPerWindow(0, 0); // onRstStreamRead counts only early ones
+      encoderEnforceMaxRstFramesPerWindow(Http2Limits.STREAMS_MAX, RESETS_SECONDS);
+      initialSettings(
+          Http2Settings.defaultSettings()
+              .maxConcurrentStreams(limits.streamsMax())
+              .initialWindowSize(WINDOW_BYTES)
+              .maxHeaderListSize(Sizes.HEAD_MAX));
+    }
+
+    @Override
+    protected Http2ServerConnection build() {
+      return super.build();
+    }
+
+    @Override
+    protected Http2ServerConnection build(
+        Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings) {
+      return create.apply(new Codec(decoder, encoder, settings));
+    }
+  }
+
+  /** Serves HTTP/2 without gRPC on a channel, starting from its first byte. */
+  public static void serve(Channel channel, Http2Setup setup) {
+    serve(channel, setup, codec -> new Http2ServerConnection(setup, setup.shared().heads(), codec));
+  }
+
+  /** Serves a channel with the connection that {@code create} returns. */
+  public static void serve(
+      Channel channel, Http2Setup setup, Function<Codec, Http2ServerConnection> create) {
+    channel.config().setAutoRead(true);
+    channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+    long pingMillis = setup.limits().pingInterval().toMillis();
+    channel
+        .pipeline()
+        .addLast(
+            new IdleStateHandler(pingMillis, 0, 0, TimeUnit.MILLISECONDS),
+            new Builder(setup.limits(), create).build());
+  }
+
+  /**
+   * @param headerBudget the budget for header blocks that are not complete yet
+   */
+  @SuppressWarnings("this-escape") // Netty calls the listeners only after handlerAdded
+  protected Http2ServerConnection(Http2Setup setup, TransferBudget headerBudget, Codec codec) {
+    super(codec.decoder(), codec.encoder(), codec.settings());
+    this.setup = setup;
+    this.headerBudget = headerBudget;
+    codec.decoder().frameListener(new Frames());
+    connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                if (stream.getProperty(handlers) instanceof StreamHandler handler) {
+                  closed(handler);
+                }
+              }
+            });
+  }
+
+  /**
+   * Starts to serve a new stream. An override must {@link #attach} its handler, or call this
+   * method.
+   *
+   * @param end whether the request has no body
+   */
+  protected void open(
+      ChannelHandlerContext context, Http2Stream stream, Http2Headers headers, boolean end) {
+    var exchange = new Http2Exchange(setup, this, context, stream);
+    attach(stream, exchange);
+    exchange.begin(headers, end);
+  }
+
+  protected final void attach(Http2Stream stream, StreamHandler handler) {
+    hasServedCalls |= !(handler instanceof Http2Exchange);
+    if (idleSinceNanos != 0) {
+      idleSinceNanos = 0;
+    }
+    stream.setProperty(handlers, handler);
+  }
+
+  /** Called once for each handler, when its stream has closed. */
+  protected void closed(StreamHandler handler) {
+    handler.ended();
+    if (!hasServedCalls && connection().numActiveStreams() == 0) {
+      idleSinceNanos = setup.shared().nanoTime() | 1;
+    }
+  }
+
+  private final class Frames extends Http2FrameAdapter {
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext context,
+        int stream,
+        Http2Headers headers,
+        int dependency,
+        short weight,
+        boolean exclusive,
+        int padding,
+        boolean end) {
+      onHeadersRead(context, stream, headers, padding, end);
+    }
+
+    /** Opens a stream. Headers that follow the data of a request (trailers) are ignored. */
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean end) {
+      Http2Stream stream = connection().stream(id);
+      if (stream.getProperty(handlers) == null) {
+        open(context, stream, headers, end);
+      }
+      if (end) {
+        stream.<StreamHandler>getProperty(handlers).receive(Unpooled.EMPTY_BUFFER, true);
+      }
+    }
+
+    /**
+     * Reports all data as consumed, so that the client may keep sending: whatever the handler
+     * retains is counted in a budget.
+     */
+    @Override
+    public int onDataRead(
+        ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean end) {
+      int bytes = data.readableBytes() + padding;
+      connection().stream(id).<StreamHandler>getProperty(handlers).receive(data, end);
+      return bytes;
+    }
+
+    /** Go's {@code KeepAliveOnce} cancels each call after its response, which is harmless. */
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext context, int id, long error)
+        throws Http2Exception {
+      if (connection().stream(id).getProperty(handlers) instanceof StreamHandler handler
+          && handler.hasResponded()) {
+        return;
+      }
+      long now = System.nanoTime();
+      if (now - resetsSinceNanos > TimeUnit.SECONDS.toNanos(RESETS_SECONDS)) {
+        resetsSinceNanos = now;
+        earlyResets = 0;
+      }
+      if (++earlyResets > Http2Limits.STREAMS_MAX) {
+        throw Http2Exception.connectionError(
+            Http2Error.ENHANCE_YOUR_CALM,
+            "more than %d calls in %d s were canceled before their response",
+            Http2Limits.STREAMS_MAX,
+            RESETS_SECONDS);
+      }
+    }
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) throws Exception {
+    tasks = new SharedTaskQueue(context.executor(), () -> flush(context));
+    super.handlerAdded(context);
+    Http2LocalFlowController windows = connection().local().flowController();
+    Http2Stream all = connection().connectionStream();
+    windows.incrementWindowSize(all, WINDOW_BYTES - windows.windowSize(all));
+    flush(context);
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) throws Exception {
+    holdHeaders(context, 0);
+    cancelPingTimeout();
+    super.channelInactive(context);
+  }
+
+  /** Returns false if there is no memory for an incomplete header block of this size. */
+  private boolean holdHeaders(ChannelHandlerContext context, long bytes) {
+    if (bytes > 0) {
+      if (headerReservationOrNull == null) {
+        headerReservationOrNull = headerBudget.newReservation(context::close);
+      }
+      return headerReservationOrNull.hold(bytes, true);
+    }
+    if (headerReservationOrNull != null) {
+      headerReservationOrNull.release();
+      headerReservationOrNull = null;
+    }
+    return true;
+  }
+
+  /**
+   * If handling a read took long, suspends reading until the event loop's queued tasks have run.
+   * Otherwise this client would fill the task queue faster than it drains, and delay all others.
+   */
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
+    cancelPingTimeout();
+    if (message instanceof ByteBuf data && !holdHeaders(context, headerBlock.bytesAfter(data))) {
+      data.release();
+      context.close();
+      return;
+    }
+    long begunNanos = System.nanoTime();
+    super.channelRead(context, message);
+    if (System.nanoTime() - begunNanos > EventLoops.TASKS_NANOS_MAX
+        && context.channel().config().isAutoRead()) {
+      context.channel().config().setAutoRead(false);
+      tasks.add(() -> context.channel().config().setAutoRead(true));
+    }
+  }
+
+  /**
+   * Skips Netty's handler while reading is suspended, because it would request the next read
+   * anyway.
+   */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+    if (context.channel().config().isAutoRead()) {
+      super.channelReadComplete(context);
+    } else {
+      flush(context);
+    }
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
+    if (!(event instanceof IdleStateEvent)) {
+      super.userEventTriggered(context, event);
+    } else if (pingTimeoutOrNull == null) {
+      Runnable close = context::close; // without waiting for the streams
+      long millis = setup.limits().pingTimeout().toMillis();
+      pingTimeoutOrNull = context.executor().schedule(close, millis, TimeUnit.MILLISECONDS);
+      encoder().writePing(context, false, PING, context.newPromise());
+      flush(context);
+    }
+  }
+
+  private void cancelPingTimeout() {
+    if (pingTimeoutOrNull != null) {
+      pingTimeoutOrNull.cancel(false);
+      pingTimeoutOrNull = null;
+    }
+  }
+
+  /** Whether there has been no stream since {@code nanoTime}. May be called from any thread. */
+  boolean isIdleSince(long nanoTime) {
+    long since = idleSinceNanos;
+    return since != 0 && since - nanoTime < 0;
+  }
+
+  /** Closes silently on an I/O error: a connection reset by a client is not worth reporting. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
+    if (cause instanceof IOException) {
+      context.close();
+    } else {
+      super.exceptionCaught(context, cause);
+    }
+  }
+
+  /** Sends GOAWAY, ends streaming calls immediately, and lets other streams finish. */
+  @Override
+  public void close(ChannelHandlerContext context, ChannelPromise closed) throws Exception {
+    connection()
+        .forEachActiveStream(
+            stream -> {
+              if (stream.getProperty(handlers) instanceof StreamHandler handler) {
+                handler.stop();
+              }
+              return true;
+            });
+    super.close(context, closed);
+  }
+
+  /**
+   * Returns the connection's task queue. Everything written in one run of it is flushed together.
+   */
+  public SharedTaskQueue tasks() {
+    return tasks;
+  }
+
+  /** Resets a stream, without waiting for the client to read the pending data or the reset. */
+  public void reset(ChannelHandlerContext context, int id, Http2Error error) {
+    Http2Stream stream = connection().stream(id);
+    if (stream != null) {
+      encoder().writeRstStream(context, id, error.code(), context.newPromise());
+      stream.close();
+      flush(context);
+    }
+  }
+}

@@ -1,0 +1,23 @@
+package io.conclave.net.wire;
+
+import io.netty.buffer.ByteBuf;
+
+/** Serves one HTTP/2 stream. It is called on the connection's event loop. */
+public interface StreamHandler {
+  /**
+   * Receives the next part of the request. Whatever the handler retains must count against a
+   * budget, because flow control lets the client send more at once.
+   *
+   * @param end whether the client has finished sending
+   */
+  void receive(ByteBuf data, boolean end);
+
+  /** Whether the response has begun. */
+  boolean hasResponded();
+
+  /** Called when the server stops. A response that would never end must end now. */
+  default void stop() {}
+
+  /** Releases the resources after the stream has closed, for whatever reason. */
+  void ended();
+}
