@@ -2,6 +2,7 @@ package io.conclave.node.flags;
 
 import io.conclave.api.EtcdVersion;
 import io.conclave.node.log.StartupLog;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -12,11 +13,15 @@ import java.util.stream.Stream;
 
 /**
  * Reads the settings of a member from its command line, its {@link Variables} and its {@link
- * ConfigFile} (spec cli §1 to §4). A flag wins over its variable, and the file over both.
+ * ConfigFile} (spec cli §1 to §4). A flag wins over its variable, and the file over both, unless it
+ * would lift a restriction of access.
  */
 public final class CommandLine {
   /** The subcommands of etcd 3, which Conclave does not have. */
   private static final Set<String> ETCD_PROXIES = Set.of("gateway", "grpc-proxy");
+
+  /** A path that exists in the data directory of a Conclave member, but not in one of etcd. */
+  private static final String MEMBER_MARK = "member/identity";
 
   /** The action that a command line requests. */
   public sealed interface Request {
@@ -82,7 +87,9 @@ public final class CommandLine {
     Map<Flag, String> inFile = ConfigFile.read(Path.of(file), log).values();
     given.forEach(
         (flag, text) -> {
-          if (flag.appliesBesideFile()) {
+          if (flag.restrictsAccess() && flag.isDefault(inFile.getOrDefault(flag, ""))) {
+            inFile.put(flag, text);
+          } else if (flag.appliesBesideFile()) {
             inFile.putIfAbsent(flag, text);
           }
           if (!text.equals(inFile.getOrDefault(flag, flag.etcd3DefaultText()))) {
@@ -94,7 +101,25 @@ public final class CommandLine {
                         file));
           }
         });
+    refuseAbandonedData(dataDirectory(given), dataDirectory(inFile), file);
     return inFile;
+  }
+
+  private static Path dataDirectory(Map<Flag, String> given) {
+    return new FlagValues(given).dataDirectory();
+  }
+
+  /**
+   * Released versions ignored {@code ETCD_CONFIG_FILE}, so a member's data may be where the flags
+   * and variables put it. Starting on the file's directory would found a new, empty cluster.
+   */
+  private static void refuseAbandonedData(Path before, Path now, String file) throws StartRefused {
+    if (Files.exists(before.resolve(MEMBER_MARK)) && !Files.exists(now.resolve(MEMBER_MARK))) {
+      throw StartRefused.because(
+          "%s holds the data of a member, but %s selects the data directory %s: set data-dir in"
+              + " that file to the former, or move the former away to start without its data",
+          before, file, now);
+    }
   }
 
   /** Prints the version that a member with these flags and variables reports to its clients. */

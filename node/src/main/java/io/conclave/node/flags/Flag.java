@@ -17,6 +17,7 @@ import static io.conclave.node.flags.FlagOutcome.OBEYED_IF_VALID;
 import static io.conclave.node.flags.FlagOutcome.REFUSED;
 import static io.conclave.node.flags.FlagOutcome.UNSUPPORTED;
 
+import io.conclave.go.GoText;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -146,12 +147,12 @@ public enum Flag {
       Defaults.EXPERIMENTAL),
   AUTH_TOKEN_TTL(
       Section.V3,
-      OBEYED,
+      OBEYED_IF_VALID,
       NUMBER,
       "3600",
       "The seconds after its last use at which a simple token expires."),
   ENABLE_GRPC_GATEWAY(
-      Section.V3, OBEYED, BOOLEAN, "true", "Whether to serve the v3 API as JSON, too."),
+      Section.V3, OBEYED_IF_VALID, BOOLEAN, "true", "Whether to serve the v3 API as JSON, too."),
   MAX_CONCURRENT_STREAMS(
       Section.MEMBER,
       OBEYED_IF_VALID,
@@ -781,13 +782,16 @@ public enum Flag {
 
   /**
    * Whether the flag or its variable applies beside a configuration file that does not set it. etcd
-   * ignores them all then, but those that restrict access, and our own, must not be ignored.
+   * ignores them all then, but those that restrict access or locate the data, and our own, must not
+   * be ignored.
    */
   boolean appliesBesideFile() {
     return switch (this) {
       case AUTH_TOKEN_TTL,
           ENABLE_GRPC_GATEWAY,
           CONFIG_FILE,
+          DATA_DIR,
+          WAL_DIR,
           UI,
           V3,
           WATCH_HISTORY,
@@ -796,6 +800,31 @@ public enum Flag {
           true;
       default -> section == Section.SECURITY;
     };
+  }
+
+  /**
+   * Whether any value but the default keeps some clients or peers out. Flags whose default is empty
+   * are not listed, because a file cannot set an empty value.
+   */
+  boolean restrictsAccess() {
+    return switch (this) {
+      case ENABLE_V2,
+          V2_DEPRECATION,
+          HOST_WHITELIST,
+          CLIENT_CERT_AUTH,
+          PEER_CLIENT_CERT_AUTH,
+          TLS_MIN_VERSION,
+          ENABLE_GRPC_GATEWAY ->
+          true;
+      default -> false;
+    };
+  }
+
+  /** Whether {@code text} requests what happens without the flag. */
+  boolean isDefault(String text) {
+    return text.isEmpty()
+        || text.equals(defaultText)
+        || kind == BOOLEAN && GoText.bool(text).equals(GoText.bool(defaultText));
   }
 
   /** Returns what the flag does, or the reason why it is not obeyed. */

@@ -3,6 +3,7 @@ package io.conclave.node.flags;
 import io.conclave.go.GoText;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
@@ -59,6 +60,10 @@ public final class FlagValues {
   public boolean followsEtcd3() {
     return hasConfigFile()
         || !GoText.bool(given.getOrDefault(Flag.ENABLE_V2, "true")).orElseThrow();
+  }
+
+  Path dataDirectory() {
+    return Path.of(text(Flag.DATA_DIR).isEmpty() ? text(Flag.NAME) + ".etcd" : text(Flag.DATA_DIR));
   }
 
   boolean hasConfigFile() {

@@ -1,11 +1,11 @@
 package io.conclave.node.flags;
 
-import io.conclave.go.GoText;
 import io.conclave.node.log.StartupLog;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Collects the settings of one source: the command line, the environment or a configuration file.
@@ -13,6 +13,10 @@ import java.util.Optional;
  * whatever its source.
  */
 final class GivenFlags {
+  /** Released versions accepted an empty value for these, as {@code --flag=$UNSET} gives it. */
+  private static final Set<Flag> MAY_BE_EMPTY =
+      Set.of(Flag.ENABLE_V2, Flag.V2_DEPRECATION, Flag.AUTO_TLS, Flag.PEER_AUTO_TLS);
+
   private final Map<Flag, String> values = new EnumMap<>(Flag.class);
 
   /** The name by which each flag was set, which may be an old one. */
@@ -31,6 +35,9 @@ final class GivenFlags {
    * @return the reason if the start must be refused
    */
   Optional<String> add(Flag flag, String name, String text) {
+    if (text.isEmpty() && MAY_BE_EMPTY.contains(flag)) {
+      return Optional.empty();
+    }
     boolean isTolerant =
         flag.outcome() == FlagOutcome.OBEYED_IF_VALID
             || flag.outcome() == FlagOutcome.UNSUPPORTED
@@ -44,7 +51,8 @@ final class GivenFlags {
     switch (flag.outcome()) {
       case OBEYED, OBEYED_IF_VALID -> {
         if (problem.isEmpty()) {
-          return put(flag, name, value);
+          put(flag, name, value);
+          return Optional.empty();
         }
         log.warn(
             "%s=%s is invalid, so the default applies: %s".formatted(name, text, problem.get()));
@@ -57,12 +65,12 @@ final class GivenFlags {
         }
       }
       case UNSUPPORTED -> {
-        if (!isDefault(flag, text)) {
+        if (!flag.isDefault(text)) {
           log.warn("%s=%s has no effect: %s".formatted(name, text, flag.description()));
         }
       }
       case REFUSED -> {
-        if (!isDefault(flag, text)) {
+        if (!flag.isDefault(text)) {
           return Optional.of("not supported: " + flag.description());
         }
       }
@@ -80,19 +88,20 @@ final class GivenFlags {
     return names.get(flag);
   }
 
-  private Optional<String> put(Flag flag, String name, String value) {
-    String otherName = names.put(flag, name);
-    String otherValue = values.put(flag, value);
-    return otherName == null || otherName.equals(name) || otherValue.equals(value)
-        ? Optional.empty()
-        : Optional.of(
-            "it contradicts %s=%s; set only one of them".formatted(otherName, otherValue));
-  }
-
-  private static boolean isDefault(Flag flag, String text) {
-    return text.isEmpty()
-        || text.equals(flag.defaultText())
-        || flag.kind() == FlagKind.BOOLEAN
-            && GoText.bool(text).equals(GoText.bool(flag.defaultText()));
+  /** If a flag is given by two names, the current one wins. */
+  private void put(Flag flag, String name, String value) {
+    String otherName = names.get(flag);
+    if (otherName != null && !otherName.equals(name) && !values.get(flag).equals(value)) {
+      boolean isCurrent =
+          Flag.variableOf(name.replaceFirst("^(--|ETCD_)", "")).equals(flag.variable());
+      log.warn(
+          "%s has no effect, because %s is set too"
+              .formatted(isCurrent ? otherName : name, isCurrent ? name : otherName));
+      if (!isCurrent) {
+        return;
+      }
+    }
+    names.put(flag, name);
+    values.put(flag, value);
   }
 }

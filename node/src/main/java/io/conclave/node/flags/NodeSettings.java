@@ -293,11 +293,10 @@ public record NodeSettings(
   }
 
   private static Path dataDirectory(FlagValues values, StartupLog log) {
-    if (!values.text(Flag.DATA_DIR).isEmpty()) {
-      return Path.of(values.text(Flag.DATA_DIR));
+    Path path = values.dataDirectory();
+    if (values.text(Flag.DATA_DIR).isEmpty()) {
+      log.warn("no data-dir provided, using default data-dir ./" + path);
     }
-    var path = Path.of(values.text(Flag.NAME) + ".etcd");
-    log.warn("no data-dir provided, using default data-dir ./" + path);
     return path;
   }
 

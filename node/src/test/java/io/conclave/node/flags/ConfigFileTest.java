@@ -208,16 +208,38 @@ final class ConfigFileTest {
     FlagValues values =
         values(
             "name: a\ntls-min-version: TLS1.3",
-            Map.of("ETCD_DATA_DIR", "d", "ETCD_PEER_CERT_ALLOWED_CN", "member"),
+            Map.of("ETCD_SNAPSHOT_COUNT", "5", "ETCD_PEER_CERT_ALLOWED_CN", "member"),
             "--name=b",
             "--tls-min-version=TLS1.2",
             "--ui=off");
     assertEquals("a", values.text(Flag.NAME));
     assertEquals("TLS1.3", values.text(Flag.TLS_MIN_VERSION));
-    assertFalse(values.isGiven(Flag.DATA_DIR));
+    assertFalse(values.isGiven(Flag.SNAPSHOT_COUNT));
     assertEquals("member", values.text(Flag.PEER_CERT_ALLOWED_CN));
     assertEquals("off", values.text(Flag.UI));
     assertEquals(3, warnings().size(), warnings().toString());
+  }
+
+  @Test
+  void aFileCannotLiftARestrictionThatAFlagRequests() throws Exception {
+    FlagValues values =
+        values(
+            "enable-v2: true\nclient-transport-security: {client-cert-auth: false}",
+            Map.of("ETCD_ENABLE_V2", "false"),
+            "--client-cert-auth");
+    assertFalse(values.isOn(Flag.ENABLE_V2));
+    assertTrue(values.isOn(Flag.CLIENT_CERT_AUTH));
+  }
+
+  @Test
+  void aFileDoesNotLeadAMemberAwayFromItsData() throws Exception {
+    Path data = directory.resolve("data");
+    Map<String, String> environment = Map.of("ETCD_DATA_DIR", data.toString());
+    String elsewhere = "data-dir: " + directory.resolve("other");
+    assertEquals(directory.resolve("other"), values(elsewhere, environment).dataDirectory());
+    Files.createFile(Files.createDirectories(data.resolve("member")).resolve("identity"));
+    assertEquals(data, values("name: a", environment).dataDirectory());
+    assertThrows(StartRefused.class, () -> values(elsewhere, environment));
   }
 
   @Test

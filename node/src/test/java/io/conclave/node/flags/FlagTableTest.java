@@ -71,6 +71,8 @@ final class FlagTableTest {
         "log-level | WARN | warn, warnings: 0",
         "experimental-max-learners | 2 | 2, warnings: 0",
         "enable-v2 | nonsense | refused",
+        "enable-v2 | '' | not set, warnings: 0",
+        "auth-token-ttl | 5m | not set, warnings: 1",
         "discovery-endpoints | a:2379 | refused",
         "experimental-set-member-localaddr | false | not set, warnings: 0",
       })

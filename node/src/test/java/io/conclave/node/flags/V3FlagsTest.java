@@ -98,11 +98,13 @@ final class V3FlagsTest {
   }
 
   @Test
-  void aMalformedIntervalIsWarnedOfAndAContradictoryOneRefused() throws StartRefused {
+  void aMalformedIntervalIsWarnedOfAndTheCurrentNameWins() throws StartRefused {
     String flag = "--watch-progress-notify-interval";
     assertEquals(DEFAULTS, settings(flag + "=5"));
     assertEquals(1, log.lines().stream().filter(line -> line.startsWith("W |")).count());
-    List<String> both = List.of(flag + "=5s", "--experimental-watch-progress-notify-interval=6s");
-    assertEquals(Request.Misused.class, CommandLine.read(both, Map.of(), log.log()).getClass());
+    assertEquals(
+        Duration.ofSeconds(5),
+        settings(flag + "=5s", "--experimental-watch-progress-notify-interval=6s")
+            .progressInterval());
   }
 }
