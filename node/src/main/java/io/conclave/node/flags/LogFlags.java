@@ -8,7 +8,6 @@ import io.conclave.node.log.LogFormat;
 import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.LogOutputs;
 import io.conclave.node.log.StartupLog;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -22,22 +21,20 @@ public final class LogFlags {
 
   private LogFlags() {}
 
-  /**
-   * Directs the log of this process, including the lines that {@code log} has held back.
-   *
-   * @throws StartRefused if a file cannot be opened for writing
-   */
-  public static void apply(FlagValues values, StartupLog log) throws StartRefused {
+  /** Directs the log of this process, including the lines that {@code log} has held back. */
+  public static void apply(FlagValues values, StartupLog log) {
     LogFormat.use(format(values));
-    try {
-      LogOutputs outputs =
-          LogOutputs.open(values.list(Flag.LOG_OUTPUTS), rotation(values, log), log);
-      LogOutputs.use(outputs);
-      log.release(outputs, level(values));
-    } catch (IOException failed) {
-      throw StartRefused.because(
-          "--log-outputs: cannot open the log file %s", StartRefused.problemOf(failed));
-    }
+    LogOutputs outputs =
+        LogOutputs.open(
+            values.list(Flag.LOG_OUTPUTS),
+            rotation(values, log),
+            log,
+            failed ->
+                log.warnAtAnyLevel(
+                    "--log-outputs: stderr is used, because the log file cannot be opened: "
+                        + StartRefused.problemOf(failed)));
+    LogOutputs.use(outputs);
+    log.release(outputs, level(values));
   }
 
   /**

@@ -8,6 +8,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * The destinations of the log ({@code --log-outputs}), which {@link StartupLog} and the logging
@@ -45,21 +46,28 @@ public final class LogOutputs {
    * Opens the outputs of these names, or stderr if there are none.
    *
    * @param rotation applies to each file
-   * @throws IOException if a file cannot be opened for writing
+   * @param unwritable receives the failure of each file that cannot be opened; stderr replaces it
    */
   public static LogOutputs open(
-      List<String> names, Optional<LogFile.Rotation> rotation, StartupLog log) throws IOException {
+      List<String> names,
+      Optional<LogFile.Rotation> rotation,
+      StartupLog log,
+      Consumer<IOException> unwritable) {
     List<Output> outputs = new ArrayList<>();
+    boolean namesFile = false;
     for (String name : names.stream().map(LogOutputs::canonical).distinct().toList()) {
       outputs.add(
           switch (name) {
             case STDERR_NAME -> STDERR;
             case "stdout" -> (level, text) -> System.out.print(text);
             case "systemd/journal" -> journal(Journal.SOCKET, log);
-            default -> new LogFile(path(name), rotation, InstantSource.system());
+            default -> {
+              namesFile = true;
+              yield file(name, rotation, unwritable);
+            }
           });
     }
-    if (rotation.isPresent() && outputs.stream().noneMatch(LogFile.class::isInstance)) {
+    if (rotation.isPresent() && !namesFile) {
       log.warn("--enable-log-rotation has no effect: --log-outputs names no file");
     }
     if (outputs.isEmpty()) {
@@ -74,6 +82,16 @@ public final class LogOutputs {
       case "/dev/stdout" -> "stdout";
       default -> name.startsWith(FILE_URL) ? name.substring(FILE_URL.length()) : name;
     };
+  }
+
+  private static Output file(
+      String name, Optional<LogFile.Rotation> rotation, Consumer<IOException> unwritable) {
+    try {
+      return new LogFile(path(name), rotation, InstantSource.system());
+    } catch (IOException failed) {
+      unwritable.accept(failed);
+      return STDERR;
+    }
   }
 
   private static Path path(String name) throws IOException {

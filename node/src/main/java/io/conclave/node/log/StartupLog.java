@@ -20,7 +20,7 @@ public final class StartupLog {
   private boolean holding;
   private final List<Line> held = new ArrayList<>();
 
-  private record Line(Instant time, char level, String text) {
+  private record Line(Instant time, char level, String text, boolean atAnyLevel) {
     String formatted() {
       return LogFormat.current().line(time, level, "node", text, List.of()) + "\n";
     }
@@ -68,24 +68,29 @@ public final class StartupLog {
 
   private static void copyToStderr(LogOutputs outputs, Instant time, String text) {
     if (!outputs.hasStderr()) {
-      System.err.print(new Line(time, 'E', text).formatted());
+      System.err.print(new Line(time, 'E', text, true).formatted());
     }
   }
 
   public void error(String text) {
-    line('E', text);
+    line('E', text, false);
   }
 
   public void warn(String text) {
-    line('W', text);
+    line('W', text, false);
+  }
+
+  /** Logs a warning that {@code --log-level} does not suppress. */
+  public void warnAtAnyLevel(String text) {
+    line('W', text, true);
   }
 
   public void info(String text) {
-    line('I', text);
+    line('I', text, false);
   }
 
-  private synchronized void line(char level, String text) {
-    var line = new Line(clock.instant(), level, text);
+  private synchronized void line(char level, String text, boolean atAnyLevel) {
+    var line = new Line(clock.instant(), level, text, atAnyLevel);
     if (holding) {
       held.add(line);
     } else {
@@ -94,7 +99,7 @@ public final class StartupLog {
   }
 
   private void write(Line line) {
-    if (LEVELS.indexOf(line.level) >= LEVELS.indexOf(lowestLevel)) {
+    if (line.atAnyLevel || LEVELS.indexOf(line.level) >= LEVELS.indexOf(lowestLevel)) {
       outputs.write(line.level, line.formatted());
     }
   }

@@ -2,7 +2,6 @@ package io.conclave.node.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -23,12 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class LogOutputsTest {
   private final CapturedLog log = new CapturedLog();
+  private final List<IOException> failures = new ArrayList<>();
   private Instant now = Instant.EPOCH;
 
   @TempDir private Path directory;
 
-  private LogOutputs open(Path file) throws IOException {
-    return LogOutputs.open(List.of(file.toString(), "file://" + file), Optional.empty(), log.log());
+  private LogOutputs open(Path file) {
+    return LogOutputs.open(
+        List.of(file.toString(), "file://" + file), Optional.empty(), log.log(), failures::add);
   }
 
   @Test
@@ -53,9 +55,10 @@ final class LogOutputsTest {
   }
 
   @Test
-  void aFileThatCannotBeWrittenFails() {
-    assertThrows(IOException.class, () -> open(directory.resolve("missing/etcd.log")));
-    assertThrows(IOException.class, () -> open(directory));
+  void stderrReplacesAFileThatCannotBeWritten() {
+    assertTrue(open(directory.resolve("missing/etcd.log")).hasStderr());
+    assertTrue(open(directory).hasStderr());
+    assertEquals(2, failures.size());
   }
 
   /** Writes one line a day, each of which fills the file, and returns the names of all files. */

@@ -35,8 +35,14 @@ final class LogOutputsProcessTest {
   }
 
   @Test
-  void aFileThatCannotBeWrittenRefusesTheStart() throws Exception {
-    String printed = refused("--log-outputs=" + home.resolve("missing/etcd.log"));
-    assertTrue(printed.contains("cannot open the log file"), printed);
+  void aFileThatCannotBeWrittenIsWarnedOfAndDoesNotEndTheStart() throws Exception {
+    String printed =
+        refused(
+            "--log-outputs=" + home.resolve("missing/etcd.log"),
+            "--log-level=error",
+            "--enable-v2=false",
+            "--v3=off");
+    assertTrue(printed.contains("the log file cannot be opened"), printed);
+    assertTrue(printed.contains("--v3 off"), printed);
   }
 }
