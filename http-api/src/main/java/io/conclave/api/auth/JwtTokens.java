@@ -9,12 +9,14 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,12 @@ public final class JwtTokens implements Tokens {
   /** Limit on the total length of the tokens whose verified claims are cached. */
   private static final int CACHED_CHARS_MAX = 4 << 20;
 
+  /**
+   * Limit on the failed verifications per client address and second. They run on the event loop,
+   * and a failure cannot be cached, because every forged token can differ.
+   */
+  static final int FAILURES_PER_SECOND_MAX = 10;
+
   private static final int DIGEST_BYTES = 12;
   private static final Caller STRANGER = new Caller.InvalidCredentials();
   private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
@@ -52,6 +60,11 @@ public final class JwtTokens implements Tokens {
 
   private int cachedChars;
 
+  /** The failed verifications in the second {@link #failuresSecond}, by client address. */
+  private final Map<InetAddress, Integer> failures = new HashMap<>();
+
+  private long failuresSecond;
+
   /**
    * The claims of a token with a valid signature. Times are in seconds since the epoch.
    *
@@ -65,7 +78,10 @@ public final class JwtTokens implements Tokens {
     this.clock = clock;
   }
 
-  /** Signs on another thread, because the caller may be the thread that applies the log. */
+  /**
+   * Signs on another thread, because the caller may be the thread that applies the log. The token
+   * is cached at once, so that it also works from an address that has used up its budget.
+   */
   @Override
   public CompletionStage<Optional<String>> issue(
       Caller.Known user, long revision, long clusterTime) {
@@ -80,7 +96,12 @@ public final class JwtTokens implements Tokens {
     return CompletableFuture.supplyAsync(
         () ->
             key.sign(signed.getBytes(US_ASCII))
-                .map(signature -> signed + "." + BASE64.encodeToString(signature)),
+                .map(
+                    signature -> {
+                      String token = signed + "." + BASE64.encodeToString(signature);
+                      claimsOf(claims).ifPresent(own -> cache(token, own));
+                      return token;
+                    }),
         Thread::startVirtualThread);
   }
 
@@ -89,10 +110,10 @@ public final class JwtTokens implements Tokens {
   }
 
   @Override
-  public Caller check(String token, AuthState auth, long clusterTime) {
+  public Caller check(String token, InetAddress from, AuthState auth, long clusterTime) {
     double now = clock.millis() / 1000.0;
     return Optional.ofNullable(verified.get(token))
-        .or(() -> verify(token).map(claims -> cache(token, claims)))
+        .or(() -> verifyWithinBudget(token, from))
         .filter(claims -> claims.notBefore <= now && now < claims.expires)
         .flatMap(
             claims ->
@@ -103,6 +124,28 @@ public final class JwtTokens implements Tokens {
                                 || claims.passwordDigest.equals(digest(user.passwordHash()))))
         .<Caller>map(user -> new Caller.Known(user.name(), user.passwordHash()))
         .orElse(STRANGER);
+  }
+
+  private Optional<Claims> verifyWithinBudget(String token, InetAddress from) {
+    if (failuresOf(from) >= FAILURES_PER_SECOND_MAX) {
+      return Optional.empty();
+    }
+    Optional<Claims> claims = verify(token);
+    claims.ifPresentOrElse(valid -> cache(token, valid), () -> countFailure(from));
+    return claims;
+  }
+
+  private synchronized int failuresOf(InetAddress from) {
+    long second = clock.instant().getEpochSecond();
+    if (second != failuresSecond) {
+      failuresSecond = second;
+      failures.clear();
+    }
+    return failures.getOrDefault(from, 0);
+  }
+
+  private synchronized void countFailure(InetAddress from) {
+    failures.merge(from, 1, Integer::sum);
   }
 
   /** Uses only the configured method, and parses no JSON before the signature has passed. */
@@ -118,28 +161,30 @@ public final class JwtTokens implements Tokens {
           || !json.readTree(base64.decode(parts[0])).path("alg").asText().equals(key.method())) {
         return Optional.empty();
       }
-      JsonNode claims = json.readTree(base64.decode(parts[1]));
-      return Optional.ofNullable(claims.path("username").textValue())
-          .map(
-              user ->
-                  new Claims(
-                      Bytes.utf8(user),
-                      claims.path("pwd").asText(),
-                      claims.path("nbf").asDouble(),
-                      claims.has("exp") ? claims.get("exp").asDouble() : Double.MAX_VALUE));
+      return claimsOf(json.readTree(base64.decode(parts[1])));
     } catch (IllegalArgumentException | IOException malformed) {
       return Optional.empty();
     }
   }
 
-  private synchronized Claims cache(String token, Claims claims) {
+  private static Optional<Claims> claimsOf(JsonNode claims) {
+    return Optional.ofNullable(claims.path("username").textValue())
+        .map(
+            user ->
+                new Claims(
+                    Bytes.utf8(user),
+                    claims.path("pwd").asText(),
+                    claims.path("nbf").asDouble(),
+                    claims.has("exp") ? claims.get("exp").asDouble() : Double.MAX_VALUE));
+  }
+
+  private synchronized void cache(String token, Claims claims) {
     cachedChars += token.length();
     if (cachedChars > CACHED_CHARS_MAX) {
       verified.clear();
       cachedChars = token.length();
     }
     verified.put(token, claims);
-    return claims;
   }
 
   private static String digest(Bytes passwordHash) {

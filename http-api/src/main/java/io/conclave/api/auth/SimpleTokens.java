@@ -4,6 +4,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -62,7 +63,7 @@ public final class SimpleTokens implements Tokens {
   }
 
   @Override
-  public Caller check(String token, AuthState auth, long clusterTime) {
+  public Caller check(String token, InetAddress from, AuthState auth, long clusterTime) {
     ByteBuffer read;
     try {
       read = ByteBuffer.wrap(Base64.getUrlDecoder().decode(token));

@@ -2,6 +2,7 @@ package io.conclave.api.auth;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -17,6 +18,10 @@ public sealed interface Tokens permits SimpleTokens, JwtTokens {
    */
   CompletionStage<Optional<String>> issue(Caller.Known user, long revision, long clusterTime);
 
-  /** Returns the token's user, or invalid credentials if the token is invalid or has expired. */
-  Caller check(String token, AuthState auth, long clusterTime);
+  /**
+   * Returns the token's user, or invalid credentials if the token is invalid or has expired.
+   *
+   * @param from the client's address, to which the work for an invalid token is charged
+   */
+  Caller check(String token, InetAddress from, AuthState auth, long clusterTime);
 }

@@ -53,7 +53,7 @@ public final class V3Access {
       return GUEST;
     }
     if (!from.token().isEmpty()) {
-      return tokens.check(from.token(), auth, clusterTime());
+      return tokens.check(from.token(), from.client().address(), auth, clusterTime());
     }
     return control
         .certified(from.client())

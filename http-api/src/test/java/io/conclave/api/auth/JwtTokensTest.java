@@ -10,6 +10,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Key;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class JwtTokensTest {
+  private static final InetAddress HERE = InetAddress.getLoopbackAddress();
   private static final Caller STRANGER = new Caller.InvalidCredentials();
   private static final Caller.Known ANN = new Caller.Known(Bytes.utf8("ann"), Bytes.utf8("h1"));
 
@@ -80,8 +82,8 @@ final class JwtTokensTest {
     JwtTokens signer = tokens("jwt,sign-method=%s,priv-key=%s.key".formatted(method, key));
     JwtTokens verifier = tokens("jwt,sign-method=%s,pub-key=%s.pub".formatted(method, key));
     String token = issue(signer).orElseThrow();
-    assertEquals(ANN, signer.check(token, annWith("h1"), 0));
-    assertEquals(ANN, verifier.check(token, annWith("h1"), 0));
+    assertEquals(ANN, signer.check(token, HERE, annWith("h1"), 0));
+    assertEquals(ANN, verifier.check(token, HERE, annWith("h1"), 0));
     assertEquals(Optional.empty(), issue(verifier));
   }
 
@@ -91,18 +93,18 @@ final class JwtTokensTest {
     JwtTokens tokens = tokens("jwt,sign-method=HS256,priv-key=ed.key" + option);
     String token = issue(tokens).orElseThrow();
     now = now.plusSeconds(seconds - 1);
-    assertEquals(ANN, tokens.check(token, annWith("h1"), 0));
+    assertEquals(ANN, tokens.check(token, HERE, annWith("h1"), 0));
     now = now.plusSeconds(1);
-    assertEquals(STRANGER, tokens.check(token, annWith("h1"), 0));
+    assertEquals(STRANGER, tokens.check(token, HERE, annWith("h1"), 0));
   }
 
   @Test
   void aTokenEndsWithItsPasswordAndItsUser() throws Exception {
     JwtTokens tokens = tokens("jwt,sign-method=ES256,priv-key=p256.key");
     String token = issue(tokens).orElseThrow();
-    assertEquals(ANN, tokens.check(token, annWith("h1"), 0));
-    assertEquals(STRANGER, tokens.check(token, annWith("h2"), 0));
-    assertEquals(STRANGER, tokens.check(token, AuthState.NONE, 0));
+    assertEquals(ANN, tokens.check(token, HERE, annWith("h1"), 0));
+    assertEquals(STRANGER, tokens.check(token, HERE, annWith("h2"), 0));
+    assertEquals(STRANGER, tokens.check(token, HERE, AuthState.NONE, 0));
   }
 
   @Test
@@ -117,7 +119,7 @@ final class JwtTokensTest {
             own + ".",
             "..",
             "a.b.!")) {
-      assertEquals(STRANGER, tokens.check(token, annWith("h1"), 0), token);
+      assertEquals(STRANGER, tokens.check(token, HERE, annWith("h1"), 0), token);
     }
   }
 
@@ -130,7 +132,7 @@ final class JwtTokensTest {
     JwtKey key = JwtKey.read("RS256", keys.resolve("rsa.key").toString(), "");
     String token = signed + "." + base64(key.sign(signed.getBytes(UTF_8)).orElseThrow());
     assertEquals(
-        ANN, tokens("jwt,sign-method=RS256,pub-key=rsa.pub").check(token, annWith("h1"), 0));
+        ANN, tokens("jwt,sign-method=RS256,pub-key=rsa.pub").check(token, HERE, annWith("h1"), 0));
   }
 
   @ParameterizedTest
@@ -154,5 +156,26 @@ final class JwtTokensTest {
   void unusableOptionsAreRefusedWithTheCause(String options, String cause) {
     String message = assertThrows(TokenOptions.Invalid.class, () -> tokens(options)).getMessage();
     assertTrue(message.contains(cause), message);
+  }
+
+  @Test
+  void anAddressWithTooManyInvalidTokensGetsNoVerificationForASecond() throws Exception {
+    String options = "jwt,sign-method=ES256,priv-key=p256.key";
+    JwtTokens tokens = tokens(options);
+    JwtTokens otherMember = tokens(options);
+    String first = issue(otherMember).orElseThrow();
+    String second = issue(otherMember).orElseThrow();
+    String forged = issue(tokens("jwt,sign-method=ES256,priv-key=other.key")).orElseThrow();
+    AuthState auth = annWith("h1");
+    for (int i = 0; i < JwtTokens.FAILURES_PER_SECOND_MAX; i++) {
+      assertEquals(STRANGER, tokens.check(forged, HERE, auth, 0));
+    }
+    assertEquals(STRANGER, tokens.check(first, HERE, auth, 0));
+    assertEquals(ANN, tokens.check(first, InetAddress.ofLiteral("192.0.2.1"), auth, 0));
+    assertEquals(ANN, tokens.check(first, HERE, auth, 0));
+    assertEquals(ANN, tokens.check(issue(tokens).orElseThrow(), HERE, auth, 0));
+    assertEquals(STRANGER, tokens.check(second, HERE, auth, 0));
+    now = now.plusSeconds(1);
+    assertEquals(ANN, tokens.check(second, HERE, auth, 0));
   }
 }

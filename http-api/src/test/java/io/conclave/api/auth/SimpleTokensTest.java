@@ -7,12 +7,14 @@ import io.conclave.auth.AuthState;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** SimpleTokens of users, as any member checks them. */
 final class SimpleTokensTest {
+  private static final InetAddress HERE = InetAddress.getLoopbackAddress();
   private static final Caller STRANGER = new Caller.InvalidCredentials();
   private static final long NOW = 1_000_000;
 
@@ -38,16 +40,16 @@ final class SimpleTokensTest {
     String token = tokens.issue(user("ann", "h1"), NOW);
     AuthState auth = users("ann=h1");
     long used = NOW + TTL_MILLIS / 10;
-    assertEquals(user("ann", "h1"), tokens.check(token, auth, used));
-    assertEquals(user("ann", "h1"), tokens.check(token, auth, used + TTL_MILLIS - 1));
+    assertEquals(user("ann", "h1"), tokens.check(token, HERE, auth, used));
+    assertEquals(user("ann", "h1"), tokens.check(token, HERE, auth, used + TTL_MILLIS - 1));
   }
 
   @Test
   void provesItsUserUntilItEnds() {
     String token = tokens.issue(user("ann", "h1"), NOW);
     AuthState auth = users("ann=h1", "bob=h2");
-    assertEquals(user("ann", "h1"), tokens.check(token, auth, NOW));
-    assertEquals(STRANGER, tokens.check(token, auth, NOW + TTL_MILLIS));
+    assertEquals(user("ann", "h1"), tokens.check(token, HERE, auth, NOW));
+    assertEquals(STRANGER, tokens.check(token, HERE, auth, NOW + TTL_MILLIS));
   }
 
   @Test
@@ -57,17 +59,17 @@ final class SimpleTokensTest {
     long time = NOW;
     for (int uses = 0; uses < 10; uses++) {
       time += TTL_MILLIS - 1;
-      assertEquals(user("ann", "h1"), tokens.check(token, auth, time));
+      assertEquals(user("ann", "h1"), tokens.check(token, HERE, auth, time));
     }
-    assertEquals(STRANGER, tokens.check(token, users("ann=h2"), time));
-    assertEquals(STRANGER, tokens.check(token, auth, time + TTL_MILLIS));
+    assertEquals(STRANGER, tokens.check(token, HERE, users("ann=h2"), time));
+    assertEquals(STRANGER, tokens.check(token, HERE, auth, time + TTL_MILLIS));
   }
 
   @Test
   void endsWithThePasswordAndWithTheUser() {
     String token = tokens.issue(user("ann", "h1"), NOW);
-    assertEquals(STRANGER, tokens.check(token, users("ann=h3"), NOW));
-    assertEquals(STRANGER, tokens.check(token, users("bob=h1"), NOW));
+    assertEquals(STRANGER, tokens.check(token, HERE, users("ann=h3"), NOW));
+    assertEquals(STRANGER, tokens.check(token, HERE, users("bob=h1"), NOW));
   }
 
   @Test
@@ -77,9 +79,9 @@ final class SimpleTokensTest {
     for (int i = 0; i < token.length(); i++) {
       char other = token.charAt(i) == 'A' ? 'Q' : 'A';
       String changed = token.substring(0, i) + other + token.substring(i + 1);
-      assertEquals(STRANGER, tokens.check(changed, auth, NOW), changed);
-      assertEquals(STRANGER, tokens.check(token.substring(0, i), auth, NOW));
+      assertEquals(STRANGER, tokens.check(changed, HERE, auth, NOW), changed);
+      assertEquals(STRANGER, tokens.check(token.substring(0, i), HERE, auth, NOW));
     }
-    assertEquals(STRANGER, tokens.check("Basic YW5uOmgx", auth, NOW));
+    assertEquals(STRANGER, tokens.check("Basic YW5uOmgx", HERE, auth, NOW));
   }
 }
