@@ -90,15 +90,10 @@ public final class GatewayRoute {
         : Responses.now(Responses.methodNotAllowed("POST"));
   }
 
-  /**
-   * The certificate does not identify the sender of a request that a proxy forwarded. Nor does it
-   * count for a web page, because a browser presents it on behalf of every page that {@code --cors}
-   * lets through.
-   */
+  /** The certificate does not identify the sender of a request that a proxy forwarded. */
   private static Credentials credentials(HttpRequest request) {
     ClientAddress client = ClientAddress.from(request);
-    if (request.getHeader("Origin").isPresent()
-        || request.getHeader("X-Forwarded-For").isPresent()) {
+    if (request.getHeader("X-Forwarded-For").isPresent()) {
       client = client.withoutName();
     }
     String token = request.getHeader("authorization").map(HttpHeader::value).orElse("");

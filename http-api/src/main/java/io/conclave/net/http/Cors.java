@@ -68,7 +68,7 @@ public final class Cors implements RequestHandler {
     CompletionStage<HttpResponse> pending =
         method.equals("OPTIONS")
             ? Responses.now(Responses.empty(200))
-            : handler.handle(request, target);
+            : handler.handle(withoutBorrowedName(request), target);
     boolean ofServer = method.equals("OPTIONS") && target.isServer();
     Optional<String> origin = ofServer ? Optional.empty() : allowedOrigin(request);
     return origin.isEmpty()
@@ -76,12 +76,26 @@ public final class Cors implements RequestHandler {
         : pending.thenApply(response -> allow(response, origin.get()));
   }
 
+  /**
+   * Removes the user name of the client certificate from a request of an unnamed origin, for all
+   * APIs. A browser presents its certificate on behalf of every page, so {@code *} is not enough.
+   */
+  private HttpRequest withoutBorrowedName(HttpRequest request) {
+    return isOfUnnamedPage(request)
+        ? ClientAddress.from(request).withoutName().attachTo(request)
+        : request;
+  }
+
   private boolean isOfForeignPage(HttpRequest request) {
-    Optional<String> origin = request.getHeader("Origin").map(HttpHeader::value);
-    return origin.isPresent()
-        && !origins.contains(ANY)
-        && !origins.contains(origin.get())
-        && !EXTENSION.matcher(origin.get()).matches();
+    return !origins.contains(ANY) && isOfUnnamedPage(request);
+  }
+
+  private boolean isOfUnnamedPage(HttpRequest request) {
+    return request
+        .getHeader("Origin")
+        .map(HttpHeader::value)
+        .filter(origin -> !origins.contains(origin) && !EXTENSION.matcher(origin).matches())
+        .isPresent();
   }
 
   /**
