@@ -181,17 +181,23 @@ final class Listeners {
    */
   private record Certificates(Optional<ServerTls> clients, Optional<ServerTls> peers) {
     static Certificates open(NodeSettings settings, Metrics metrics) throws UnusableFile {
+      showUnenforcedCa(settings.clientTls(), settings.allClientUrls(), metrics);
+      showUnenforcedCa(settings.peerTls(), settings.listenPeerUrls(), metrics);
       return new Certificates(
           open(settings.clientTls(), settings.clientAndMetricsUrls(), Preferred.HTTP_2, metrics),
           open(settings.peerTls(), settings.listenPeerUrls(), Preferred.HTTP_1_1, metrics));
+    }
+
+    private static void showUnenforcedCa(
+        TlsSettings settings, List<MemberUrl> urls, Metrics metrics) {
+      long unenforced = settings.leavesCaUnenforced(urls) ? 1 : 0;
+      metrics.caUnenforced.read(settings.side().text(), () -> unenforced);
     }
 
     private static Optional<ServerTls> open(
         TlsSettings settings, List<MemberUrl> urls, Preferred preferred, Metrics metrics)
         throws UnusableFile {
       String side = settings.side().text();
-      long unenforced = settings.leavesCaUnenforced(urls) ? 1 : 0;
-      metrics.caUnenforced.read(side, () -> unenforced);
       if (urls.stream().noneMatch(MemberUrl::isHttps)) {
         return Optional.empty();
       }

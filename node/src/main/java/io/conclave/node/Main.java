@@ -152,6 +152,7 @@ public final class Main {
     }
     V3Flags.warnOfNoEffect(values, "a proxy stores no keys and only forwards requests", log);
     settings.clientTls().prepare(settings.listenClientUrls(), log);
+    settings.peerTls().warnOfForwarding(settings.clientTls(), settings.listenClientUrls(), log);
     settings.peerTls().provideSelfSigned(List.of(), log);
     DescriptorBudget.check();
     ListenCheck.check(settings.listenClientUrls());

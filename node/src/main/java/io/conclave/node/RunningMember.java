@@ -163,7 +163,7 @@ public final class RunningMember implements AutoCloseable {
     refuse(values, content);
     settings.peerTls().prepare(settings.listenPeerUrls(), log);
     settings.peerTls().checkNames(settings.advertisePeerUrls());
-    settings.clientTls().prepare(settings.clientAndMetricsUrls(), log);
+    settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
     DescriptorBudget.check();
     boolean anew = content == DataDirectory.Content.MEMBER && values.startsAnew();
     if (anew) {

@@ -2,6 +2,7 @@ package io.conclave.net.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -118,6 +119,17 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
 
   public boolean isUnix() {
     return scheme.startsWith("unix");
+  }
+
+  /** Whether this URL names a Unix socket or a loopback address. No host name is resolved. */
+  public boolean isLocal() {
+    try {
+      return isUnix()
+          || host.equalsIgnoreCase("localhost")
+          || InetAddress.ofLiteral(host).isLoopbackAddress();
+    } catch (IllegalArgumentException hostName) {
+      return false;
+    }
   }
 
   /** Returns the file of a Unix socket. A relative path starts in the working directory. */

@@ -56,7 +56,7 @@ final class Admission {
     this.apiClient =
         new RemoteCluster.Client(
             RESPONSE_TIMEOUT,
-            own.isEmpty() ? settings.peerTls().forwardingFor(own) : own.asClientOfMembers(),
+            own.isEmpty() ? settings.peerTls().forwardingFor(own, false) : own.asClientOfMembers(),
             problems::add);
   }
 

@@ -194,9 +194,12 @@ public record NodeSettings(
 
   /** The listen URLs to which the certificates of the client side apply, as in etcd. */
   public List<MemberUrl> clientAndMetricsUrls() {
-    return Stream.of(listenClientUrls, listenClientHttpUrls, listenMetricsUrls)
-        .flatMap(List::stream)
-        .toList();
+    return Stream.concat(allClientUrls().stream(), listenMetricsUrls.stream()).toList();
+  }
+
+  /** The listen URLs that serve the APIs for clients. */
+  public List<MemberUrl> allClientUrls() {
+    return Stream.concat(listenClientUrls.stream(), listenClientHttpUrls.stream()).toList();
   }
 
   private static void refuseTwoWaysToBootstrap(FlagValues values) throws StartRefused {

@@ -10,6 +10,7 @@ import io.conclave.node.log.StartupLog;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 
@@ -165,16 +166,36 @@ public record TlsSettings(
 
   /**
    * Returns the peer side's settings with which a proxy forwards requests to client URLs. As in
-   * etcd, {@code --client-cert-file} and {@code --auto-tls} apply there, and the peers' allowed
-   * names apply only if the proxy has no certificate of the client side.
+   * etcd, {@code --client-cert-file} applies there. If the proxy serves TLS, the peers' allowed
+   * names do not apply, and {@code --auto-tls} without a peer CA turns verification off.
+   *
+   * @param servesTls whether the proxy listens on an https URL
    */
-  public TlsSettings forwardingFor(TlsSettings clients) {
-    AllowedNames names = clients.isEmpty() ? policy.allowedNames() : AllowedNames.ANY;
-    boolean verifies = hasCa() || policy.verifiesServers() && clients.autoTls.isEmpty();
+  public TlsSettings forwardingFor(TlsSettings clients, boolean servesTls) {
+    AllowedNames names = servesTls ? AllowedNames.ANY : policy.allowedNames();
+    boolean selfSigned = servesTls && clients.autoTls.isPresent();
+    boolean verifies = hasCa() || policy.verifiesServers() && !selfSigned;
     return connecting(
         clients.outgoing.isEmpty() ? outgoing : clients.outgoing,
         caFile,
         policy.checking(names, verifies));
+  }
+
+  /** Warns of the checks of the peer side that a proxy with these listen URLs omits. */
+  public void warnOfForwarding(TlsSettings clients, List<MemberUrl> urls, StartupLog log) {
+    TlsPolicy forwarding = forwardingFor(clients, hasHttps(urls)).policy();
+    if (!forwarding.verifiesServers()) {
+      log.warn(
+          "%s: the proxy forwards requests without verifying the members' certificates: to verify them, give %s"
+              .formatted(
+                  name(autoTls.isPresent() ? side.autoTls : clients.side.autoTls),
+                  name(side.trustedCa)));
+    }
+    if (policy.allowedNames().restricts() && !forwarding.allowedNames().restricts()) {
+      log.warn(
+          "%s applies only to the members' peer URLs: a proxy that listens on https forwards requests to client URLs without checking these names"
+              .formatted(name(allowedNamesFlag())));
+    }
   }
 
   private TlsSettings connecting(KeyPairFiles presented, String ca, TlsPolicy rules) {
@@ -192,31 +213,53 @@ public record TlsSettings(
         rules);
   }
 
-  /** Whether a CA is named, although none of these listen URLs asks for a certificate. */
+  /**
+   * Whether a CA is named, although these listen URLs admit connections without a certificate.
+   * Beside https URLs, an http URL that only this machine can reach does not count.
+   *
+   * @param urls the client or peer URLs, without the metrics URLs
+   */
   public boolean leavesCaUnenforced(List<MemberUrl> urls) {
-    return hasCa() && !(demandsCertificate && urls.stream().anyMatch(MemberUrl::isHttps));
+    return hasCa() && !(demandsCertificate && hasHttps(urls) && exposed(urls).isEmpty());
+  }
+
+  private static boolean hasHttps(List<MemberUrl> urls) {
+    return urls.stream().anyMatch(MemberUrl::isHttps);
+  }
+
+  /** Returns the URLs that other machines can reach without TLS. */
+  private static List<MemberUrl> exposed(List<MemberUrl> urls) {
+    return urls.stream().filter(url -> !url.isHttps() && !url.isLocal()).toList();
+  }
+
+  /** Prepares a side that has no metrics URLs. */
+  public void prepare(List<MemberUrl> urls, StartupLog log) throws StartRefused {
+    prepare(urls, List.of(), log);
   }
 
   /**
    * Checks that the listen URLs can be served with these settings, warns of insecure combinations,
    * and creates the self-signed certificate if one is needed.
    *
+   * @param metricsUrls use the same certificate, but do not decide whether access is protected
    * @throws StartRefused if the flags are inconsistent, or a URL is https and the files are
    *     unusable; in etcd's words where it has any
    */
-  public void prepare(List<MemberUrl> urls, StartupLog log) throws StartRefused {
+  public void prepare(List<MemberUrl> urls, List<MemberUrl> metricsUrls, StartupLog log)
+      throws StartRefused {
     if (!isEmpty()) {
       log.info(toString());
     }
-    Optional<MemberUrl> https = urls.stream().filter(MemberUrl::isHttps).findFirst();
-    refuseIneffectiveChecks(https.isPresent());
-    provideSelfSigned(urls, log);
+    List<MemberUrl> all = Stream.concat(urls.stream(), metricsUrls.stream()).toList();
+    refuseIneffectiveChecks(hasHttps(urls));
+    provideSelfSigned(all, log);
+    if (!hasHttps(urls) && (!isEmpty() || clientCertAuth || hasCa())) {
+      log.warn(
+          "the %s URLs are http, so connections to them are not encrypted and need no certificate"
+              .formatted(side.text()));
+    }
+    Optional<MemberUrl> https = all.stream().filter(MemberUrl::isHttps).findFirst();
     if (https.isEmpty()) {
-      if (!isEmpty() || clientCertAuth || hasCa()) {
-        log.warn(
-            "the %s URLs are http, so connections to them are not encrypted and need no certificate"
-                .formatted(side.text()));
-      }
       return;
     }
     if (isEmpty()) {
@@ -224,7 +267,9 @@ public record TlsSettings(
       throw StartRefused.because(
           "cannot listen on TLS for %s: KeyFile and CertFile are not presented", listener);
     }
-    warnOfOpenAccess(urls, log);
+    if (hasHttps(urls)) {
+      warnOfOpenAccess(urls, log);
+    }
     if (side == TlsSide.PEER && !policy.versions().contains(TlsPolicy.TLS_1_3)) {
       log.warn(
           "--tls-max-version applies to HTTPS and gRPC: members exchange their own messages over"
@@ -282,7 +327,11 @@ public record TlsSettings(
           "a certificate of any CA that this machine trusts is accepted: name your CA with "
               + name(side.trustedCa));
     }
-    if (leavesCaUnenforced(urls)) {
+    if (demandsCertificate && !exposed(urls).isEmpty()) {
+      log.warn(
+          "%ss without a certificate are accepted at %s: use https there, or a loopback address"
+              .formatted(side.text(), MemberUrl.join(exposed(urls))));
+    } else if (leavesCaUnenforced(urls)) {
       log.warn(
           "%s is set, but %ss without a certificate are accepted%s: add %s to require one"
               .formatted(
@@ -294,6 +343,15 @@ public record TlsSettings(
       log.warn(
           "anyone who can reach the peer URLs can act as a member: to prevent that, use"
               + " certificates of your CA with --peer-trusted-ca-file and --peer-client-cert-auth");
+    }
+    if (side == TlsSide.PEER
+        && demandsCertificate
+        && !outgoing.isEmpty()
+        && !policy.allowedNames().restricts()) {
+      log.warn(
+          "with %s, any certificate of the peer CA can act as a member, also a client's: name the members with %s or %s, or use that CA only for members"
+              .formatted(
+                  name(side.outgoingCert), name(side.allowedCn), name(side.allowedHostname)));
     }
     if (policy.allowedNames().restricts() && !urls.stream().allMatch(MemberUrl::isHttps)) {
       log.warn(

@@ -42,7 +42,7 @@ final class TlsSettingsTest {
   private NodeSettings prepared(String flags) throws StartRefused {
     NodeSettings settings = settings(flags);
     settings.peerTls().prepare(settings.listenPeerUrls(), log.log());
-    settings.clientTls().prepare(settings.listenClientUrls(), log.log());
+    settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log.log());
     return settings;
   }
 
@@ -62,6 +62,7 @@ final class TlsSettingsTest {
           --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b | mutually exclusive
           --peer-cert-allowed-cn=a | needs --peer-trusted-ca-file
           --client-cert-allowed-hostname=a --trusted-ca-file=ca | needs an https URL
+          --client-cert-allowed-cn=a --ca-file=ca --listen-metrics-urls=https://[::1]:1 | an https URL
           --peer-client-cert-file=c | must both be present
           --auto-tls --self-signed-cert-validity=0 | at least 1
           --peer-auto-tls --peer-cert-allowed-cn=a | cannot verify
@@ -156,8 +157,79 @@ final class TlsSettingsTest {
   void aProxyForwardsWithTheClientCertificateAndVerifiesIfItHasACa() throws StartRefused {
     NodeSettings settings =
         settings("--auto-tls --client-cert-file=c --client-key-file=k --peer-trusted-ca-file=ca");
-    TlsSettings forwarding = settings.peerTls().forwardingFor(settings.clientTls());
+    TlsSettings forwarding = settings.peerTls().forwardingFor(settings.clientTls(), true);
     assertEquals("c", forwarding.outgoingFiles().certificate());
     assertTrue(forwarding.policy().verifiesServers());
+  }
+
+  /** Returns flags that give one side a certificate, which is also its CA, and demand one. */
+  private String certified(String prefix) throws Exception {
+    SelfSigned own = SelfSigned.generate(List.of(), Instant.EPOCH, Instant.now().plusSeconds(3600));
+    Path cert = Files.writeString(data.resolve("c"), own.certificate());
+    Path key = Files.writeString(data.resolve("k"), own.key());
+    return "%1$scert-file=%2$s %1$skey-file=%3$s %1$strusted-ca-file=%2$s %1$sclient-cert-auth"
+        .formatted(prefix, cert, key);
+  }
+
+  private boolean hasLogged(String text) {
+    return log.lines().stream().anyMatch(line -> line.contains(text));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          https://0.0.0.0:1,http://0.0.0.0:2 | http://127.0.0.1:3 | true
+          https://0.0.0.0:1,http://127.0.0.1:2,http://localhost:4 | http://127.0.0.1:3 | false
+          https://0.0.0.0:1,http://[::1]:2,unix://etcd:0 | http://127.0.0.1:3 | false
+          http://0.0.0.0:1 | https://0.0.0.0:3 | true
+          https://0.0.0.0:1 | http://0.0.0.0:3 | false
+          """)
+  void onlyTheClientUrlsDecideWhetherTheCaIsEnforced(String clients, String metrics, boolean open)
+      throws Exception {
+    NodeSettings settings =
+        prepared(
+            "%s --advertise-client-urls=https://a:1 --listen-client-urls=%s --listen-metrics-urls=%s"
+                .formatted(certified("--"), clients, metrics));
+    assertEquals(open, settings.clientTls().leavesCaUnenforced(settings.allClientUrls()));
+    assertEquals(open, hasLogged("without a certificate") || hasLogged("need no certificate"));
+  }
+
+  @Test
+  void anHttpMetricsUrlDoesNotWeakenTheAllowedNames() throws Exception {
+    prepared(
+        certified("--")
+            + " --client-cert-allowed-cn=a --listen-metrics-urls=http://127.0.0.1:3 "
+            + HTTPS);
+    assertFalse(hasLogged("does not protect"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', true", "--peer-cert-allowed-cn=a, false"})
+  void aPeerClientCertificateWithoutAllowedNamesIsWarnedOf(String names, boolean warned)
+      throws Exception {
+    prepared(
+        "%1$s --listen-peer-urls=https://127.0.0.1:1 --peer-client-cert-file=%2$s/c --peer-client-key-file=%2$s/k %3$s"
+            .formatted(certified("--peer-"), data, names));
+    assertEquals(warned, hasLogged("any certificate of the peer CA can act as a member"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"http, true", "https, false"})
+  void aProxyVerifiesMembersOrWarns(String scheme, boolean checks) throws StartRefused {
+    NodeSettings settings =
+        settings(
+            "--proxy=on --auto-tls --peer-cert-allowed-cn=a --listen-client-urls=%s://127.0.0.1:1"
+                .formatted(scheme));
+    TlsPolicy policy =
+        settings.peerTls().forwardingFor(settings.clientTls(), scheme.equals("https")).policy();
+    assertEquals(checks, policy.verifiesServers());
+    assertEquals(checks, policy.allowedNames().restricts());
+    settings
+        .peerTls()
+        .warnOfForwarding(settings.clientTls(), settings.listenClientUrls(), log.log());
+    assertEquals(!checks, hasLogged("--auto-tls: the proxy forwards requests without verifying"));
+    assertEquals(!checks, hasLogged("--peer-cert-allowed-cn applies only to"));
   }
 }
