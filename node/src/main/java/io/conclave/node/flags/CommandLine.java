@@ -50,7 +50,8 @@ public final class CommandLine {
     if (!arguments.isEmpty() && ETCD_PROXIES.contains(arguments.getFirst())) {
       throw StartRefused.because(
           "'etcd %s' is not supported: to forward the requests of local clients to a cluster, start"
-              + " with --proxy on and --initial-cluster",
+              + " with --proxy on and --initial-cluster; to serve metrics on a port of their own,"
+              + " give the member --listen-metrics-urls",
           arguments.getFirst());
     }
     GoArguments read = GoArguments.read(arguments);

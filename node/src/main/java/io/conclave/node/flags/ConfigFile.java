@@ -75,6 +75,9 @@ final class ConfigFile {
   static GivenFlags read(Path path, StartupLog log) throws StartRefused {
     ConfigFile file = new ConfigFile(path, log);
     file.parse(file.text());
+    if (file.entries.isEmpty()) {
+      log.warn(path + " contains no settings, so the defaults apply");
+    }
     return file.settings();
   }
 
@@ -124,7 +127,9 @@ final class ConfigFile {
         if (document == JsonToken.START_OBJECT) {
           readMapping(parser, "");
         } else if (!isEmpty(parser)) {
-          throw malformed(line(parser), "expected lines of the form 'key: value'");
+          throw malformed(
+              line(parser),
+              "expected lines of the form 'key: value', with an ordinary space after the colon");
         }
       }
     } catch (JsonProcessingException e) {

@@ -102,6 +102,8 @@ final class GivenFlags {
       }
     }
     names.put(flag, name);
-    values.put(flag, value);
+    // As in etcd, repeated feature gates add up.
+    values.merge(
+        flag, value, (before, now) -> flag.kind() == FlagKind.GATES ? before + "," + now : now);
   }
 }

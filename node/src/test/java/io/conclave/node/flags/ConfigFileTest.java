@@ -144,8 +144,9 @@ final class ConfigFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "\n", "# nothing\n", "---\n", "{}"})
-  void anEmptyFileSetsNothing(String text) throws Exception {
+  void anEmptyFileIsWarnedOf(String text) throws Exception {
     assertEquals(Map.of(), read(text));
+    assertEquals(1, warnings().size());
   }
 
   @ParameterizedTest

@@ -82,6 +82,15 @@ final class FlagTableTest {
   }
 
   @Test
+  void repeatedFeatureGatesAddUp() {
+    List<String> flags =
+        List.of("--feature-gates=LeaseCheckpoint=true", "--feature-gates=AllBeta=true");
+    assertEquals(
+        "LeaseCheckpoint=true,AllBeta=true, warnings: 0",
+        outcome(Flag.FEATURE_GATES, flags, Map.of()));
+  }
+
+  @Test
   void anEnvironmentFileFromWindowsChangesNothing() throws IOException {
     assertEquals(
         "false, warnings: 0",
