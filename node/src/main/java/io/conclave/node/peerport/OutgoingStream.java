@@ -165,6 +165,9 @@ final class OutgoingStream {
 
     private boolean awaitsPong;
 
+    /** A stream begins with a message, whose lane shows what the stream is for. */
+    private boolean hasSentMessage;
+
     Connection(Channel channel) {
       this.channel = channel;
     }
@@ -209,6 +212,7 @@ final class OutgoingStream {
       pingIfDue();
       for (ByteBuf frame = frames.poll(); frame != null; frame = frames.poll()) {
         channel.write(frame, channel.voidPromise());
+        hasSentMessage = true;
       }
       channel.flush();
     }
@@ -216,7 +220,10 @@ final class OutgoingStream {
     /** A ping precedes other frames, so it needs neither a timer nor a packet of its own. */
     private void pingIfDue() {
       long now = System.nanoTime();
-      if (!awaitsPong && now - pingNanos >= PING_INTERVAL_NANOS && channel.isActive()) {
+      if (hasSentMessage
+          && !awaitsPong
+          && now - pingNanos >= PING_INTERVAL_NANOS
+          && channel.isActive()) {
         awaitsPong = true;
         pingNanos = now;
         ByteBuf ping = channel.alloc().directBuffer(Integer.BYTES + 1);

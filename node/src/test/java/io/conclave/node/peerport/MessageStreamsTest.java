@@ -88,7 +88,8 @@ final class MessageStreamsTest {
     streams.connect(address, BOOT, traffic);
     await(() -> streams.send(address, PeerLane.MEMBER, message(1)));
     assertEquals(PeerEnvelopeCodec.encode(message(1)).length(), traffic.sentBytes().sum());
-    assertTrue(roundTrips.poll(PATIENCE_SECONDS, TimeUnit.SECONDS) > 0);
+    await(() -> streams.send(address, PeerLane.MEMBER, message(2)) && !roundTrips.isEmpty());
+    assertTrue(roundTrips.remove() > 0);
   }
 
   @Test
