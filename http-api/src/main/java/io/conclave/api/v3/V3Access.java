@@ -7,19 +7,25 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.log.LogInterval;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Authenticates v3 calls by their tokens or certificates, and refuses them with the statuses that
  * etcd uses.
  */
 public final class V3Access {
+  private static final Logger LOG = LoggerFactory.getLogger(V3Access.class);
   private static final Caller GUEST = new Caller.Guest();
   private static final Command ANY_AUTH_CHANGE =
       new Command.ChangeAuth(new AuthChange.Switch(true));
@@ -27,6 +33,7 @@ public final class V3Access {
   private final MemberGateways gateways;
   private final AccessControl control;
   private final Tokens tokens;
+  private final LogInterval ignoredCertificates = new LogInterval(Duration.ofMinutes(1));
 
   public V3Access(MemberGateways gateways, AccessControl control, Tokens tokens) {
     this.gateways = gateways;
@@ -55,11 +62,27 @@ public final class V3Access {
     if (!from.token().isEmpty()) {
       return tokens.check(from.token(), from.client().address(), auth, clusterTime());
     }
-    return control
-        .certified(from.client())
+    Optional<Caller.Known> certified = control.certified(from.client());
+    if (certified.isEmpty()) {
+      warnIfUser(from.client().commonName(), auth);
+    }
+    return certified
         .filter(known -> auth.user(known.name()).isPresent() || auth.role(Role.GUEST).isEmpty())
         .map(Caller.class::cast)
         .orElse(GUEST);
+  }
+
+  /** Logs the remedy for a client that expects its certificate to authenticate it, as in etcd 3. */
+  private void warnIfUser(String commonName, AuthState auth) {
+    if (!commonName.isEmpty()
+        && auth.user(Bytes.utf8(commonName)).isPresent()
+        && ignoredCertificates.isDue()) {
+      LOG.atWarn()
+          .addKeyValue("user", commonName)
+          .log(
+              "a client certificate names a user, but the client counts as a guest: to authenticate"
+                  + " users by certificate, start with --client-cert-users or --enable-v2=false");
+    }
   }
 
   /**

@@ -150,6 +150,41 @@ final class CertificateUsersTest {
   }
 
   @Test
+  void withoutCertificateUsersTheLogNamesTheRemedyOnce() throws Exception {
+    Path directory = Files.createDirectory(home.resolve("other"));
+    try (var other = MemberProcess.prepare(LaunchCommand.member(), "other", directory)) {
+      String url = "https://127.0.0.1:" + FreePort.take();
+      other.start(
+          List.of(
+              "--listen-client-urls=" + other.clientUrl() + "," + url,
+              "--cert-file=" + file("member.crt"),
+              "--key-file=" + file("member.key"),
+              "--trusted-ca-file=" + file("ca.crt"),
+              "--client-cert-auth"));
+      other.awaitReady();
+      for (String user : List.of("root", "me")) {
+        post(url + "/v3/auth/user/add", "{'name':'" + user + "','options':{'no_password':true}}");
+        post(url + "/v3/auth/user/grant", "{'user':'" + user + "','role':'root'}");
+      }
+      assertEquals(200, post(url + "/v3/auth/enable", "{}").statusCode());
+      for (int i = 0; i < 3; i++) {
+        String body = post(url + "/v3/kv/range", RANGE).body();
+        assertTrue(body.contains(NO_USER), body);
+      }
+      other.terminate();
+      String remedy = "--client-cert-users or --enable-v2=false";
+      assertEquals(
+          1,
+          other
+              .log()
+              .lines()
+              .filter(line -> line.contains(remedy) && line.contains("user=me"))
+              .count(),
+          other.log());
+    }
+  }
+
+  @Test
   void aTokenWinsOverTheCertificate() throws Exception {
     assertRefused("permission denied", withCertificate().user(bytes("ann")).password(bytes("a")));
     assertEquals(401, post(secured + "/v3/kv/range", RANGE, "Authorization", "x").statusCode());
