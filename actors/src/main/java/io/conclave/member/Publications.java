@@ -8,6 +8,7 @@ import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.Role;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
@@ -21,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
  * @param progress the replication progress of each peer while this member leads, otherwise empty.
  *     Updated once per heartbeat interval
  * @param reachable the members that sent messages within the last seconds, and this one
+ * @param silent the members that have sent nothing for several seconds. A member that this one has
+ *     only just learned of is neither reachable nor silent
  * @param replication replication statistics
  * @param caughtUp completes once the tree holds everything that was known to be committed when the
  *     member started, or when it was added if it joins; before that, the tree lacks acknowledged
@@ -34,6 +37,7 @@ public record Publications(
     Published<ClusterNow> now,
     Published<List<PeerProgress>> progress,
     Published<NavigableSet<MemberId>> reachable,
+    Published<Set<MemberId>> silent,
     ReplicationStats replication,
     CompletableFuture<Void> caughtUp,
     CompletableFuture<Void> founded) {
@@ -48,6 +52,7 @@ public record Publications(
         new Published<>(ClusterNow.UNKNOWN),
         new Published<>(List.of()),
         new Published<>(new TreeSet<>()),
+        new Published<>(Set.of()),
         new ReplicationStats(),
         new CompletableFuture<>(),
         new CompletableFuture<>());

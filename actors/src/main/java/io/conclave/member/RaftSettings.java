@@ -78,13 +78,17 @@ public record RaftSettings(
     return atMost.compareTo(TICK_MIN) > 0 ? atMost : TICK_MIN;
   }
 
+  /** Returns the election timeout, rounded to ticks. */
+  Duration electionTimeout() {
+    return tick.multipliedBy(core.timing().electionTicks());
+  }
+
   /**
    * Returns the loop's intervals. The member's own proposals time out like etcd's, after 5 s and
    * two election timeouts.
    */
   MemberLoop.Intervals intervals() {
-    Duration ownProposalTimeout =
-        Duration.ofSeconds(5).plus(tick.multipliedBy(2L * core.timing().electionTicks()));
+    Duration ownProposalTimeout = Duration.ofSeconds(5).plus(electionTimeout().multipliedBy(2));
     return new MemberLoop.Intervals(
         tick.toNanos(),
         PEERS_INTERVAL.toNanos(),

@@ -8,8 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,10 +35,14 @@ final class ReachabilityMonitor {
    */
   private static final Duration FIRST_CONTACT_WITHIN = Duration.ofSeconds(20);
 
+  /** The shortest time without a leader after which an error is logged. */
+  private static final Duration NO_QUORUM_AFTER_MIN = Duration.ofSeconds(10);
+
   /**
-   * Time without a leader after which an error is logged. Normal elections have finished by then.
+   * The same time in election timeouts, if that is longer. An election starts after up to two
+   * timeouts, and a split vote costs up to two more.
    */
-  static final Duration NO_QUORUM_AFTER = Duration.ofSeconds(10);
+  private static final int NO_QUORUM_AFTER_TIMEOUTS = 5;
 
   static final Duration REPEATED_EVERY = Duration.ofMinutes(1);
 
@@ -44,6 +50,7 @@ final class ReachabilityMonitor {
   private static final long CHECK_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();
 
   private final MemberId self;
+  private final long noQuorumAfterNanos;
   private final Map<MemberId, PeerActivity> others = new HashMap<>();
   private long checkedNanos;
 
@@ -52,7 +59,7 @@ final class ReachabilityMonitor {
 
   private MemberId leader = MemberId.NONE;
   private long leaderlessSince;
-  private long logNoQuorumAt = NO_QUORUM_AFTER.toNanos();
+  private long logNoQuorumAt;
   private boolean loggedNoQuorum;
 
   /** The last observed activity of one peer. */
@@ -98,8 +105,12 @@ final class ReachabilityMonitor {
     }
   }
 
-  ReachabilityMonitor(MemberId self, long nowNanos) {
+  ReachabilityMonitor(MemberId self, Duration electionTimeout, long nowNanos) {
     this.self = self;
+    this.noQuorumAfterNanos =
+        Math.max(
+            NO_QUORUM_AFTER_MIN.toNanos(), NO_QUORUM_AFTER_TIMEOUTS * electionTimeout.toNanos());
+    this.logNoQuorumAt = noQuorumAfterNanos;
     this.checkedNanos = nowNanos;
   }
 
@@ -110,7 +121,7 @@ final class ReachabilityMonitor {
     }
     if (!leader.isNone()) {
       leaderlessSince = runningNanos;
-      logNoQuorumAt = runningNanos + NO_QUORUM_AFTER.toNanos();
+      logNoQuorumAt = runningNanos + noQuorumAfterNanos;
       LOG.atWarn()
           .addKeyValue("leader", known.name(leader))
           .addKeyValue("id", leader)
@@ -173,6 +184,13 @@ final class ReachabilityMonitor {
           }
         });
     return reachable;
+  }
+
+  /** Returns the peers that were silent at the last {@link #check}. */
+  Set<MemberId> silent() {
+    return others.keySet().stream()
+        .filter(id -> others.get(id).silent)
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   private void check(Membership.Member member, KnownState known) {

@@ -6,6 +6,7 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The part of {@code --strict-reconfig-check} that runs before a change is proposed, on the member
@@ -13,7 +14,7 @@ import java.util.Optional;
  * counts as started once it has a name, whether or not it is running now (spec v2-cluster §5).
  *
  * <p>Only the leader knows which voters are running, and it refuses a change that would leave too
- * few of them. {@link #explain} describes such a refusal in the same words.
+ * few of them. {@link #explain} describes such a refusal.
  */
 public final class StrictReconfiguration {
   private static final String NOT_ENOUGH =
@@ -44,13 +45,34 @@ public final class StrictReconfiguration {
   }
 
   /**
+   * Returns why removing {@code id} would cost the quorum, if the {@code silent} members alone show
+   * that. The leader holds such a removal for an election timeout, which can be longer than clients
+   * wait. Empty if the leader has to decide.
+   */
+  public static Optional<String> problemOfSilence(
+      Membership membership, MemberId id, Set<MemberId> silent) {
+    List<MemberId> left = membership.voters().stream().filter(voter -> !voter.equals(id)).toList();
+    List<MemberId> down = left.stream().filter(silent::contains).toList();
+    boolean losesQuorum =
+        !down.isEmpty() && left.size() - down.size() < Membership.quorumOf(left.size());
+    return membership.voters().contains(id) && losesQuorum
+        ? Optional.of(unreachable(membership, id) + "; silent: " + down)
+        : Optional.empty();
+  }
+
+  /** Puts etcd's error text before {@code cause}. It is the same for members that are down. */
+  public static String errorText(String cause) {
+    return NOT_ENOUGH + ": " + cause;
+  }
+
+  /**
    * Describes the refusal to remove {@code id} from {@code membership}, with the counts; empty if
    * {@code why} is not about the number of voters.
    */
   public static Optional<String> explain(Refusal why, Membership membership, MemberId id) {
     return switch (why) {
-      case LAST_VOTER -> Optional.of(NOT_ENOUGH + ": without " + id + " there is no voter left");
-      case QUORUM_LOST -> Optional.of(NOT_ENOUGH + ": " + unreachable(membership, id));
+      case LAST_VOTER -> Optional.of(errorText("without " + id + " there is no voter left"));
+      case QUORUM_LOST -> Optional.of(unreachable(membership, id));
       default -> Optional.empty();
     };
   }

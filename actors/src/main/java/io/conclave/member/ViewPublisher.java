@@ -11,6 +11,7 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.Role;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +37,8 @@ final class ViewPublisher {
   ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
     this.setup = setup;
     this.directory = directory;
-    this.reachability = new ReachabilityMonitor(setup.identity().self(), nanos());
+    this.reachability =
+        new ReachabilityMonitor(setup.identity().self(), setup.raft().electionTimeout(), nanos());
     this.published = setup.published().view();
     this.stats = setup.published().replication();
     RaftCore core = loop.core();
@@ -50,6 +52,7 @@ final class ViewPublisher {
   void stepped(Input input, RaftCore core) {
     if (input instanceof Input.Tick && reachability.isCheckDue(nanos())) {
       setup.published().reachable().set(reachability.check(known(core), nanos()));
+      setup.published().silent().set(reachability.silent());
     }
   }
 
@@ -127,6 +130,7 @@ final class ViewPublisher {
   void stopped() {
     setup.published().progress().set(List.of());
     setup.published().reachable().set(new TreeSet<>());
+    setup.published().silent().set(Set.of());
     MemberView old = published.get();
     published.set(
         new MemberView(

@@ -41,7 +41,7 @@ final class ReachabilityMonitorTest {
         }
       };
 
-  private final ReachabilityMonitor news = new ReachabilityMonitor(ONE, 0);
+  private ReachabilityMonitor news = new ReachabilityMonitor(ONE, Duration.ofSeconds(1), 0);
   private final Map<MemberId, Long> messages = new HashMap<>();
   private final Membership members =
       Membership.of(
@@ -115,6 +115,30 @@ final class ReachabilityMonitorTest {
             "elected leader leader=infra3 term=7",
             "quorum is back seconds=90"),
         told());
+  }
+
+  @Test
+  void aLongElectionTimeoutDelaysTheErrorAboutAMissingLeader() {
+    news = new ReachabilityMonitor(ONE, Duration.ofSeconds(5), 0);
+    pass(20, MemberId.NONE, TWO, THREE);
+    pass(1, TWO, TWO, THREE);
+    pass(30, MemberId.NONE, TWO, THREE);
+    assertEquals(
+        List.of(
+            "elected leader leader=infra2 term=7",
+            "lost leader leader=infra2",
+            "no leader, though a quorum is reachable: writes fail reachable=3 of 3 seconds=25"),
+        told());
+  }
+
+  @Test
+  void aPeerIsNotSilentWhileItMayStillBeConnecting() {
+    pass(10, ONE, TWO);
+    assertEquals(Set.of(), news.silent());
+    pass(15, ONE, TWO);
+    assertEquals(Set.of(THREE), news.silent());
+    pass(1, ONE, TWO, THREE);
+    assertEquals(Set.of(), news.silent());
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,8 +78,7 @@ final class StrictReconfigurationTest {
     Membership three = Membership.of(LongStream.of(1, 2, 3).mapToObj(this::voter).toList());
     assertEquals(
         Optional.of(
-            NOT_ENOUGH
-                + "without 3 the cluster has 2 voters, whose quorum is 2, and fewer than 2"
+            "without 3 the cluster has 2 voters, whose quorum is 2, and fewer than 2"
                 + " can be reached"),
         StrictReconfiguration.explain(Refusal.QUORUM_LOST, three, new MemberId(3)));
     assertEquals(
@@ -88,6 +88,25 @@ final class StrictReconfigurationTest {
     assertEquals(
         Optional.empty(),
         StrictReconfiguration.explain(Refusal.MEMBER_UNKNOWN, three, new MemberId(4)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3, 1, 3, true",
+    "3, 3, 3, false", // the silent member itself
+    "3, 1, 9, false", // no voter is silent
+    "3, 9, 3, false", // an unknown ID
+    "4, 1, 4, false",
+    "1, 1, 9, false" // the last voter gets another error
+  })
+  void silentVotersCanShowThatARemovalCostsTheQuorum(
+      int voters, long removed, long silent, boolean refused) {
+    Membership membership =
+        Membership.of(LongStream.rangeClosed(1, voters).mapToObj(this::voter).toList());
+    Optional<String> problem =
+        StrictReconfiguration.problemOfSilence(
+            membership, new MemberId(removed), Set.of(new MemberId(silent)));
+    assertEquals(refused, problem.isPresent(), problem::toString);
   }
 
   private Membership.Member voter(long id) {

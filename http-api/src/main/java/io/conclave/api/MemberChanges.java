@@ -40,7 +40,7 @@ public final class MemberChanges {
     /**
      * The removal was refused because too few of the remaining voters respond.
      *
-     * @param problem a message with the quorum arithmetic (divergence 8)
+     * @param problem the quorum arithmetic, without etcd's error text (divergence 8)
      */
     record Unhealthy(String problem) implements Result {}
 
@@ -80,12 +80,25 @@ public final class MemberChanges {
   private CompletionStage<Result> make(Proposal.Change proposal) {
     Change change = proposal.change();
     Optional<String> problem = gateways.strictReconfigCheck() ? problem(change) : Optional.empty();
-    return problem.isPresent()
-        ? CompletableFuture.completedFuture(new Result.TooFew(problem.get()))
+    Optional<Result> refusal =
+        problem.<Result>map(Result.TooFew::new).or(() -> unhealthy(proposal));
+    return refusal.isPresent()
+        ? CompletableFuture.completedFuture(refusal.get())
         : gateways
             .member()
             .change(proposal, gateways.deadlineNanos())
             .thenApply(reply -> result(change, reply));
+  }
+
+  /** Refuses a strict removal without asking the leader if too many voters are known to be down. */
+  private Optional<Result> unhealthy(Proposal.Change proposal) {
+    if (!proposal.strict() || !(proposal.change() instanceof Change.Remove removal)) {
+      return Optional.empty();
+    }
+    Membership membership = gateways.published().tree().get().membership();
+    return StrictReconfiguration.problemOfSilence(
+            membership, removal.id(), gateways.published().silent().get())
+        .map(Result.Unhealthy::new);
   }
 
   private Optional<String> problem(Change change) {

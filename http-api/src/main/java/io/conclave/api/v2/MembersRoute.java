@@ -10,6 +10,7 @@ import io.conclave.api.auth.AccessControl.Verdict;
 import io.conclave.api.v2.UndecidedChanges.Attempt;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.MemberAccess;
+import io.conclave.member.StrictReconfiguration;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
@@ -180,7 +181,8 @@ public final class MembersRoute {
                 switch (result) {
                   case Result.Done() -> new Attempt.Decided(done);
                   case Result.TooFew(String problem) -> new Attempt.Decided(error(500, problem));
-                  case Result.Unhealthy(String problem) -> new Attempt.Decided(error(500, problem));
+                  case Result.Unhealthy(String problem) ->
+                      new Attempt.Decided(error(500, StrictReconfiguration.errorText(problem)));
                   case Result.Refused(Refusal why) -> new Attempt.Decided(refused(change, why));
                   case Result.Undecided(String cause) -> new Attempt.Undecided(cause);
                 });

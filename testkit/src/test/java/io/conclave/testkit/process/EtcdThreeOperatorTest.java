@@ -2,6 +2,7 @@ package io.conclave.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -120,7 +121,46 @@ class EtcdThreeOperatorTest {
       for (MemberProcess asked : List.of(first, second)) { // the leader and a follower
         assertHas("etcdserver: unhealthy cluster", etcdctl(asked, "member", "remove", healthy));
       }
+      cluster.awaitFact(
+          "a refusal that does not wait for the leader's check",
+          () -> {
+            assertHas("etcdserver: unhealthy cluster", etcdctl(first, "member", "remove", healthy));
+            return first.log().contains("can be reached; silent: [" + id + "]");
+          });
+      assertFalse(first.log().contains("not enough started members"), first.log());
       assertHas(" removed from cluster ", etcdctl(first, "member", "remove", id));
+    }
+  }
+
+  /** This is how kubeadm 1.31 joins control plane nodes. */
+  @Test
+  void oneMemberGrowsToThreeByPromotingLearners() throws Exception {
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
+      cluster.form();
+      MemberProcess first = cluster.member(1);
+      for (int i = 0; i < 2; i++) {
+        List<MemberProcess> voters = List.copyOf(cluster.members());
+        MemberProcess next = cluster.prepareOneMore();
+        String added =
+            etcdctl(
+                first, "member", "add", next.name(), "--learner", "--peer-urls=" + next.peerUrl());
+        assertHas(" added to cluster ", added);
+        String id = added.split(" +")[1];
+        cluster.join(next, voters);
+        cluster.awaitFact(
+            "the promotion",
+            () -> {
+              String printed = etcdctl(first, "member", "promote", id);
+              assertTrue(
+                  printed.contains(" promoted in ") || printed.contains("in sync with leader"),
+                  printed);
+              return printed.contains(" promoted in ");
+            });
+        cluster.awaitReady(List.of(next));
+        assertEquals("OK", etcdctl(next, "put", "/a", "1"));
+      }
+      String listed = etcdctl(first, "member", "list");
+      assertEquals(3, listed.lines().filter(line -> line.endsWith(", false")).count(), listed);
     }
   }
 
