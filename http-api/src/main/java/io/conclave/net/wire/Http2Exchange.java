@@ -18,21 +18,25 @@ import java.util.concurrent.RejectedExecutionException;
  *
  * <p>The handler starts as a task, after the read that brought the headers. By then a small body
  * has usually arrived too. The flow control window is too large to hold a client back, so the part
- * of a body that arrives before the handler requests it is buffered in the budget for heads.
+ * of a body that arrives before the handler requests it is buffered in the budget for heads. The
+ * handler may never request it, so it has a limit and can be evicted even when it is complete.
  */
 final class Http2Exchange implements Exchange, StreamHandler {
   private static final byte[] NOTHING = {};
+
+  /** The largest body that any handler reads: a JSON request of v3. */
+  static final int EARLY_BYTES_MAX = 20 << 20;
 
   private final Http2Setup setup;
   private final Http2ServerConnection connection;
   private final ChannelHandlerContext context;
   private final int streamId;
   private final Http2ResponseWriter outgoing;
-  private final TransferBudget.Reservation reservation;
+  private final TransferBudget.Reservation headReservation;
+  private final TransferBudget.Reservation earlyReservation;
   private final Runnable dispatching = this::dispatch;
 
   private Head head = Head.NONE;
-  private long headBytes;
   private Optional<Exchanges> handler = Optional.empty();
 
   /** Whether the handler is on the call stack, so that its response needs no further task. */
@@ -71,7 +75,8 @@ final class Http2Exchange implements Exchange, StreamHandler {
     this.context = context;
     this.streamId = stream.id();
     this.outgoing = new Http2ResponseWriter(connection, context, stream, this);
-    this.reservation = setup.shared().heads().newReservation(() -> early = NOTHING);
+    this.headReservation = setup.shared().heads().newReservation(() -> {});
+    this.earlyReservation = setup.shared().heads().newReservation(() -> early = NOTHING);
   }
 
   /**
@@ -86,10 +91,9 @@ final class Http2Exchange implements Exchange, StreamHandler {
     setup.shared().opened(this);
     HeadReader heads = setup.shared().reader();
     Optional<Head> parsed = heads.read(headers, end);
-    headBytes = heads.held();
     if (parsed.isEmpty()) {
       send(heads.refusal().orElseThrow());
-    } else if (!reservation.hold(headBytes, false)) {
+    } else if (!headReservation.hold(heads.held(), false)) {
       send(HeadRefusal.NO_ROOM);
     } else {
       head = parsed.get();
@@ -102,7 +106,7 @@ final class Http2Exchange implements Exchange, StreamHandler {
     byte[] small = NOTHING;
     if (body == Body.AHEAD && clientHasEnded && earlyBytes <= TransferBudget.OWN_BYTES) {
       small = Arrays.copyOf(early, earlyBytes);
-      if (reservation.isEvicted()) {
+      if (earlyReservation.isEvicted()) {
         send(HeadRefusal.NO_ROOM);
         return;
       }
@@ -127,16 +131,19 @@ final class Http2Exchange implements Exchange, StreamHandler {
     int count = data.readableBytes();
     byte[] into = early;
     long needed = (long) earlyBytes + count;
-    long size = into.length < needed ? Math.max(needed, 2L * into.length) : into.length;
-    reservation.recordProgress(count);
-    if (size > Integer.MAX_VALUE / 2 || !reservation.hold(headBytes + size, !clientHasEnded)) {
+    long size =
+        into.length < needed
+            ? Math.max(needed, Math.min(2L * into.length, EARLY_BYTES_MAX))
+            : into.length;
+    earlyReservation.recordProgress(count);
+    if (size > EARLY_BYTES_MAX || !earlyReservation.hold(size, true)) {
       leaveBody(Body.LOST);
       return;
     }
     into = size > into.length ? Arrays.copyOf(into, (int) size) : into;
     data.readBytes(into, earlyBytes, count);
     earlyBytes += count;
-    early = reservation.isEvicted() ? NOTHING : into;
+    early = earlyReservation.isEvicted() ? NOTHING : into;
   }
 
   /** Changes the state of the body, and frees what was buffered of it. */
@@ -144,7 +151,7 @@ final class Http2Exchange implements Exchange, StreamHandler {
     body = next;
     early = NOTHING;
     earlyBytes = 0;
-    reservation.hold(headBytes, false);
+    earlyReservation.release();
   }
 
   @Override
@@ -160,7 +167,7 @@ final class Http2Exchange implements Exchange, StreamHandler {
     }
     byte[] bytes = early;
     int count = earlyBytes;
-    if (body == Body.LOST || body == Body.AHEAD && reservation.isEvicted()) {
+    if (body == Body.LOST || body == Body.AHEAD && earlyReservation.isEvicted()) {
       send(HeadRefusal.NO_ROOM);
     }
     if (body != Body.AHEAD) {
@@ -285,8 +292,7 @@ final class Http2Exchange implements Exchange, StreamHandler {
     outgoing.close();
     stopIdleTimer();
     abandonBody();
-    headBytes = 0;
-    reservation.release();
+    headReservation.release();
     handler.ifPresent(Exchanges::clientGone);
     setup.shared().ended(this);
   }

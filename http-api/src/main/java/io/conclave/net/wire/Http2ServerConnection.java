@@ -50,6 +50,14 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
    */
   private static final int WINDOW_BYTES = 16 << 20;
 
+  /**
+   * Limit on the bytes that wait for the socket, including Netty's overhead for each write. DATA
+   * frames wait in flow control instead, so these are mostly response headers, which no budget
+   * counts and which outlive their stream. The headers of {@link Http2Limits#STREAMS_MAX} ordinary
+   * responses fit.
+   */
+  private static final int UNSENT_BYTES_MAX = 4 << 20;
+
   private static final long PING = 1;
 
   private final Http2Setup setup;
@@ -198,16 +206,25 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
         short weight,
         boolean exclusive,
         int padding,
-        boolean end) {
+        boolean end)
+        throws Http2Exception {
       onHeadersRead(context, stream, headers, padding, end);
     }
 
     /** Opens a stream. Headers that follow the data of a request (trailers) are ignored. */
     @Override
     public void onHeadersRead(
-        ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean end) {
+        ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean end)
+        throws Http2Exception {
       Http2Stream stream = connection().stream(id);
       if (stream.getProperty(handlers) == null) {
+        if (context.channel().isActive()
+            && context.channel().bytesBeforeWritable() > UNSENT_BYTES_MAX) {
+          throw Http2Exception.connectionError(
+              Http2Error.ENHANCE_YOUR_CALM,
+              "more than %d MiB of response headers are unread: read them before sending requests",
+              UNSENT_BYTES_MAX >> 20);
+        }
         open(context, stream, headers, end);
       }
       if (end) {
