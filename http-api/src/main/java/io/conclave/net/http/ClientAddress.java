@@ -1,6 +1,7 @@
 package io.conclave.net.http;
 
 import io.conclave.net.tls.ServerTls;
+import io.conclave.net.wire.Http2ServerConnection;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
@@ -39,6 +40,17 @@ public record ClientAddress(InetAddress address, String commonName, boolean isTl
             : InetAddress.getLoopbackAddress(),
         ServerTls.commonName(connection),
         connection.pipeline().get(SslHandler.class) != null);
+  }
+
+  /**
+   * Like {@link #of}, for requests that are not gRPC calls. An HTTP/2 client that has not offered
+   * HTTP/1.1 gets no name: it may be a proxy of an earlier release, which forwards such connections
+   * unmarked and with its own certificate.
+   */
+  static ClientAddress ofHttp(Channel connection) {
+    boolean isHttp2 = connection.pipeline().get(Http2ServerConnection.class) != null;
+    ClientAddress client = of(connection);
+    return isHttp2 && !ServerTls.hasOfferedHttp1(connection) ? client.withoutName() : client;
   }
 
   /** Returns this client without the name from its certificate. */

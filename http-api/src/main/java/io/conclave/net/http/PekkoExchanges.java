@@ -107,7 +107,7 @@ final class PekkoExchanges implements Exchanges {
       HttpRequest get = HttpRequest.create().addHeader(RawHeader.create("Host", templateHost));
       template =
           Optional.of(
-              ClientAddress.of(channel).attachTo(get).addAttribute(ClientGone.KEY, clientGone));
+              ClientAddress.ofHttp(channel).attachTo(get).addAttribute(ClientGone.KEY, clientGone));
     }
     HttpRequest request = template.get();
     if (!head.method().equals("GET")) {

@@ -30,6 +30,7 @@ import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -72,6 +73,8 @@ public final class ServerTls implements AutoCloseable {
   private static final Exception PLAIN = new NotSslRecordException("HTTP");
 
   private static final AttributeKey<String> COMMON_NAME = AttributeKey.valueOf("common-name");
+  private static final AttributeKey<Boolean> OFFERED_HTTP_1 =
+      AttributeKey.valueOf("offered-http-1");
 
   private final LongAdder refused = new LongAdder();
   private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
@@ -115,6 +118,9 @@ public final class ServerTls implements AutoCloseable {
   /** Adds TLS at the front of a new connection's pipeline. */
   public void secure(Channel connection) {
     SslHandler tls = live.context().newHandler(connection.alloc());
+    if (demandsCertificate) {
+      recordOffer(connection, tls.engine());
+    }
     PlainText plain = new PlainText();
     tls.handshakeFuture()
         .addListener(
@@ -127,6 +133,21 @@ public final class ServerTls implements AutoCloseable {
             });
     HandshakeQueue.secure(connection, tls);
     connection.pipeline().addFirst(plain);
+  }
+
+  /** Records the client's ALPN offer. Only the JDK's engine reveals it. */
+  private static void recordOffer(Channel connection, SSLEngine engine) {
+    var selector = engine.getHandshakeApplicationProtocolSelector();
+    engine.setHandshakeApplicationProtocolSelector(
+        (handshaking, offered) -> {
+          connection.attr(OFFERED_HTTP_1).set(offered.contains("http/1.1"));
+          return selector.apply(handshaking, offered);
+        });
+  }
+
+  /** Returns whether a client with a certificate has offered {@code http/1.1} with ALPN. */
+  public static boolean hasOfferedHttp1(Channel connection) {
+    return Boolean.TRUE.equals(connection.attr(OFFERED_HTTP_1).get());
   }
 
   /**

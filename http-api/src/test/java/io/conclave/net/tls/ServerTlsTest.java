@@ -22,6 +22,7 @@ import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
 import io.netty.handler.ssl.OpenSsl;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
@@ -109,6 +110,45 @@ final class ServerTlsTest {
         of.file("m1.key"),
         List.of(of.file("ca.crt")),
         List.of(of.file("revoked.crl")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"h2", "h2,http/1.1"})
+  void anHttp2RequestHasANameOnlyIfHttp11WasOfferedToo(String offer) throws Exception {
+    SSLContext alice =
+        new TlsFiles(
+                made.file("alice.crt"),
+                made.file("alice.key"),
+                List.of(made.file("ca.crt")),
+                List.of())
+            .read()
+            .context();
+    try (Served served = Served.by(true);
+        var socket =
+            (SSLSocket)
+                alice
+                    .getSocketFactory()
+                    .createSocket(InetAddress.getLoopbackAddress(), served.port())) {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setApplicationProtocols(offer.split(","));
+      socket.setSSLParameters(parameters);
+      socket.setSoTimeout(PATIENCE_MILLIS);
+      var out = socket.getOutputStream();
+      out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      // Empty SETTINGS, and the HEADERS of GET https://a/ on stream 1.
+      out.write(HexFormat.of().parseHex("000000040000000000" + "000006010500000001828784010161"));
+      var in = new DataInputStream(socket.getInputStream());
+      String name = "";
+      for (boolean ended = false; !ended; ) {
+        int lengthAndType = in.readInt();
+        int flags = in.readByte();
+        ended = in.readInt() == 1 && (flags & 1) != 0;
+        byte[] payload = in.readNBytes(lengthAndType >>> 8);
+        name += (byte) lengthAndType == 0 ? new String(payload, StandardCharsets.UTF_8) : "";
+      }
+      assertEquals(1, served.handled().get());
+      assertEquals(offer.equals("h2") ? "" : "alice", name);
+    }
   }
 
   /** Serves until it is closed. */
