@@ -14,6 +14,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
@@ -29,6 +31,8 @@ import javax.net.ssl.SSLException;
 public final class ClusterClient {
   /** Default time limit for a whole response, as a multiple of the read timeout. */
   private static final int TOTAL_TIMEOUT_FACTOR = 10;
+
+  private static final int REFUSAL_BYTES_MAX = 512;
 
   private final List<MemberUrl> endpoints;
   private final Settings settings;
@@ -219,6 +223,9 @@ public final class ClusterClient {
     Exchange exchange = new Exchange(endpoint, settings, proxy, totalTimeout);
     try {
       exchange.send(request);
+      if (exchange.status() == HostWhitelist.STATUS) {
+        throw misdirected(exchange);
+      }
       if (readTimeout.isEmpty()) {
         exchange.readWhole();
       } else {
@@ -229,13 +236,22 @@ public final class ClusterClient {
       boolean maybeDone = exchange.sent() && !Request.isSafe(request.method());
       throw new NoResponse(endpoint + ": " + reason(failed), maybeDone, failed);
     }
-    if (exchange.status() == HostWhitelist.STATUS) {
-      exchange.close();
-      String why = ": status 421, the host name is probably not in its --host-whitelist";
-      throw new NoResponse(endpoint + why, false, null);
-    }
     preferred = endpoints.indexOf(endpoint);
     return exchange;
+  }
+
+  /** Closes an exchange with status 421, and returns a failure with the server's explanation. */
+  private static NoResponse misdirected(Exchange exchange) {
+    String text;
+    try (exchange) {
+      text = Bytes.adopt(exchange.body().readNBytes(REFUSAL_BYTES_MAX)).utf8();
+    } catch (IOException unread) {
+      text = ""; // the status alone shows that the request had no effect
+    }
+    Matcher json = Pattern.compile("\"message\":\"([^\"]*)\"").matcher(text);
+    String message = (json.find() ? json.group(1) : text).replaceAll("\\p{Cc}+", " ").strip();
+    String why = message.isEmpty() ? "" : ", " + message;
+    return new NoResponse(exchange.endpoint() + ": status 421" + why, false, null);
   }
 
   private static NoResponse combineFailures(List<Failover.Failed<MemberUrl>> all) {

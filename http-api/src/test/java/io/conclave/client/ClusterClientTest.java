@@ -72,6 +72,14 @@ final class ClusterClientTest {
   }
 
   @Test
+  void aMisdirectedRequestFailsWithTheMessageOfTheServer() throws Exception {
+    MemberUrl url =
+        serve("HTTP/1.1 421 No\r\nContent-Length: 23\r\n\r\n{\"message\":\"only\ngRPC\"}");
+    var failure = assertThrows(ClusterClient.NoResponse.class, () -> ask(url, Request.get("/")));
+    assertTrue(failure.getMessage().endsWith("status 421, only gRPC"), failure.getMessage());
+  }
+
+  @Test
   void credentialsHeadersAndBodyAreSent() throws Exception {
     var settings =
         new Settings(
