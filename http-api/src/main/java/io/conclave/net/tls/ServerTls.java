@@ -22,6 +22,8 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
@@ -29,8 +31,8 @@ import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -39,8 +41,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Server-side TLS for the connections that Netty accepts. It uses OpenSSL if there is a native
- * library for the machine and no client certificates are required, and the JDK's engine otherwise.
- * {@link LiveTls} reloads the files when they change. Thread-safe.
+ * library for the machine, and the JDK's engine otherwise. If client certificates are required,
+ * {@link EngineChoice} decides for each connection. {@link LiveTls} reloads the files when they
+ * change. Thread-safe.
  */
 public final class ServerTls implements AutoCloseable {
   /**
@@ -81,12 +84,24 @@ public final class ServerTls implements AutoCloseable {
   private final boolean demandsCertificate;
   private final TlsPolicy policy;
   private final Preferred preferred;
-  private final LiveTls<SslContext> live;
+  private final EngineChoice choice = new EngineChoice(System::nanoTime);
+  private final LiveTls<Contexts> live;
 
-  /** The previous context, kept because a connection that fetched it just now may still need it. */
-  private SslContext replaced;
+  /** The previous contexts, kept because a connection that fetched them just now may need them. */
+  private Optional<Contexts> replaced = Optional.empty();
 
-  private SslContext present;
+  private Optional<Contexts> present = Optional.empty();
+
+  /**
+   * @param forBusyClients the context of OpenSSL beside that of the JDK, if client certificates are
+   *     required
+   */
+  private record Contexts(SslContext usual, Optional<SslContext> forBusyClients) {
+    void release() {
+      ReferenceCountUtil.release(usual);
+      forBusyClients.ifPresent(ReferenceCountUtil::release);
+    }
+  }
 
   private ServerTls(
       TlsFiles files, boolean demandsCertificate, TlsPolicy policy, Preferred preferred)
@@ -117,32 +132,50 @@ public final class ServerTls implements AutoCloseable {
 
   /** Adds TLS at the front of a new connection's pipeline. */
   public void secure(Channel connection) {
-    SslHandler tls = live.context().newHandler(connection.alloc());
-    if (demandsCertificate) {
-      recordOffer(connection, tls.engine());
-    }
+    Contexts contexts = live.context();
+    Optional<InetAddress> client = addressOf(connection);
+    Optional<SslContext> openSsl =
+        contexts.forBusyClients().filter(_ -> client.filter(choice::prefersOpenSsl).isPresent());
+    SslHandler tls = openSsl.orElse(contexts.usual()).newHandler(connection.alloc());
     PlainText plain = new PlainText();
     tls.handshakeFuture()
         .addListener(
             done -> {
               if (!done.isSuccess()) {
+                if (openSsl.isPresent()) {
+                  choice.failedWithOpenSsl(
+                      client.orElseThrow(), done.cause() instanceof SSLException);
+                }
                 failed(connection.remoteAddress(), plain.responded ? PLAIN : done.cause());
               } else if (demandsCertificate) {
+                recordOffer(connection);
                 verifyClient(connection, tls.engine().getSession());
               }
             });
     HandshakeQueue.secure(connection, tls);
+    if (demandsCertificate) {
+      connection.pipeline().addFirst(new Http1Offer());
+    }
     connection.pipeline().addFirst(plain);
   }
 
-  /** Records the client's ALPN offer. Only the JDK's engine reveals it. */
-  private static void recordOffer(Channel connection, SSLEngine engine) {
-    var selector = engine.getHandshakeApplicationProtocolSelector();
-    engine.setHandshakeApplicationProtocolSelector(
-        (handshaking, offered) -> {
-          connection.attr(OFFERED_HTTP_1).set(offered.contains("http/1.1"));
-          return selector.apply(handshaking, offered);
-        });
+  /** Returns the client's IP address; empty for a Unix socket. */
+  private static Optional<InetAddress> addressOf(Channel connection) {
+    return connection.remoteAddress() instanceof InetSocketAddress remote
+        ? Optional.of(remote.getAddress())
+        : Optional.empty();
+  }
+
+  private static void recordOffer(Channel connection) {
+    Http1Offer offer = connection.pipeline().get(Http1Offer.class);
+    if (offer != null) {
+      connection.attr(OFFERED_HTTP_1).set(offer.isFound());
+      connection.pipeline().remove(offer);
+    }
+  }
+
+  EngineChoice choice() {
+    return choice;
   }
 
   /** Returns whether a client with a certificate has offered {@code http/1.1} with ALPN. */
@@ -172,6 +205,7 @@ public final class ServerTls implements AutoCloseable {
       certificate.checkValidity();
       policy.allowedNames().check(certificate);
       connection.attr(COMMON_NAME).set(AllowedNames.commonName(certificate));
+      addressOf(connection).ifPresent(client -> choice.accepted(client, certificate));
     } catch (SSLPeerUnverifiedException | CertificateException refusal) {
       failed(connection.remoteAddress(), refusal);
       // Discard any request that arrived with the end of the handshake, or it would be executed.
@@ -229,22 +263,18 @@ public final class ServerTls implements AutoCloseable {
     live.close();
   }
 
-  private SslContext replace(TlsMaterial material) {
+  private Contexts replace(TlsMaterial material) {
+    boolean hasOpenSsl = OpenSsl.isAvailable() && suitsOpenSsl(material.chain().getFirst());
     try {
-      SslContextBuilder builder =
-          SslContextBuilder.forServer(material.key().orElseThrow(), material.chain())
-              .sslProvider(engineFor(material.chain().getFirst()))
-              .protocols(policy.versions())
-              .ciphers(
-                  policy.cipherSuites().isEmpty() ? CipherSuites.DEFAULT : policy.cipherSuites())
-              .applicationProtocolConfig(preferred.protocols);
-      if (demandsCertificate) {
-        builder.trustManager(material.trust(policy.allowedNames())).clientAuth(ClientAuth.REQUIRE);
-      }
-      SslContext next = builder.build();
-      ReferenceCountUtil.release(replaced);
+      SslProvider usual =
+          hasOpenSsl && !demandsCertificate ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK;
+      Contexts next =
+          new Contexts(
+              context(material, usual),
+              hasOpenSsl && demandsCertificate ? optionalOpenSsl(material) : Optional.empty());
+      replaced.ifPresent(Contexts::release);
       replaced = present;
-      present = next;
+      present = Optional.of(next);
       return next;
     } catch (SSLException refused) {
       throw new IllegalStateException(
@@ -252,18 +282,32 @@ public final class ServerTls implements AutoCloseable {
     }
   }
 
-  /**
-   * Chooses the TLS engine. Netty's build of OpenSSL rejects certificates that Go accepts: client
-   * certificates whose {@code keyUsage} lacks {@code digitalSignature} or whose key is neither RSA
-   * nor on a common curve, and our own certificate if it has both such a usage and an
-   * elliptic-curve key.
-   */
-  private SslProvider engineFor(X509Certificate own) {
-    boolean[] usage = own.getKeyUsage();
-    boolean isUsual = own.getPublicKey() instanceof RSAPublicKey || usage == null || usage[0];
-    return isUsual && !demandsCertificate && OpenSsl.isAvailable()
-        ? SslProvider.OPENSSL_REFCNT
-        : SslProvider.JDK;
+  /** Returns OpenSSL's context, or empty if only the JDK's engine can use these files. */
+  private Optional<SslContext> optionalOpenSsl(TlsMaterial material) {
+    try {
+      return Optional.of(context(material, SslProvider.OPENSSL_REFCNT));
+    } catch (SSLException | IllegalArgumentException unsuitable) {
+      LOG.debug("all connections use the JDK's TLS engine", unsuitable);
+      return Optional.empty();
+    }
+  }
+
+  private SslContext context(TlsMaterial material, SslProvider engine) throws SSLException {
+    SslContextBuilder builder =
+        SslContextBuilder.forServer(material.key().orElseThrow(), material.chain())
+            .sslProvider(engine)
+            .protocols(policy.versions())
+            .ciphers(policy.cipherSuites().isEmpty() ? CipherSuites.DEFAULT : policy.cipherSuites())
+            .applicationProtocolConfig(preferred.protocols);
+    if (demandsCertificate) {
+      builder.trustManager(material.trust(policy.allowedNames())).clientAuth(ClientAuth.REQUIRE);
+    }
+    return builder.build();
+  }
+
+  /** OpenSSL does not present a certificate with an elliptic-curve key that may not sign. */
+  private static boolean suitsOpenSsl(X509Certificate own) {
+    return own.getPublicKey() instanceof RSAPublicKey || EngineChoice.maySign(own);
   }
 
   /** Responds with an explanation to plain HTTP, whose client would otherwise only see a close. */
