@@ -57,7 +57,6 @@ final class ManualTest {
         "README.md",
         "docs/backup.md",
         "docs/command-line.md",
-        "docs/monitoring.md",
         "docs/logging.md",
         "docs/tls.md"
       })
