@@ -39,7 +39,7 @@ final class ReachabilityMonitor {
   private static final Duration NO_QUORUM_AFTER_MIN = Duration.ofSeconds(10);
 
   /**
-   * The same time in election timeouts, if that is longer. An election starts after up to two
+   * This many election timeouts apply instead, if longer. An election starts after up to two
    * timeouts, and a split vote costs up to two more.
    */
   private static final int NO_QUORUM_AFTER_TIMEOUTS = 5;

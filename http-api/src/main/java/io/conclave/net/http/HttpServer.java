@@ -58,7 +58,7 @@ public final class HttpServer {
   private final Cancellable sweep;
 
   /**
-   * What a server offers on some of its URLs.
+   * The services that a server offers on a group of its URLs.
    *
    * @param urls URLs from {@link MemberUrl#bindable}; port 0 picks a free one
    * @param handler serves the requests of HTTP/1.1 and HTTP/2

@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * What a server gives to one of its HTTP/2 connections.
+ * The setup that a server passes to one of its HTTP/2 connections.
  *
  * @param shared the server's connections and their budget
  * @param exchanges creates the handler for one request that is not a gRPC call; empty if there are

@@ -1,6 +1,6 @@
 package io.conclave.node.flags;
 
-/** What happens with a setting. It is the same for a flag, its variable and its key in a file. */
+/** The outcome of a setting. It is the same for a flag, its variable and its key in a file. */
 enum FlagOutcome {
   /** The setting is obeyed. A malformed value refuses the start. */
   OBEYED(""),

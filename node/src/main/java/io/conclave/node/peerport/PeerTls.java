@@ -77,7 +77,7 @@ public final class PeerTls implements AutoCloseable {
   private final LiveTls<SSLContext> accepting;
 
   /**
-   * The same object as {@link #accepting}, unless outgoing connections have their own certificate.
+   * The TLS for outgoing connections: {@link #accepting}, unless they have their own certificate.
    */
   private final LiveTls<SSLContext> connecting;
 
