@@ -103,7 +103,14 @@ public final class BinaryReader {
   }
 
   public Bytes readBytes() {
-    int length = readCount(1);
+    return readBytes(readCount(1));
+  }
+
+  /** Reads bytes whose length is known. */
+  public Bytes readBytes(int length) {
+    if (length > remaining()) {
+      throw new MalformedData("the data ends within a value of " + length + " bytes");
+    }
     at += length;
     return bytes.slice(at - length, at);
   }

@@ -13,7 +13,7 @@ import java.util.List;
  * one reads. Only code that fills or drains an I/O buffer touches the array, through {@link #adopt}
  * and {@link #unsafeArray}, which state the caller's obligations.
  */
-public final class Bytes implements Comparable<Bytes> {
+public final class Bytes implements Value, Comparable<Bytes> {
   public static final Bytes EMPTY = new Bytes(new byte[0]);
 
   private final byte[] array;
@@ -44,6 +44,17 @@ public final class Bytes implements Comparable<Bytes> {
     return adopt(text.getBytes(UTF_8));
   }
 
+  @Override
+  public Bytes cachedOrNull() {
+    return this;
+  }
+
+  @Override
+  public Bytes read() {
+    return this;
+  }
+
+  @Override
   public int length() {
     return array.length;
   }
@@ -126,7 +137,9 @@ public final class Bytes implements Comparable<Bytes> {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Bytes that && Arrays.equals(array, that.array);
+    return other instanceof Bytes that
+        ? Arrays.equals(array, that.array)
+        : other instanceof Value stored && stored.equals(this);
   }
 
   @Override

@@ -30,6 +30,7 @@ public final class AppliedTree {
   private static final long HELD_BYTES_MAX = 1 << 20;
 
   private final Observer observer;
+  private final ValueStore values;
   private KeySpace tree;
   private LogPosition position;
 
@@ -57,10 +58,11 @@ public final class AppliedTree {
    * @param position the position of the last entry applied to {@code tree}
    */
   public AppliedTree(KeySpace tree, LogPosition position) {
-    this(tree, position, Observer.NONE);
+    this(tree, position, ValueStore.IN_HEAP, Observer.NONE);
   }
 
-  AppliedTree(KeySpace tree, LogPosition position, Observer observer) {
+  public AppliedTree(KeySpace tree, LogPosition position, ValueStore values, Observer observer) {
+    this.values = values;
     this.observer = observer;
     this.tree = tree;
     this.position = position;
@@ -80,7 +82,7 @@ public final class AppliedTree {
    */
   public Applied apply(List<LogEntry> entries) {
     observer.batchBegins(tree);
-    KeySpaceBatch batch = tree.batch();
+    KeySpaceBatch batch = tree.batch(bytes -> values.keep(bytes, position.index()));
     List<Outcome> outcomes = new ArrayList<>();
     List<LiveEvent> events = new ArrayList<>();
     long held = 0;

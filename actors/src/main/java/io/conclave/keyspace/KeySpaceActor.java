@@ -61,9 +61,10 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
       LogPosition applied,
       Published<KeySpace> published,
       WatchFeed feed,
+      ValueStore values,
       AppliedTree.Observer observer) {
     super(context);
-    this.applied = new AppliedTree(tree, applied, observer);
+    this.applied = new AppliedTree(tree, applied, values, observer);
     this.published = published;
     this.feed = feed;
     // After a restart, the tree may come from a snapshot that was being installed.
@@ -81,12 +82,14 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
       LogPosition applied,
       Published<KeySpace> published,
       WatchFeed feed,
+      ValueStore values,
       AppliedTree.Observer observer) {
     // The behaviour lives as long as its actor, so it must not keep a reference to the first tree.
     AtomicReference<KeySpace> first = new AtomicReference<>(tree);
     return Behaviors.setup(
         context ->
-            new KeySpaceActor(context, first.getAndSet(null), applied, published, feed, observer));
+            new KeySpaceActor(
+                context, first.getAndSet(null), applied, published, feed, values, observer));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.NodeView;
@@ -102,7 +103,7 @@ final class StoredParts {
         in.readNatural(), in.readNatural(), in.readNatural(), in.readNatural(), in.readNatural());
   }
 
-  static void write(BinaryWriter out, StoredNode node) {
+  static void write(BinaryWriter out, StoredNode node, ValueWriter values) {
     out.writeVarint(node.depth())
         .writeBytes(node.name())
         .writeVarint(node.modifiedIndex())
@@ -111,7 +112,7 @@ final class StoredParts {
       out.writeSignedVarint(node.deadline());
     }
     if (!node.directory()) {
-      out.writeVarint(node.modifiedIndex() - node.createdIndex()).writeBytes(node.value());
+      values.write(out.writeVarint(node.modifiedIndex() - node.createdIndex()), node.content());
     }
   }
 
@@ -122,8 +123,8 @@ final class StoredParts {
   }
 
   /** Reads a node of a kind that v3 introduced: a key with revisions, or a loose directory. */
-  static StoredNode readNode(BinaryReader in, StoredNode.Kind kind) {
-    StoredNode plain = readNode(in, kind == StoredNode.Kind.LOOSE_DIRECTORY);
+  static StoredNode readNode(BinaryReader in, StoredNode.Kind kind, ValueReader values) {
+    StoredNode plain = readNode(in, kind == StoredNode.Kind.LOOSE_DIRECTORY, values);
     Revisions revisions = plain.revisions();
     if (kind != StoredNode.Kind.LOOSE_DIRECTORY) {
       long version = in.readNatural();
@@ -133,7 +134,7 @@ final class StoredParts {
         plain.depth(),
         plain.name(),
         kind,
-        plain.value(),
+        plain.content(),
         plain.createdIndex(),
         plain.modifiedIndex(),
         plain.expires(),
@@ -143,54 +144,54 @@ final class StoredParts {
   }
 
   /** Writes the state of a key before or after a change; empty if the key did not exist. */
-  static void write(BinaryWriter out, Optional<StoredNode> file) {
+  static void write(BinaryWriter out, Optional<StoredNode> file, ValueWriter values) {
     out.writeBoolean(file.isPresent());
     if (file.isPresent()) {
-      write(out, file.get());
+      write(out, file.get(), values);
       write(out, file.get().revisions());
       out.writeLong(file.get().lease());
     }
   }
 
-  static Optional<StoredNode> readFile(BinaryReader in) {
+  static Optional<StoredNode> readFile(BinaryReader in, ValueReader values) {
     return in.readBoolean()
-        ? Optional.of(readNode(in, StoredNode.Kind.FILE).withLease(in.readLong()))
+        ? Optional.of(readNode(in, StoredNode.Kind.FILE, values).withLease(in.readLong()))
         : Optional.empty();
   }
 
-  static StoredNode readNode(BinaryReader in, boolean directory) {
+  static StoredNode readNode(BinaryReader in, boolean directory, ValueReader values) {
     int depth = readInt(in);
     Bytes name = in.readBytes();
     long modified = in.readNatural();
     boolean expires = in.readBoolean();
     long deadline = expires ? in.readSignedVarint() : 0;
     long created = directory ? modified : modified - in.readNatural();
-    Bytes value = directory ? Bytes.EMPTY : in.readBytes();
+    Value value = directory ? Bytes.EMPTY : values.read(in);
     return new StoredNode(depth, name, directory, value, created, modified, expires, deadline);
   }
 
   /** Writes an event without its index, which the reader derives because events have no gaps. */
-  static void write(BinaryWriter out, KeyEvent event) {
+  static void write(BinaryWriter out, KeyEvent event, ValueWriter values) {
     NodeView before = event.prevNodeOrNull();
     out.writeByte(code(event.action()))
         .writeByte((event.created() ? CREATED : 0) | (before != null ? HAS_PREV_NODE : 0))
         .writeBytes(event.key().bytes());
-    write(out, event.node());
+    write(out, event.node(), values);
     if (before != null) {
-      write(out, before);
+      write(out, before, values);
     }
   }
 
-  static KeyEvent readEvent(BinaryReader in, long index) {
+  static KeyEvent readEvent(BinaryReader in, long index, ValueReader values) {
     Action action = action(in.readByte());
     int flags = in.readByte();
     KeyPath key = KeyPath.of(in.readBytes());
-    NodeView node = readView(in, key);
-    NodeView before = (flags & HAS_PREV_NODE) != 0 ? readView(in, key) : null;
+    NodeView node = readView(in, key, values);
+    NodeView before = (flags & HAS_PREV_NODE) != 0 ? readView(in, key, values) : null;
     return new KeyEvent(action, node, before, index, false, (flags & CREATED) != 0);
   }
 
-  private static void write(BinaryWriter out, NodeView view) {
+  private static void write(BinaryWriter out, NodeView view, ValueWriter values) {
     out.writeByte(
             (view.hasValue() ? HAS_VALUE : 0)
                 | (view.dir() ? DIR : 0)
@@ -201,11 +202,11 @@ final class StoredParts {
       out.writeSignedVarint(view.expiration()).writeSignedVarint(view.ttl());
     }
     if (view.hasValue()) {
-      out.writeBytes(view.value());
+      values.write(out, view.content());
     }
   }
 
-  private static NodeView readView(BinaryReader in, KeyPath key) {
+  private static NodeView readView(BinaryReader in, KeyPath key, ValueReader values) {
     int flags = in.readByte();
     long modified = in.readNatural();
     long created = in.readNatural();
@@ -213,7 +214,7 @@ final class StoredParts {
     long expiration = hasExpiration ? in.readSignedVarint() : 0;
     long ttl = hasExpiration ? in.readSignedVarint() : 0;
     boolean hasValue = (flags & HAS_VALUE) != 0;
-    Bytes value = hasValue ? in.readBytes() : Bytes.EMPTY;
+    Value value = hasValue ? values.read(in) : Bytes.EMPTY;
     return new NodeView(
         key,
         hasValue,

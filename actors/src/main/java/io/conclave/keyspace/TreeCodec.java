@@ -7,9 +7,11 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.StoredChanges;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.KeySpace;
@@ -37,10 +39,13 @@ import java.util.function.Consumer;
  */
 public final class TreeCodec {
   /**
-   * The format version that is written. Snapshots are sent to other members, so a later format may
-   * be written only when {@link KeySpace#commandVersion} shows that all members can read it.
+   * The newest format version. Snapshots are sent to other members, so a format may be written only
+   * when {@link KeySpace#commandVersion} shows that all members can read it.
    */
-  public static final int VERSION = 2;
+  public static final int VERSION = 3;
+
+  /** The format that has all values inside its records. */
+  static final int INLINE_VERSION = 2;
 
   /** The first release's format, which has no command versions. It must stay readable. */
   static final int FIRST_VERSION = 1;
@@ -96,15 +101,33 @@ public final class TreeCodec {
   private TreeCodec() {}
 
   /**
-   * Writes {@code tree} on the calling thread. The tree is immutable, so commands may be applied
-   * meanwhile.
+   * Writes {@code tree} with all values inside its records, on the calling thread. The tree is
+   * immutable, so commands may be applied meanwhile.
    *
    * @param chunks receives the bytes in pieces of any length; long values are passed without
    *     copying. An exception from it aborts the writing
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks) {
-    Blocks blocks = new Blocks(chunks);
-    blocks.records.writeByte(HEADER).writeByte(VERSION);
+    write(tree, new Blocks(chunks, ValueWriter.INLINE), INLINE_VERSION);
+  }
+
+  /**
+   * Like {@link #write(KeySpace, Consumer)}, but without reading the large values, provided that
+   * all members can read that format.
+   *
+   * @param large receives each large value once, before the chunks that refer to it. The {@link
+   *     Reader} needs the same values in the same order
+   */
+  public static void write(KeySpace tree, Consumer<Bytes> chunks, Consumer<Value> large) {
+    if (tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION) {
+      write(tree, new Blocks(chunks, new ValueWriter.Numbering(large)), VERSION);
+    } else {
+      write(tree, chunks);
+    }
+  }
+
+  private static void write(KeySpace tree, Blocks blocks, int version) {
+    blocks.records.writeByte(HEADER).writeByte(version);
     StoredParts.write(blocks.records, tree.storedHeader());
     if (tree.auth().hasBegun()) {
       blocks.records.writeByte(AUTH);
@@ -120,7 +143,7 @@ public final class TreeCodec {
     for (long index = tree.history().oldestIndex(); index <= newest; index++) {
       Optional<KeyEvent> event = tree.history().eventAt(index);
       blocks.records.writeByte(event.isPresent() ? EVENT : SILENT_EVENT);
-      event.ifPresent(visible -> StoredParts.write(blocks.records, visible));
+      event.ifPresent(visible -> StoredParts.write(blocks.records, visible, blocks.values));
       blocks.closeIfFull();
     }
     if (tree.commandVersion() >= KeySpaceBatch.LEASE_VERSION) {
@@ -142,10 +165,12 @@ public final class TreeCodec {
   /** Collects records until a block is full. */
   private static final class Blocks implements StoredChanges {
     private final Consumer<Bytes> chunks;
+    private final ValueWriter values;
     private BinaryWriter records = next();
     private long nodes;
 
-    private Blocks(Consumer<Bytes> chunks) {
+    private Blocks(Consumer<Bytes> chunks, ValueWriter values) {
+      this.values = values;
       this.chunks = chunks;
     }
 
@@ -165,7 +190,7 @@ public final class TreeCodec {
         records.writeByte(KEY_LEASE).writeLong(node.lease());
       }
       records.writeByte(kind);
-      StoredParts.write(records, node);
+      StoredParts.write(records, node, values);
       if (kind == REVISED_FILE || kind == OWN_KEY) {
         StoredParts.write(records, node.revisions());
       }
@@ -181,8 +206,8 @@ public final class TreeCodec {
     @Override
     public void changed(Bytes key, Optional<StoredNode> after, Optional<StoredNode> before) {
       records.writeByte(CHANGED).writeBytes(key);
-      StoredParts.write(records, after);
-      StoredParts.write(records, before);
+      StoredParts.write(records, after, values);
+      StoredParts.write(records, before, values);
       closeIfFull();
     }
 
@@ -217,6 +242,7 @@ public final class TreeCodec {
 
   /** Rebuilds a key space from a stream, which may be cut into chunks anywhere. Not thread-safe. */
   public static final class Reader {
+    private final ValueReader values;
     private byte[] buffer = new byte[LENGTH_BYTES];
     private int filled;
 
@@ -232,6 +258,23 @@ public final class TreeCodec {
 
     private long index;
     private long events;
+
+    /** Creates a reader that keeps all values in the heap. */
+    public Reader() {
+      this(ValueKeeper.IN_HEAP);
+    }
+
+    /**
+     * @param keeper takes over the large values that arrive as {@link Bytes}
+     */
+    public Reader(ValueKeeper keeper) {
+      this.values = new ValueReader(keeper);
+    }
+
+    /** Consumes the next large value. */
+    public void acceptLarge(Value large) {
+      values.add(large);
+    }
 
     /** Consumes the next bytes of the stream. */
     public void accept(Bytes chunk) {
@@ -301,17 +344,20 @@ public final class TreeCodec {
         }
         switch (kind) {
           case HEADER -> readHeader(in);
-          case FILE -> readNode(StoredParts.readNode(in, false));
-          case DIRECTORY -> readNode(StoredParts.readNode(in, true));
-          case REVISED_FILE -> readNode(StoredParts.readNode(in, StoredNode.Kind.FILE));
+          case FILE -> readNode(StoredParts.readNode(in, false, values));
+          case DIRECTORY -> readNode(StoredParts.readNode(in, true, values));
+          case REVISED_FILE -> readNode(StoredParts.readNode(in, StoredNode.Kind.FILE, values));
           case LOOSE_DIRECTORY ->
-              readNode(StoredParts.readNode(in, StoredNode.Kind.LOOSE_DIRECTORY));
-          case OWN_KEY -> readNode(StoredParts.readNode(in, StoredNode.Kind.OWN_KEY));
-          case EVENT -> readEvent(Optional.of(StoredParts.readEvent(in, index + events)));
+              readNode(StoredParts.readNode(in, StoredNode.Kind.LOOSE_DIRECTORY, values));
+          case OWN_KEY -> readNode(StoredParts.readNode(in, StoredNode.Kind.OWN_KEY, values));
+          case EVENT -> readEvent(Optional.of(StoredParts.readEvent(in, index + events, values)));
           case SILENT_EVENT -> readEvent(Optional.empty());
           case CHANGES_FROM -> restore.changesFrom(in.readNatural(), in.readNatural());
           case CHANGED ->
-              restore.changed(in.readBytes(), StoredParts.readFile(in), StoredParts.readFile(in));
+              restore.changed(
+                  in.readBytes(),
+                  StoredParts.readFile(in, values),
+                  StoredParts.readFile(in, values));
           case REMOVED -> restore.removed();
           case REVISION -> restore.revision(in.readNatural());
           case END -> readEnd(in);
@@ -338,6 +384,9 @@ public final class TreeCodec {
       }
       if (version < FIRST_VERSION) {
         throw new MalformedData("unknown tree format " + version);
+      }
+      if (version > INLINE_VERSION) {
+        values.expectReferences();
       }
       StoredHeader header = StoredParts.readHeader(in, version > FIRST_VERSION);
       CommandCodec.requireReadable(header.cluster().commandVersion());

@@ -1,5 +1,6 @@
 package io.conclave.member;
 
+import io.conclave.keyspace.ValueStore;
 import io.conclave.member.peer.SnapshotFiles;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -18,6 +19,11 @@ public interface JournalFactory {
 
   /** Returns the journal's snapshot files, for transfers to and from other members. */
   SnapshotFiles snapshots();
+
+  /** Returns the store for large values, to which the journal's snapshots refer. */
+  default ValueStore values() {
+    return ValueStore.IN_HEAP;
+  }
 
   /**
    * Whether the disk has enough free space for appends. While it has not, writes are refused and

@@ -69,6 +69,7 @@ final class RaftSubtree {
                 start.recovered().covered(),
                 setup.published().tree(),
                 feed,
+                journals.values(),
                 new ApplyMetrics(Metrics.of(context.getSystem()), setup.published())),
             "keyspace",
             dispatcher);

@@ -377,11 +377,12 @@ final class CodecGoldenTest {
     assertTrue(refused.getMessage().contains("version " + later[0]), refused.getMessage());
 
     byte[] laterTree = encode(tree()).toArray();
-    laterTree[5] = 3;
+    laterTree[5] = TreeCodec.VERSION + 1;
     LaterVersion refusedTree =
         assertThrows(
             LaterVersion.class, () -> new TreeCodec.Reader().accept(Bytes.adopt(laterTree)));
-    assertTrue(refusedTree.getMessage().contains("version 3"), refusedTree.getMessage());
+    assertTrue(
+        refusedTree.getMessage().contains("version " + laterTree[5]), refusedTree.getMessage());
   }
 
   @Test

@@ -227,6 +227,7 @@ final class KeySpaceActorTest {
             applied,
             published,
             new WatchFeed(hub.getRef(), eventLog),
+            ValueStore.IN_HEAP,
             AppliedTree.Observer.NONE));
   }
 

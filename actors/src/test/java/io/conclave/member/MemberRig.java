@@ -3,6 +3,7 @@ package io.conclave.member;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceActor;
+import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
@@ -54,6 +55,7 @@ final class MemberRig {
                 LogPosition.ORIGIN,
                 single.published.tree(),
                 single.feed,
+                ValueStore.IN_HEAP,
                 AppliedTree.Observer.NONE));
     var self = new Origin(7, SingleMember.SELF, new Incarnation(1, 1), new Boot(1, 7), 0);
     RaftMember.Environment environment =

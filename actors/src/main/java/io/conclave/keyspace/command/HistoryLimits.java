@@ -35,8 +35,8 @@ public record HistoryLimits(int eventsMax, long bytesMax) {
     NodeView before = visibleOrNull.prevNodeOrNull();
     return EVENT_BYTES
         + visibleOrNull.key().length()
-        + (long) visibleOrNull.node().value().length()
-        + (before == null ? 0 : before.value().length());
+        + (long) visibleOrNull.node().content().length()
+        + (before == null ? 0 : before.content().length());
   }
 
   /** Whether this number of events with this total size is within the limits. */

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.command;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.Revisions;
@@ -19,13 +20,18 @@ public sealed interface KeyResult {
    *
    * @param lease the id of the key's lease, or 0 for none
    */
-  record KeyValue(Bytes key, Bytes value, Revisions revisions, long lease) {
+  record KeyValue(Bytes key, Value content, Revisions revisions, long lease) {
+    /** Returns the bytes of {@link #content}, which may read the disk. */
+    public Bytes value() {
+      return content.read();
+    }
+
     private long bytes() {
-      return HistoryLimits.EVENT_BYTES + key.length() + (long) value.length();
+      return HistoryLimits.EVENT_BYTES + key.length() + (long) content.length();
     }
 
     public long copiedBytes() {
-      return copiedBytes(key.length(), value.length());
+      return copiedBytes(key.length(), content.length());
     }
 
     /** Returns the heap that one key takes in addition to the tree, which shares a long value. */

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.command;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.key.KeyPath;
 import java.util.List;
 
@@ -9,7 +10,7 @@ import java.util.List;
  * are empty, zero or false here.
  *
  * @param key the full path; not written for the root
- * @param hasValue whether {@code value} is written, even if it is empty
+ * @param hasValue whether the value is written, even if it is empty
  * @param dir whether the node is a directory; written only if true
  * @param hasExpiration whether the node has a TTL
  * @param expiration Unix time in milliseconds; meaningless unless {@code hasExpiration}
@@ -21,7 +22,7 @@ import java.util.List;
 public record NodeView(
     KeyPath key,
     boolean hasValue,
-    Bytes value,
+    Value content,
     boolean dir,
     boolean hasExpiration,
     long expiration,
@@ -33,10 +34,15 @@ public record NodeView(
     nodes = List.copyOf(nodes);
   }
 
+  /** Returns the bytes of {@link #content}, which may read the disk. */
+  public Bytes value() {
+    return content.read();
+  }
+
   /** Returns this view with another modifiedIndex. */
   public NodeView modifiedAt(long index) {
     return new NodeView(
-        key, hasValue, value, dir, hasExpiration, expiration, ttl, nodes, index, createdIndex);
+        key, hasValue, content, dir, hasExpiration, expiration, ttl, nodes, index, createdIndex);
   }
 
   NodeView withoutValue() {

@@ -45,7 +45,7 @@ public final class LiveEvent {
 
   /** Returns an upper bound of the heap that this event retains; its values may be shared. */
   public long bytes() {
-    return HistoryLimits.bytesOf(event) + (removedOrNull == null ? 0 : removedOrNull.heapBytes());
+    return HistoryLimits.bytesOf(event) + (removedOrNull == null ? 0 : removedOrNull.dataBytes());
   }
 
   /**

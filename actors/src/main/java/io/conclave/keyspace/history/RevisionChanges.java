@@ -77,7 +77,7 @@ public final class RevisionChanges {
 
     @Override
     public long replacedBytes() {
-      return before == null ? 0 : beforeOrNull().heapBytes();
+      return before == null ? 0 : beforeOrNull().dataBytes();
     }
   }
 
@@ -95,7 +95,7 @@ public final class RevisionChanges {
 
     @Override
     public long bytes() {
-      return root.heapBytes();
+      return root.dataBytes();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.Deadline;
@@ -16,10 +17,10 @@ import io.conclave.keyspace.tree.TreeEdit;
 import java.util.List;
 
 /**
- * Estimates how much heap a command would add to the tree, for the memory limit. The result is an
- * upper bound, except for a few bytes by which a node's indexes may grow. The write is tried on a
- * scratch version of the immutable tree. Whether the command would be refused is ignored, because
- * that may change before it is applied.
+ * Estimates how many bytes a command would add to the tree, for the limits on its size. The result
+ * is an upper bound, except for a few bytes by which a node's indexes may grow. The write is tried
+ * on a scratch version of the immutable tree. Whether the command would be refused is ignored,
+ * because that may change before it is applied.
  */
 final class Growth {
   /** A placeholder with the length of an in-order key's name. */
@@ -79,7 +80,7 @@ final class Growth {
   private long ofPut(KeyOperation.Put put) {
     Bytes key = put.key();
     FileNode replaced = root.keyOrNull(key);
-    Bytes value = put.keepsValue() && replaced != null ? replaced.value() : put.value();
+    Value value = put.keepsValue() && replaced != null ? replaced.content() : put.value();
     TreeEdit tree = new TreeEdit(root);
     tree.putKey(key, file(FlatKey.name(key), value, Deadline.NEVER, put.lease(), replaced), 0);
     return added(tree) + (put.lease() == 0 ? 0 : HeapBytes.ofLeasedKey(key.length()));
@@ -96,7 +97,7 @@ final class Growth {
       tree.put(key, directory.withDeadline(deadline), 0);
     } else {
       byte[] name = key.name().unsafeArray();
-      Bytes kept = refresh && replaced != null ? replaced.value() : value;
+      Value kept = refresh && replaced != null ? replaced.content() : value;
       FileNode file = file(name, kept, deadline, 0, (FileNode) replaced);
       tree.put(key, dir ? Directory.empty(name, 0, deadline) : file, 0);
     }
@@ -107,7 +108,7 @@ final class Growth {
    * Builds the file with the indexes of the one that it replaces, so that a refresh adds nothing.
    */
   private FileNode file(
-      byte[] name, Bytes value, long deadline, long lease, FileNode replacedOrNull) {
+      byte[] name, Value value, long deadline, long lease, FileNode replacedOrNull) {
     long created = replacedOrNull == null ? before.index() + 1 : replacedOrNull.createdIndex();
     long modified = replacedOrNull == null ? created : replacedOrNull.modifiedIndex();
     Revisions revisions =
@@ -116,6 +117,6 @@ final class Growth {
   }
 
   private long added(TreeEdit tree) {
-    return Math.max(0, tree.root().heapBytes() - root.heapBytes());
+    return Math.max(0, tree.root().dataBytes() - root.dataBytes());
   }
 }

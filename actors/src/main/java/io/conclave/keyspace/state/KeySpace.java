@@ -19,6 +19,7 @@ import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.tree.Directory;
@@ -187,7 +188,12 @@ public final class KeySpace {
 
   /** Starts a batch for applying several commands. This version stays unchanged. */
   public KeySpaceBatch batch() {
-    return new KeySpaceBatch(this);
+    return batch(ValueKeeper.IN_HEAP);
+  }
+
+  /** Like {@link #batch()}, and hands the large values that are written to {@code values}. */
+  public KeySpaceBatch batch(ValueKeeper values) {
+    return new KeySpaceBatch(this, values);
   }
 
   /**
@@ -235,7 +241,8 @@ public final class KeySpace {
       KeyResult found = RangeReader.read(root, range, COPIED_BYTES_MAX);
       return new Outcome.Operated(found, revision, revision);
     }
-    Outcome outcome = new Transaction(new KeyWrites(this), false).apply(operation);
+    Outcome outcome =
+        new Transaction(new KeyWrites(this, ValueKeeper.IN_HEAP), false).apply(operation);
     return outcome instanceof Outcome.Operated operated
         ? new Outcome.Operated(operated.result().resolved(), revision, revision)
         : outcome;
@@ -281,21 +288,25 @@ public final class KeySpace {
   }
 
   /**
-   * Returns the heap size of keys, values, TTLs and leases, accurate to a few percent, in constant
-   * time. The histories have their own limit and are not included.
+   * Returns the size of keys, values, TTLs and leases, accurate to a few percent, in constant time.
+   * The histories have their own limit and are not included.
    */
   public long treeBytes() {
-    return root.heapBytes() + leases.heapBytes();
+    return root.dataBytes() + leases.heapBytes();
+  }
+
+  /** Returns the part of {@link #treeBytes} that is in large values, which a member has on disk. */
+  public long largeValueBytes() {
+    return root.largeValueBytes();
   }
 
   /**
-   * Returns the heap size of {@code key} and its subtree, as in {@link #treeBytes}; 0 if it does
-   * not exist. The subtree is not visited, so this is a cheap test of whether a read could take
-   * long.
+   * Returns the size of {@code key} and its subtree, as in {@link #treeBytes}; 0 if it does not
+   * exist. The subtree is not visited, so this is a cheap test of whether a read could take long.
    */
   public long treeBytes(KeyPath key) {
     Node node = root.descendantOrNull(key.names());
-    return node == null ? 0 : node.heapBytes();
+    return node == null ? 0 : node.dataBytes();
   }
 
   /**

@@ -17,6 +17,7 @@ import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.raft.core.MemberId;
@@ -61,6 +62,12 @@ public final class KeySpaceBatch {
    */
   public static final int STANDBY_VERSION = 6;
 
+  /**
+   * From this command version on, the change history is dropped only by commands, and snapshots
+   * hold each large value once, outside the blocks of the tree.
+   */
+  public static final int VALUE_FILES_VERSION = 7;
+
   private final KeyWrites writes;
   private final V2Writes v2;
   private ClusterState cluster;
@@ -68,8 +75,8 @@ public final class KeySpaceBatch {
   private Stamp stamp;
   private boolean sealed;
 
-  KeySpaceBatch(KeySpace before) {
-    this.writes = new KeyWrites(before);
+  KeySpaceBatch(KeySpace before, ValueKeeper values) {
+    this.writes = new KeyWrites(before, values);
     this.v2 = new V2Writes(writes);
     this.cluster = before.cluster();
     this.auth = before.auth();

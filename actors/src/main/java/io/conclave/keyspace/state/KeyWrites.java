@@ -4,6 +4,7 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
@@ -18,6 +19,7 @@ import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.StoreStats.Counter;
@@ -38,6 +40,7 @@ import java.util.List;
  */
 final class KeyWrites {
   private final TreeEdit tree;
+  private final ValueKeeper values;
   private final Object leasesOwner = new Object();
 
   /** The write counters, indexed by the ordinal of {@link StoreStats.Counter}. */
@@ -67,7 +70,8 @@ final class KeyWrites {
   private int version;
   private boolean omitsEvents;
 
-  KeyWrites(KeySpace before) {
+  KeyWrites(KeySpace before, ValueKeeper values) {
+    this.values = values;
     this.tree = new TreeEdit(before.root());
     this.counts = before.stats().counts();
     this.leases = before.leases();
@@ -136,6 +140,11 @@ final class KeyWrites {
   /** Whether all members store the v3 revisions of keys. */
   boolean keepsRevisions() {
     return version >= KeySpaceBatch.OPERATE_VERSION;
+  }
+
+  /** Returns the form in which the tree holds a value that is being written. */
+  Value kept(Value value) {
+    return values.keepIfLarge(value);
   }
 
   Leases leases() {
@@ -293,7 +302,7 @@ final class KeyWrites {
    * @param lease the id of the lease to attach, or 0 for none
    * @param txnRevision the revision of the transaction
    */
-  void put(Bytes key, Bytes value, long lease, long txnRevision) {
+  void put(Bytes key, Value value, long lease, long txnRevision) {
     Node at = tree.root().descendantOrNull(FlatKey.names(key));
     FileNode before = at == null ? null : at.fileOrNull();
     count(Counter.SETS_SUCCESS);
@@ -301,7 +310,7 @@ final class KeyWrites {
     FileNode file =
         FileNode.of(
             FlatKey.name(key),
-            value,
+            kept(value),
             before == null ? index : before.createdIndex(),
             index,
             Deadline.NEVER,

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Compare;
 import io.conclave.keyspace.command.KeyOperation.DeleteRange;
@@ -188,7 +189,7 @@ final class Transaction {
 
   private KeyResult put(Put put) {
     FileNode before = writes.root().keyOrNull(put.key());
-    Bytes value = put.keepsValue() && before != null ? before.value() : put.value();
+    Value value = put.keepsValue() && before != null ? before.content() : put.value();
     long lease = put.keepsLease() && before != null ? before.lease() : put.lease();
     writes.put(put.key(), value, lease, revision);
     return new KeyResult.Written(

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.Outcome;
@@ -41,7 +42,7 @@ final class V2Writes {
     } else if (before.isDirectory()) {
       return refused(Counter.SETS_FAIL, Code.NOT_A_FILE, key.bytes());
     }
-    Bytes value = set.refresh() ? before.value() : set.value();
+    Value value = set.refresh() ? before.content() : set.value();
     Node node = newNode(key, value, set.dir(), set.ttl(), before);
     return writes.changed(Counter.SETS_SUCCESS, Action.SET, key, node, before, set.refresh());
   }
@@ -84,7 +85,7 @@ final class V2Writes {
     if (update.dir()) {
       return refused(Counter.UPDATE_FAIL, Code.NOT_A_DIRECTORY, key.bytes());
     }
-    Bytes value = update.refresh() ? before.value() : update.value();
+    Value value = update.refresh() ? before.content() : update.value();
     Node node = updatedFile(key, value, before, update.ttl());
     return writes.changed(
         Counter.UPDATE_SUCCESS, Action.UPDATE, key, node, before, update.refresh());
@@ -111,7 +112,7 @@ final class V2Writes {
           Counter.COMPARE_AND_SWAP_FAIL,
           new V2Error(Code.COMPARE_FAILED, mismatch, writes.index()));
     }
-    Bytes value = swap.refresh() ? before.value() : swap.value();
+    Value value = swap.refresh() ? before.content() : swap.value();
     Node node = updatedFile(key, value, before, swap.ttl());
     return writes.changed(
         Counter.COMPARE_AND_SWAP_SUCCESS,
@@ -167,14 +168,14 @@ final class V2Writes {
     return Bytes.utf8("0".repeat(20 - digits.length()) + digits);
   }
 
-  private Node newNode(KeyPath key, Bytes value, boolean dir, Ttl ttl, Node beforeOrNull) {
+  private Node newNode(KeyPath key, Value value, boolean dir, Ttl ttl, Node beforeOrNull) {
     byte[] name = key.name().unsafeArray();
     long deadline = Deadline.ofNewNode(ttl, writes.now());
     return dir
         ? Directory.empty(name, writes.index() + 1, deadline)
         : FileNode.of(
             name,
-            value,
+            writes.kept(value),
             writes.index() + 1,
             writes.index() + 1,
             deadline,
@@ -194,10 +195,10 @@ final class V2Writes {
             : Revisions.first(writes.index() + 1);
   }
 
-  private Node updatedFile(KeyPath key, Bytes value, Node before, Ttl ttl) {
+  private Node updatedFile(KeyPath key, Value value, Node before, Ttl ttl) {
     return FileNode.of(
         key.name().unsafeArray(),
-        value,
+        writes.kept(value),
         before.createdIndex(),
         writes.index() + 1,
         Deadline.ofUpdatedNode(ttl, writes.now()),

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.tree;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.collection.OrderedMap;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
@@ -14,7 +15,7 @@ import java.util.List;
 /**
  * An immutable directory node, and through its children the whole subtree. A child directory is
  * stored as an object, and a small file as just its packed array (see {@link FileNode}). Each
- * directory also keeps totals for its subtree: heap size, number of v3 keys and earliest deadline.
+ * directory also keeps totals for its subtree: size, number of v3 keys and earliest deadline.
  */
 public final class Directory extends Node {
   private static final OrderedMap.Naming<Object> BY_NAME =
@@ -43,8 +44,11 @@ public final class Directory extends Node {
   private final long deadline;
   private final OrderedMap<Object> children;
 
-  /** Heap size of the children with their subtrees and their entries in {@link #expiry}. */
+  /** Size of the children with their subtrees and their entries in {@link #expiry}. */
   private final long childrenBytes;
+
+  /** The part of {@link #childrenBytes} that is in large values. */
+  private final long childrenLargeBytes;
 
   private final ExpiryIndex expiry;
 
@@ -69,6 +73,7 @@ public final class Directory extends Node {
       long deadline,
       OrderedMap<Object> children,
       long childrenBytes,
+      long childrenLargeBytes,
       ExpiryIndex expiry,
       FileNode ownOrNull,
       int keys,
@@ -79,6 +84,7 @@ public final class Directory extends Node {
     this.deadline = deadline;
     this.children = children;
     this.childrenBytes = childrenBytes;
+    this.childrenLargeBytes = childrenLargeBytes;
     this.expiry = expiry;
     this.ownOrNull = ownOrNull;
     this.keys = keys;
@@ -96,6 +102,7 @@ public final class Directory extends Node {
         index,
         deadline,
         OrderedMap.empty(BY_NAME),
+        0,
         0,
         ExpiryIndex.EMPTY,
         null,
@@ -136,6 +143,7 @@ public final class Directory extends Node {
         otherDeadline,
         children,
         childrenBytes,
+        childrenLargeBytes,
         expiry,
         otherOwnOrNull,
         keys,
@@ -147,11 +155,22 @@ public final class Directory extends Node {
   private Directory withChildren(
       OrderedMap<Object> all,
       long bytes,
+      long largeBytes,
       ExpiryIndex deadlines,
       int keysBelow,
       boolean holdsLease) {
     return new Directory(
-        name, index, deadline, all, bytes, deadlines, ownOrNull, keysBelow, loose, holdsLease);
+        name,
+        index,
+        deadline,
+        all,
+        bytes,
+        largeBytes,
+        deadlines,
+        ownOrNull,
+        keysBelow,
+        loose,
+        holdsLease);
   }
 
   /**
@@ -248,7 +267,8 @@ public final class Directory extends Node {
     int count = keys + keysOf(afterOrNull) - keysOf(beforeOrNull);
     boolean holdsLease = leased || afterOrNull != null && afterOrNull.hasLease();
     ExpiryIndex moved = before == after ? expiry : expiry.moved(childName, before, after, owner);
-    return withChildren(changed, bytes, moved, count, holdsLease);
+    long largeBytes = childrenLargeBytes + largeBytesOf(afterOrNull) - largeBytesOf(beforeOrNull);
+    return withChildren(changed, bytes, largeBytes, moved, count, holdsLease);
   }
 
   /** Returns the earliest deadline of all descendants and of this directory's own v3 key. */
@@ -260,29 +280,36 @@ public final class Directory extends Node {
     return ownOrNull == null ? Deadline.NEVER : ownOrNull.deadline();
   }
 
-  /** Returns the heap size of a child, including its entry in the expiry index. */
+  private static long largeBytesOf(Node childOrNull) {
+    return childOrNull == null ? 0 : childOrNull.largeValueBytes();
+  }
+
+  /** Returns the size of a child, including its entry in the expiry index. */
   private static long bytesOf(Node childOrNull) {
     if (childOrNull == null) {
       return 0;
     }
     return childOrNull.earliestDeadline() == Deadline.NEVER
-        ? childOrNull.heapBytes()
-        : childOrNull.heapBytes() + HeapBytes.ofDeadline(childOrNull.nameLength());
+        ? childOrNull.dataBytes()
+        : childOrNull.dataBytes() + HeapBytes.ofDeadline(childOrNull.nameLength());
   }
 
   /** Returns this directory with {@code all} as its children, which must be sorted by name. */
   Directory withAll(List<Node> all) {
     List<Object> entries = new ArrayList<>(all.size());
     long bytes = 0;
+    long largeBytes = 0;
     int count = 0;
     for (Node child : all) {
       entries.add(child.entry());
       bytes += bytesOf(child);
+      largeBytes += child.largeValueBytes();
       count += keysOf(child);
     }
     return withChildren(
         OrderedMap.ofSorted(BY_NAME, entries),
         bytes,
+        largeBytes,
         ExpiryIndex.ofAll(all),
         count,
         all.stream().anyMatch(Node::hasLease));
@@ -336,8 +363,13 @@ public final class Directory extends Node {
   }
 
   @Override
-  public long heapBytes() {
-    long own = ownOrNull == null ? 0 : ownOrNull.heapBytes();
+  public long largeValueBytes() {
+    return childrenLargeBytes + largeBytesOf(ownOrNull);
+  }
+
+  @Override
+  public long dataBytes() {
+    long own = ownOrNull == null ? 0 : ownOrNull.dataBytes();
     long bytes = HeapBytes.ofDirectory(name.length) + own + childrenBytes;
     return earliestBelow() == Deadline.NEVER ? bytes : bytes + HeapBytes.EXPIRY_INDEX_BYTES;
   }
@@ -358,7 +390,7 @@ public final class Directory extends Node {
   }
 
   @Override
-  public Bytes value() {
+  public Value content() {
     return Bytes.EMPTY;
   }
 

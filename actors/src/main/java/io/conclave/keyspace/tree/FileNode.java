@@ -1,6 +1,7 @@
 package io.conclave.keyspace.tree;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.key.Deadline;
@@ -31,8 +32,9 @@ import java.util.Arrays;
  * <p>Numbers are varints: seven bits a byte, lowest first.
  *
  * <p>A value of {@link HeapBytes#SHARED_VALUE_BYTES_MIN} bytes or more is kept outside the array
- * and never copied. It is shared by the command that wrote it, this node, the node's successor
- * after a refresh, events and errors, thousands of which may be in flight at once.
+ * and never copied; on a member it is a handle into a value file. It is shared by the command that
+ * wrote it, this node, the node's successor after a refresh, events and errors, thousands of which
+ * may be in flight at once.
  */
 public final class FileNode extends Node {
   private static final int NUMBER_BYTES_MAX = 10;
@@ -42,16 +44,16 @@ public final class FileNode extends Node {
   private final byte[] packed;
 
   /** The shared value, or null if the value is in {@link #packed}. */
-  private final Bytes sharedOrNull;
+  private final Value sharedOrNull;
 
-  private FileNode(byte[] packed, Bytes sharedOrNull) {
+  private FileNode(byte[] packed, Value sharedOrNull) {
     this.packed = packed;
     this.sharedOrNull = sharedOrNull;
   }
 
   public static FileNode of(
       byte[] name,
-      Bytes value,
+      Value value,
       long createdIndex,
       long modifiedIndex,
       long deadline,
@@ -64,7 +66,7 @@ public final class FileNode extends Node {
    */
   public static FileNode of(
       byte[] name,
-      Bytes value,
+      Value value,
       long createdIndex,
       long modifiedIndex,
       long deadline,
@@ -95,7 +97,7 @@ public final class FileNode extends Node {
       return new FileNode(Arrays.copyOf(head, at), value);
     }
     byte[] packed = Arrays.copyOf(head, at + value.length());
-    System.arraycopy(value.unsafeArray(), 0, packed, at, value.length());
+    System.arraycopy(value.read().unsafeArray(), 0, packed, at, value.length());
     return new FileNode(packed, null);
   }
 
@@ -127,7 +129,12 @@ public final class FileNode extends Node {
   }
 
   @Override
-  public long heapBytes() {
+  public long largeValueBytes() {
+    return sharedOrNull == null ? 0 : sharedOrNull.length();
+  }
+
+  @Override
+  public long dataBytes() {
     return sharedOrNull == null
         ? HeapBytes.ofFile(packed.length)
         : HeapBytes.ofFile(packed.length) + HeapBytes.ofValue(sharedOrNull.length());
@@ -144,7 +151,7 @@ public final class FileNode extends Node {
   }
 
   @Override
-  public Bytes value() {
+  public Value content() {
     return sharedOrNull != null
         ? sharedOrNull
         : Bytes.adopt(Arrays.copyOfRange(packed, valueOffset(), packed.length));
@@ -156,7 +163,7 @@ public final class FileNode extends Node {
   }
 
   KeyValue toKeyValue(Bytes key, boolean withValue) {
-    return new KeyValue(key, withValue ? value() : Bytes.EMPTY, revisions(), lease());
+    return new KeyValue(key, withValue ? content() : Bytes.EMPTY, revisions(), lease());
   }
 
   /** Whether this file passes the revision filters of a range. */

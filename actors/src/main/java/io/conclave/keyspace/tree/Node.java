@@ -1,6 +1,7 @@
 package io.conclave.keyspace.tree;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
@@ -25,7 +26,12 @@ public abstract sealed class Node permits FileNode, Directory {
   public abstract boolean isDirectory();
 
   /** Returns the value of a file; empty for a directory. */
-  public abstract Bytes value();
+  public abstract Value content();
+
+  /** Returns the bytes of {@link #content}, which may read the disk. */
+  public final Bytes value() {
+    return content().read();
+  }
 
   /** Returns the v3 key at this path: the file itself, or a directory's own key if it has one. */
   public abstract FileNode fileOrNull();
@@ -46,8 +52,14 @@ public abstract sealed class Node permits FileNode, Directory {
   /** Returns the earliest deadline of this node and its descendants. */
   abstract long earliestDeadline();
 
-  /** Returns the estimated heap size of this node and its descendants. */
-  public abstract long heapBytes();
+  /**
+   * Returns the estimated size of this node and its descendants with all their values, as if these
+   * were in the heap.
+   */
+  public abstract long dataBytes();
+
+  /** Returns the part of {@link #dataBytes} that is in large values, which can leave the heap. */
+  public abstract long largeValueBytes();
 
   abstract int nameLength();
 
@@ -99,7 +111,7 @@ public abstract sealed class Node permits FileNode, Directory {
     return new NodeView(
         key,
         !isDirectory(),
-        value(),
+        content(),
         isDirectory(),
         expires,
         expires ? deadline + now.wallOffset() : 0,

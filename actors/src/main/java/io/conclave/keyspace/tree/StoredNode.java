@@ -3,6 +3,7 @@ package io.conclave.keyspace.tree;
 import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.Revisions;
@@ -13,7 +14,7 @@ import io.conclave.keyspace.key.Revisions;
  *
  * @param depth number of components of the path, at least 1
  * @param name the last component
- * @param value empty for a directory
+ * @param content the value; empty for a directory
  * @param deadline milliseconds of cluster time; 0 unless {@code expires}
  * @param revisions the v3 revisions; meaningless for a directory
  * @param lease the id of the key's lease, or 0 for none
@@ -22,7 +23,7 @@ public record StoredNode(
     int depth,
     Bytes name,
     Kind kind,
-    Bytes value,
+    Value content,
     long createdIndex,
     long modifiedIndex,
     boolean expires,
@@ -59,7 +60,7 @@ public record StoredNode(
       int depth,
       Bytes name,
       boolean directory,
-      Bytes value,
+      Value value,
       long createdIndex,
       long modifiedIndex,
       boolean expires,
@@ -92,7 +93,7 @@ public record StoredNode(
         depth,
         Bytes.adopt(node.name()),
         kind,
-        node.value(),
+        node.content(),
         node.createdIndex(),
         node.modifiedIndex(),
         node.expires(),
@@ -105,7 +106,21 @@ public record StoredNode(
 
   public StoredNode withLease(long given) {
     return new StoredNode(
-        depth, name, kind, value, createdIndex, modifiedIndex, expires, deadline, revisions, given);
+        depth,
+        name,
+        kind,
+        content,
+        createdIndex,
+        modifiedIndex,
+        expires,
+        deadline,
+        revisions,
+        given);
+  }
+
+  /** Returns the bytes of {@link #content}, which may read the disk. */
+  public Bytes value() {
+    return content.read();
   }
 
   public boolean directory() {
@@ -129,7 +144,7 @@ public record StoredNode(
   public FileNode file() {
     return FileNode.of(
         name.unsafeArray(),
-        value,
+        content,
         createdIndex,
         modifiedIndex,
         deadlineOrNever(),

@@ -223,7 +223,7 @@ final class FlatKeyProperties {
         byLease ? new Command.Revoke(lease) : new Command.Operate(new DeleteRange(keys, false));
     Directory expected = tree.apply(oneByOne, new Stamp(10, 0)).after().root();
     assertEquals(nodes(expected), nodes(split.kept()), context);
-    assertEquals(expected.heapBytes(), split.kept().heapBytes(), context);
+    assertEquals(expected.dataBytes(), split.kept().dataBytes(), context);
     assertEquals(
         model.values().stream()
             .filter(one -> byLease ? one.lease() == lease : keys.contains(one.key()))

@@ -1,0 +1,24 @@
+package io.conclave.keyspace.key;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.Value;
+
+/**
+ * Takes over the large values that a command adds to the key space, so that they can leave the
+ * heap.
+ */
+@FunctionalInterface
+public interface ValueKeeper {
+  /** Keeps all values in the heap. */
+  ValueKeeper IN_HEAP = bytes -> bytes;
+
+  /** Returns a value with these bytes, however short they are. Never blocks. */
+  Value keep(Bytes bytes);
+
+  /** Keeps {@code value} if it is large and not kept yet, and otherwise returns it as it is. */
+  default Value keepIfLarge(Value value) {
+    return value instanceof Bytes bytes && bytes.length() >= HeapBytes.SHARED_VALUE_BYTES_MIN
+        ? keep(bytes)
+        : value;
+  }
+}
