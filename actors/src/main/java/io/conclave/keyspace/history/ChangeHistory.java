@@ -6,6 +6,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.TreeEdit;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -98,8 +99,31 @@ public final class ChangeHistory {
     return extent.compacted;
   }
 
+  /** Returns the size that the history adds to the live data: changes and replaced values. */
   public long bytes() {
     return extent.bytes;
+  }
+
+  /** Returns the heap that the history needs when its pages and large values are on disk. */
+  public long heapBytes() {
+    return extent.bytes;
+  }
+
+  /** Returns the part of {@link #bytes} that a member has in value files. */
+  public long storedBytes() {
+    return 0;
+  }
+
+  /**
+   * Returns the lowest revision to compact to so that {@link #bytes} and {@link #heapBytes} are
+   * within these limits, or 0 if they already are. It is at most the revision of the newest change.
+   */
+  public long revisionKeeping(long bytesMax, long heapBytesMax) {
+    Extent kept = extent;
+    while (kept.oldest < log.newest() && kept.bytes > Math.min(bytesMax, heapBytesMax)) {
+      kept = kept.without(log.at(kept.oldest));
+    }
+    return kept == extent ? 0 : log.at(kept.oldest).revision();
   }
 
   /**
@@ -124,6 +148,30 @@ public final class ChangeHistory {
   public Optional<RevisionChanges> retainedFrom(long revision) {
     long position = positionOf(revision);
     return position > log.newest() ? Optional.empty() : Optional.of(log.at(position));
+  }
+
+  /**
+   * Whether the first retained changes from {@code revision} on are objects in the heap, or there
+   * are none. If not, {@link #retainedFrom} decodes a page, and may block on the disk for that.
+   */
+  public boolean isRecent(long revision) {
+    return true;
+  }
+
+  /**
+   * Returns consecutive retained changes, beginning with the first at {@code revision} or later:
+   * the rest of one page, or one recent revision. The list is empty if there are none. This may
+   * block unless the revision {@link #isRecent}.
+   *
+   * @throws io.conclave.base.UnreadableValue if the page is damaged
+   */
+  public List<RevisionChanges> load(long revision) {
+    return retainedFrom(revision).stream().toList();
+  }
+
+  /** Like {@link #load}, but never blocks: returns null if the page is not in the heap now. */
+  public List<RevisionChanges> cachedOrNull(long revision) {
+    return load(revision);
   }
 
   private long positionOf(long revision) {
