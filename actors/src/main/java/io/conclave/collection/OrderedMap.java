@@ -2,13 +2,14 @@ package io.conclave.collection;
 
 import static io.conclave.collection.OrderedMapLayout.childIndex;
 import static io.conclave.collection.OrderedMapLayout.cut;
-import static io.conclave.collection.OrderedMapLayout.inner;
 import static io.conclave.collection.OrderedMapLayout.inserted;
 import static io.conclave.collection.OrderedMapLayout.isLeaf;
 import static io.conclave.collection.OrderedMapLayout.kids;
 import static io.conclave.collection.OrderedMapLayout.owned;
 import static io.conclave.collection.OrderedMapLayout.separator;
 import static io.conclave.collection.OrderedMapLayout.separators;
+import static io.conclave.collection.OrderedMapLayout.spliced;
+import static io.conclave.collection.OrderedMapLayout.weights;
 import static io.conclave.collection.OrderedMapLayout.width;
 
 import java.util.ArrayList;
@@ -29,6 +30,11 @@ import java.util.NoSuchElementException;
  * changes. Versions given to others are those after a batch, and no later batch has the same owner,
  * so what others hold never changes. Versions <em>within</em> a batch are void after the next
  * change.
+ *
+ * <p>A map with a {@link Weighing} can sum the weights of all entries below a name in logarithmic
+ * time. Each of its inner nodes ends with one more element: an {@code int[]} with the weight of
+ * each subtree. Versions share these arrays, so they are replaced and never written in place. A
+ * change that keeps the weight does not touch them.
  *
  * @param <E> must not be an {@code Object[]}, which marks a subtree
  */
@@ -65,6 +71,12 @@ public final class OrderedMap<E> implements Iterable<E> {
     int compare(byte[] name, E entry);
   }
 
+  /** The naming of a weighted map. The weights of all entries must add up to an {@code int}. */
+  public interface Weighing<E> extends Naming<E> {
+    /** Returns the weight of an entry, which must never change. */
+    int weight(E entry);
+  }
+
   private final Naming<E> naming;
   private final Object[] root;
 
@@ -82,6 +94,7 @@ public final class OrderedMap<E> implements Iterable<E> {
     if (entries.isEmpty()) {
       return empty(naming);
     }
+    OrderedMap<E> empty = empty(naming);
     List<Object[]> level = new ArrayList<>();
     List<byte[]> separators = new ArrayList<>();
     for (int from = 0; from < entries.size(); from += WIDTH) {
@@ -104,7 +117,7 @@ public final class OrderedMap<E> implements Iterable<E> {
         if (from > 0) {
           separatorsAbove.add(separators.get(from - 1));
         }
-        above.add(inner(null, level.subList(from, to), separators.subList(from, to - 1)));
+        above.add(empty.inner(null, level.subList(from, to), separators.subList(from, to - 1)));
       }
       level = above;
       separators = separatorsAbove;
@@ -131,18 +144,45 @@ public final class OrderedMap<E> implements Iterable<E> {
     return last(root);
   }
 
+  /** Returns the total weight of the entries whose names are less than {@code name}. */
+  public int weightBelow(byte[] name) {
+    if (!isWeighted()) {
+      throw new IllegalStateException("the map has no weights");
+    }
+    int weight = 0;
+    Object[] node = root;
+    while (!isLeaf(node)) {
+      int child = childIndex(node, name);
+      weight += weightOfFirst(child, node);
+      node = (Object[]) node[1 + child];
+    }
+    return weight + weightOfFirst(Math.abs(search(node, name)) - 1, node);
+  }
+
   /** The map with {@code entry} under {@code name}, which must be its own, replacing another. */
   public OrderedMap<E> with(byte[] name, E entry, Object owner) {
-    Object[] changed = put(root, name, entry, owner, true);
+    return with(name, entry, isWeighted() ? findOrNull(name) : null, owner);
+  }
+
+  /**
+   * Like {@link #with(byte[], Object, Object)}, but saves a weighted map one search.
+   *
+   * @param replacedOrNull the entry that the map has under {@code name}, or null if it has none
+   */
+  public OrderedMap<E> with(byte[] name, E entry, E replacedOrNull, Object owner) {
+    int growth = weightOf(entry) - weightOf(replacedOrNull);
+    Object[] changed = put(root, name, entry, growth, owner, true);
     if (width(changed) > WIDTH) {
-      changed = split(changed, owner, endsWith(changed, entry)).asRoot(owner);
+      Split split = split(changed, owner, endsWith(changed, entry));
+      changed = inner(owner, List.of(split.left, split.right), List.of(split.separator));
     }
     return new OrderedMap<>(naming, changed);
   }
 
   /** The map without the entry of that name. */
   public OrderedMap<E> without(byte[] name, Object owner) {
-    Object[] changed = remove(root, name, owner);
+    int growth = isWeighted() ? -weightOf(findOrNull(name)) : 0;
+    Object[] changed = remove(root, name, growth, owner);
     while (!isLeaf(changed) && width(changed) == 1) {
       changed = (Object[]) changed[1];
     }
@@ -160,7 +200,8 @@ public final class OrderedMap<E> implements Iterable<E> {
     return new Walk(from);
   }
 
-  private Object[] put(Object[] node, byte[] name, E entry, Object owner, boolean rightEdge) {
+  private Object[] put(
+      Object[] node, byte[] name, E entry, int growth, Object owner, boolean rightEdge) {
     if (isLeaf(node)) {
       int at = search(node, name);
       if (at > 0) {
@@ -174,38 +215,53 @@ public final class OrderedMap<E> implements Iterable<E> {
     int child = childIndex(node, name);
     boolean childAtEdge = rightEdge && child == kids - 1;
     Object[] before = (Object[]) node[1 + child];
-    Object[] changed = put(before, name, entry, owner, childAtEdge);
-    if (changed == before) {
+    Object[] changed = put(before, name, entry, growth, owner, childAtEdge);
+    if (changed == before && growth == 0) {
       return node;
     }
     if (width(changed) <= WIDTH) {
-      Object[] own = owned(node, owner);
-      own[1 + child] = changed;
-      return own;
+      return withChild(node, child, changed, growth, owner);
     }
     Split split = split(changed, owner, childAtEdge && endsWith(changed, entry));
     Object[] wider = inserted(node, 2 + child, split.right, owner);
     wider[1 + child] = split.left;
+    if (isWeighted()) {
+      int right = weightOfAll(split.right);
+      int left = weights(node)[child] + growth - right;
+      wider[wider.length - 1] = spliced(weights(node), child, 1, left, right);
+    }
     return inserted(wider, 1 + kids + 1 + child, split.separator, owner);
   }
 
-  private Object[] remove(Object[] node, byte[] name, Object owner) {
+  private Object[] remove(Object[] node, byte[] name, int growth, Object owner) {
     if (isLeaf(node)) {
       int at = search(node, name);
       return at > 0 ? cut(node, at, owner) : node;
     }
     int child = childIndex(node, name);
     Object[] before = (Object[]) node[1 + child];
-    Object[] changed = remove(before, name, owner);
-    if (changed == before) {
+    Object[] changed = remove(before, name, growth, owner);
+    if (changed == before && growth == 0) {
       return node;
     }
     if (changed.length == 1) {
       return withoutChild(node, child, Math.max(0, child - 1), owner);
     }
+    Object[] own = withChild(node, child, changed, growth, owner);
+    return width(changed) < JOIN_BELOW ? joinedWithNeighbour(own, child, owner) : own;
+  }
+
+  /** Replaces a subtree by one that weighs {@code growth} more. */
+  private static Object[] withChild(
+      Object[] node, int child, Object[] changed, int growth, Object owner) {
     Object[] own = owned(node, owner);
     own[1 + child] = changed;
-    return width(changed) < JOIN_BELOW ? joinedWithNeighbour(own, child, owner) : own;
+    if (growth != 0) {
+      int[] weights = weights(own).clone();
+      weights[child] += growth;
+      own[own.length - 1] = weights;
+    }
+    return own;
   }
 
   private Object[] joinedWithNeighbour(Object[] node, int child, Object owner) {
@@ -219,8 +275,7 @@ public final class OrderedMap<E> implements Iterable<E> {
       if (width(a) + width(b) <= JOINED_MAX) {
         Object[] joined = joined(a, (byte[]) node[1 + kids + left], b, owner);
         Object[] narrower = withoutChild(node, left + 1, left, owner);
-        narrower[1 + left] = joined;
-        return narrower;
+        return withChild(narrower, left, joined, isWeighted() ? weights(node)[left + 1] : 0, owner);
       }
     }
     return node;
@@ -243,8 +298,46 @@ public final class OrderedMap<E> implements Iterable<E> {
 
   private Object[] withoutChild(Object[] node, int child, int separator, Object owner) {
     int kids = width(node);
-    Object[] fewer = kids == 1 ? node : cut(node, 1 + kids + separator, owner);
-    return cut(fewer, 1 + child, owner);
+    if (kids == 1) {
+      return NO_ENTRIES;
+    }
+    Object[] fewer = cut(cut(node, 1 + kids + separator, owner), 1 + child, owner);
+    if (isWeighted()) {
+      fewer[fewer.length - 1] = spliced(weights(node), child, 1);
+    }
+    return fewer;
+  }
+
+  /** Creates an inner node, and weighs its subtrees if the map is weighted. */
+  private Object[] inner(Object owner, List<Object[]> kids, List<byte[]> separators) {
+    Object[] inner = OrderedMapLayout.inner(owner, kids, separators);
+    return isWeighted()
+        ? inserted(inner, inner.length, kids.stream().mapToInt(this::weightOfAll).toArray(), owner)
+        : inner;
+  }
+
+  private boolean isWeighted() {
+    return naming instanceof Weighing<E>;
+  }
+
+  private int weightOf(E entryOrNull) {
+    return entryOrNull != null && naming instanceof Weighing<E> weighing
+        ? weighing.weight(entryOrNull)
+        : 0;
+  }
+
+  private int weightOfAll(Object[] node) {
+    return weightOfFirst(width(node), node);
+  }
+
+  /** Returns the weight of the first entries of a leaf, or the first subtrees of an inner node. */
+  private int weightOfFirst(int count, Object[] node) {
+    boolean leaf = isLeaf(node);
+    int weight = 0;
+    for (int i = 0; i < count; i++) {
+      weight += leaf ? weightOf(entry(node, 1 + i)) : weights(node)[i];
+    }
+    return weight;
   }
 
   /**
@@ -308,11 +401,7 @@ public final class OrderedMap<E> implements Iterable<E> {
   }
 
   /** The two halves of a node that was too wide. */
-  private record Split(Object[] left, byte[] separator, Object[] right) {
-    private Object[] asRoot(Object owner) {
-      return new Object[] {owner, left, right, separator};
-    }
-  }
+  private record Split(Object[] left, byte[] separator, Object[] right) {}
 
   /** An in-order iterator, which keeps the path from the root to the current leaf. */
   private final class Walk implements Iterator<E> {

@@ -54,7 +54,7 @@ final class OrderedMapLayout {
 
   static List<byte[]> separators(Object[] inner) {
     List<byte[]> separators = new ArrayList<>();
-    for (int i = 1 + width(inner); i < inner.length; i++) {
+    for (int i = 1 + width(inner); i < 2 * width(inner); i++) {
       separators.add((byte[]) inner[i]);
     }
     return separators;
@@ -70,6 +70,20 @@ final class OrderedMapLayout {
       inner[1 + kids.size() + i] = separators.get(i);
     }
     return inner;
+  }
+
+  /** Returns the weight of each subtree of an inner node of a weighted map. */
+  static int[] weights(Object[] inner) {
+    return (int[]) inner[inner.length - 1];
+  }
+
+  /** Returns {@code weights} with {@code removed} of them from {@code at} on replaced by others. */
+  static int[] spliced(int[] weights, int at, int removed, int... added) {
+    int[] changed = Arrays.copyOf(weights, weights.length - removed + added.length);
+    System.arraycopy(added, 0, changed, at, added.length);
+    int rest = at + removed;
+    System.arraycopy(weights, rest, changed, at + added.length, weights.length - rest);
+    return changed;
   }
 
   static Object[] owned(Object[] node, Object owner) {

@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +33,27 @@ final class OrderedMapProperties {
           return java.util.Arrays.compareUnsigned(name, named(entry));
         }
       };
+
+  /** Weighs an entry from 0 to 2, depending on its value, so some overwrites change the weight. */
+  private static final class Weights implements OrderedMap.Weighing<String> {
+    private int calls;
+
+    @Override
+    public byte[] name(String entry) {
+      return TEXT.name(entry);
+    }
+
+    @Override
+    public int compare(byte[] name, String entry) {
+      return TEXT.compare(name, entry);
+    }
+
+    @Override
+    public int weight(String entry) {
+      calls++;
+      return Math.floorMod(entry.hashCode(), 3);
+    }
+  }
 
   /** An entry is {@code name=value}. */
   private static byte[] named(String entry) {
@@ -71,6 +94,58 @@ final class OrderedMapProperties {
     for (Version version : kept) {
       assertEquals(version.entries, all(version.map.iterator()), "seed " + seed);
     }
+  }
+
+  /** The map grows to three levels and shrinks to nothing, so inner nodes split and join too. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void weightsAgreeWithSummingInEveryVersion(long seed) {
+    RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
+    Weights weights = new Weights();
+    List<byte[]> names = IntStream.range(0, 12_000).mapToObj(OrderedMapProperties::name).toList();
+    List<byte[]> order = new ArrayList<>(names);
+    OrderedMap<String> map = OrderedMap.empty(weights);
+    List<OrderedMap<String>> versions = new ArrayList<>();
+    Object owner = new Object();
+    for (int pass = 0; pass < 3; pass++) {
+      if (seed > 1) {
+        Collections.shuffle(order, random);
+      }
+      for (byte[] name : order) {
+        String entry = new String(name, UTF_8) + "=" + random.nextInt(100);
+        map = pass < 2 ? map.with(name, entry, owner) : map.without(name, owner);
+        if (random.nextInt(20) == 0) {
+          owner = new Object();
+          if (random.nextInt(60) == 0) {
+            versions.add(map);
+          }
+        }
+      }
+      if (pass == 0 && seed == 3) {
+        map = OrderedMap.ofSorted(weights, all(map.iterator()));
+      }
+    }
+    versions.add(map);
+    for (OrderedMap<String> version : versions) {
+      int sum = 0;
+      for (String entry : version) {
+        if (random.nextInt(16) == 0) {
+          assertEquals(sum, version.weightBelow(named(entry)), entry);
+        }
+        sum += weights.weight(entry);
+      }
+      assertEquals(sum, version.weightBelow(name(names.size())));
+    }
+  }
+
+  @Test
+  void summingWeighsTheEntriesOfOneLeafAtMost() {
+    Weights weights = new Weights();
+    List<String> entries = IntStream.range(0, 10_000).mapToObj(i -> entry(i)).toList();
+    OrderedMap<String> map = OrderedMap.ofSorted(weights, entries);
+    weights.calls = 0;
+    assertTrue(map.weightBelow(name(9_999)) > 0);
+    assertTrue(weights.calls <= OrderedMap.WIDTH, weights.calls + " entries were weighed");
   }
 
   @Test

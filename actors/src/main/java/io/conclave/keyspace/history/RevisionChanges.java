@@ -9,6 +9,7 @@ import io.conclave.keyspace.tree.BulkDelete;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.FlatWalk;
+import io.conclave.keyspace.tree.KeyCount;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.keyspace.tree.StoredNodes;
 import io.conclave.keyspace.tree.TreeEdit;
@@ -193,7 +194,7 @@ public final class RevisionChanges {
           switch (part) {
             case Changed one ->
                 (one.after == null ? deletes : puts) && keys.contains(one.key) ? 1 : 0;
-            case Removed(Directory root) -> deletes ? new FlatWalk(root, keys).countRest() : 0;
+            case Removed(Directory root) -> deletes ? KeyCount.of(root, keys) : 0;
           };
     }
     return (int) count;

@@ -26,7 +26,7 @@ public final class ResultSize {
   public static long scannedBytes(KeySpace tree, KeyOperation operation, long bytesMax) {
     long bytes = 0;
     if (operation instanceof Range range) {
-      bytes = RangeReader.bytes(tree.root(), range.keys(), bytesMax);
+      bytes = RangeReader.scannedBytes(tree.root(), range, bytesMax);
     } else if (operation instanceof Txn txn) {
       for (Compare compare : txn.compares()) {
         bytes += RangeReader.bytes(tree.root(), compare.keys(), bytesMax - bytes);

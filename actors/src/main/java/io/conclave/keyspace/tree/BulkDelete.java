@@ -38,7 +38,7 @@ public final class BulkDelete {
   }
 
   public static Split ofRange(Directory root, KeyRange keys) {
-    if (new FlatWalk(root, keys).countRest() < root.keys() / REBUILT_SHARE_DIVISOR) {
+    if (KeyCount.of(root, keys) < root.keys() / REBUILT_SHARE_DIVISOR) {
       return moveOneByOne(root, keys);
     }
     return new BulkDelete(

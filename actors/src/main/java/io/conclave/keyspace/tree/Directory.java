@@ -18,8 +18,14 @@ import java.util.List;
  * directory also keeps totals for its subtree: size, number of v3 keys and earliest deadline.
  */
 public final class Directory extends Node {
-  private static final OrderedMap.Naming<Object> BY_NAME =
-      new OrderedMap.Naming<>() {
+  /** Orders the children by name, and weighs each by its number of v3 keys. */
+  private static final OrderedMap.Weighing<Object> BY_NAME =
+      new OrderedMap.Weighing<>() {
+        @Override
+        public int weight(Object entry) {
+          return entry instanceof Directory directory ? keysOf(directory) : 1;
+        }
+
         @Override
         public byte[] name(Object entry) {
           return node(entry).name();
@@ -186,6 +192,13 @@ public final class Directory extends Node {
     return keys;
   }
 
+  /**
+   * Returns the number of v3 keys at and below the children whose names are less than {@code end}.
+   */
+  int keysOfChildrenBefore(byte[] end) {
+    return children.weightBelow(end);
+  }
+
   /** Whether there is a v3 key at or below this directory. */
   public boolean holdsKeys() {
     return keysOf(this) > 0;
@@ -245,8 +258,13 @@ public final class Directory extends Node {
    */
   Directory withChild(Node child, Node beforeOrNull, Object owner) {
     byte[] childName = child.name();
+    Object replacedOrNull = beforeOrNull == null ? null : beforeOrNull.entry();
     return changed(
-        children.with(childName, child.entry(), owner), childName, beforeOrNull, child, owner);
+        children.with(childName, child.entry(), replacedOrNull, owner),
+        childName,
+        beforeOrNull,
+        child,
+        owner);
   }
 
   /** Returns this directory without {@code child}, which must be in it. */

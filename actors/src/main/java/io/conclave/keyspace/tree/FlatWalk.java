@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * A cursor over a range of v3 keys in byte order, across all directories of a tree. It seeks
@@ -33,7 +34,6 @@ public final class FlatWalk {
   private byte[] name;
   private Location locationOrNull;
   private FileNode file;
-  private long counted;
 
   /** For a single-key range, the file that has not been returned yet; otherwise null. */
   private FileNode oneOrNull;
@@ -108,7 +108,7 @@ public final class FlatWalk {
       this.from = from;
       this.toOrNull = toOrNull;
       byte[] first = firstName(from);
-      deferEarlierDirectories(first);
+      forEachLateDirectory(directory, first, deferred::push);
       this.children = directory.childrenFrom(first);
       step();
     }
@@ -120,29 +120,6 @@ public final class FlatWalk {
         }
       }
       return key;
-    }
-
-    /**
-     * Queues the subdirectories whose names sort before {@code first} but whose keys may sort after
-     * it.
-     */
-    private void deferEarlierDirectories(byte[] first) {
-      for (int length = 0; length < first.length; ) {
-        Iterator<Node> rest = directory.childrenFrom(copyOf(first, length));
-        if (!rest.hasNext()) {
-          return;
-        }
-        Node child = rest.next();
-        byte[] name = child.name();
-        int common = mismatch(name, first);
-        if (common < 0 || common < name.length && compareUnsigned(name, first) > 0) {
-          return;
-        }
-        if (common == name.length && first[common] < SLASH && first[common] >= 0) {
-          deferIfDirectory(child);
-        }
-        length = common + 1;
-      }
     }
 
     private void deferIfDirectory(Node child) {
@@ -168,13 +145,34 @@ public final class FlatWalk {
                   || compareUnsigned(slashed(deferred.element().name()), nextOrNull.name()) < 0);
       return due ? deferred.pop() : null;
     }
+  }
 
-    private boolean isWhole() {
-      return from.length == 0 && toOrNull == null;
+  /**
+   * Finds the subdirectories whose names sort before {@code first} but whose keys sort after it,
+   * such as {@code a} for {@code a-b}. Shorter names come first.
+   */
+  static void forEachLateDirectory(Directory directory, byte[] first, Consumer<Directory> action) {
+    for (int length = 0; length < first.length; ) {
+      Iterator<Node> rest = directory.childrenFrom(copyOf(first, length));
+      if (!rest.hasNext()) {
+        return;
+      }
+      Node child = rest.next();
+      byte[] name = child.name();
+      int common = mismatch(name, first);
+      if (common < 0 || common < name.length && compareUnsigned(name, first) > 0) {
+        return;
+      }
+      if (common == name.length
+          && Byte.toUnsignedInt(first[common]) < SLASH
+          && child instanceof Directory late) {
+        action.accept(late);
+      }
+      length = common + 1;
     }
   }
 
-  private static byte[] slashed(byte[] name) {
+  static byte[] slashed(byte[] name) {
     byte[] slashed = copyOf(name, name.length + 1);
     slashed[name.length] = SLASH;
     return slashed;
@@ -220,34 +218,6 @@ public final class FlatWalk {
 
   /** Advances to the next key, and returns false if there is none. */
   public boolean next() {
-    return next(false);
-  }
-
-  public Bytes key() {
-    return Bytes.adopt(prefix.length == 0 ? name : joined(prefix, name));
-  }
-
-  /** The directory of the current key, or null for the root. Not set for a range of one key. */
-  Location locationOrNull() {
-    return locationOrNull;
-  }
-
-  public FileNode file() {
-    return file;
-  }
-
-  /**
-   * Counts and consumes the remaining keys. Directories that are entirely in the range are not
-   * visited, because they store their key count.
-   */
-  public long countRest() {
-    while (next(true)) {
-      counted++;
-    }
-    return counted;
-  }
-
-  private boolean next(boolean counting) {
     if (oneOrNull != null) {
       file = oneOrNull;
       oneOrNull = null;
@@ -257,12 +227,7 @@ public final class FlatWalk {
       Level level = open.element();
       Directory due = level.dueOrNull();
       if (due != null) {
-        int depth = open.size();
         enter(level, due, slashed(due.name()));
-        if (counting && open.size() > depth && open.element().isWhole()) {
-          open.pop();
-          counted += due.keys();
-        }
         continue;
       }
       Node child = level.nextOrNull;
@@ -284,5 +249,18 @@ public final class FlatWalk {
       }
     }
     return false;
+  }
+
+  public Bytes key() {
+    return Bytes.adopt(prefix.length == 0 ? name : joined(prefix, name));
+  }
+
+  /** The directory of the current key, or null for the root. Not set for a range of one key. */
+  Location locationOrNull() {
+    return locationOrNull;
+  }
+
+  public FileNode file() {
+    return file;
   }
 }

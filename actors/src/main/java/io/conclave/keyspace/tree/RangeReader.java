@@ -19,9 +19,6 @@ import java.util.function.ToLongFunction;
  * reads the tree again when the response is sent, so no result is too large for the heap.
  */
 public final class RangeReader {
-  /** Ranges with more keys count as the whole store when the memory for a sort is estimated. */
-  private static final int COUNTED_KEYS_MAX = 256;
-
   private RangeReader() {}
 
   /**
@@ -32,7 +29,7 @@ public final class RangeReader {
     if (range.keys().isOneKey()) {
       return readOne(root, range);
     }
-    long count = new FlatWalk(root, range.keys()).countRest();
+    long count = KeyCount.of(root, range.keys());
     if (range.countOnly()) {
       return new Found(List.of(), false, count);
     }
@@ -110,13 +107,12 @@ public final class RangeReader {
     return copy;
   }
 
-  /** Returns an upper bound of the heap that sorting the result takes, in constant time. */
+  /** Returns an upper bound of the heap that sorting the result takes, in logarithmic time. */
   public static long sortBytes(Directory root, Range range) {
     if (!isSorted(range) || range.countOnly() || range.keys().isOneKey()) {
       return 0;
     }
-    long counted = sum(root, range.keys(), walk -> 1, COUNTED_KEYS_MAX);
-    long keys = counted > COUNTED_KEYS_MAX ? root.keys() : counted;
+    long keys = KeyCount.of(root, range.keys());
     return SortedKeys.heapBytes(range.limit() > 0 ? Math.min(range.limit(), keys) : keys);
   }
 
@@ -126,11 +122,21 @@ public final class RangeReader {
    * @param bytesMax counting stops above this size
    */
   public static long bytes(Directory root, KeyRange keys, long bytesMax) {
-    return sum(
-        root,
-        keys,
-        walk -> HistoryLimits.EVENT_BYTES + walk.key().length() + (long) walk.file().valueLength(),
-        bytesMax);
+    return sum(root, keys, RangeReader::bytesOfCurrent, Long.MAX_VALUE, bytesMax);
+  }
+
+  /**
+   * Like {@link #bytes}, but only of the keys that {@link #read} visits. A page in key order visits
+   * just its own keys, and a count costs about as much as one key.
+   */
+  public static long scannedBytes(Directory root, Range range, long bytesMax) {
+    boolean isPage = range.limit() > 0 && !isSorted(range) && !range.isFiltered();
+    long keysMax = range.countOnly() ? 1 : isPage ? range.limit() : Long.MAX_VALUE;
+    return sum(root, range.keys(), RangeReader::bytesOfCurrent, keysMax, bytesMax);
+  }
+
+  private static long bytesOfCurrent(FlatWalk walk) {
+    return HistoryLimits.EVENT_BYTES + walk.key().length() + (long) walk.file().valueLength();
   }
 
   /** Like {@link #bytes}, but without the values that a result shares with the tree. */
@@ -139,13 +145,15 @@ public final class RangeReader {
         root,
         keys,
         walk -> KeyValue.copiedBytes(walk.key().length(), walk.file().valueLength()),
+        Long.MAX_VALUE,
         bytesMax);
   }
 
-  private static long sum(Directory root, KeyRange keys, ToLongFunction<FlatWalk> each, long max) {
+  private static long sum(
+      Directory root, KeyRange keys, ToLongFunction<FlatWalk> each, long keysMax, long max) {
     FlatWalk walk = new FlatWalk(root, keys);
     long sum = 0;
-    while (sum <= max && walk.next()) {
+    for (long visited = 0; visited < keysMax && sum <= max && walk.next(); visited++) {
       sum += each.applyAsLong(walk);
     }
     return sum;

@@ -75,6 +75,17 @@ final class LargeRangesTest {
   }
 
   @Test
+  void aPageIsChargedOnlyForItsKeysUnlessItIsSorted() {
+    Range page =
+        new Range(MANY, 2, Order.ASCEND, SortTarget.KEY, false, false, Bounds.NONE, Bounds.NONE);
+    Range sorted =
+        new Range(MANY, 2, Order.ASCEND, SortTarget.MOD, false, false, Bounds.NONE, Bounds.NONE);
+    long bytesMax = 3 * HistoryLimits.EVENT_BYTES;
+    assertTrue(ResultSize.scannedBytes(FULL, page, bytesMax) < bytesMax);
+    assertTrue(ResultSize.scannedBytes(FULL, sorted, bytesMax) > bytesMax);
+  }
+
+  @Test
   void aLargeResultIsNotCopied() {
     Found found = read(FULL, Range.of(MANY));
     assertEquals(KEYS, found.keys().size());
