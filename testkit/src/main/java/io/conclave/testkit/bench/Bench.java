@@ -16,6 +16,7 @@ import picocli.CommandLine.Parameters;
 /** The command {@code conclave-bench}: closed-loop load on one endpoint, or on two alternately. */
 @Command(
     name = "conclave-bench",
+    subcommands = KubernetesBench.class,
     sortOptions = false,
     showDefaultValues = true,
     description = {
@@ -40,13 +41,15 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  conclave-bench http://127.0.0.1:2379",
-      "  conclave-bench --workloads put --connections 64 http://127.0.0.1:2379"
+      "  conclave-bench --workloads put --connections 64 http://127.0.0.1:2379",
+      "  conclave-bench kubernetes --size 2GB"
     })
 public final class Bench implements Callable<Integer> {
   @Parameters(
       paramLabel = "URL",
+      arity = "0..1",
       description = "the endpoint: http://127.0.0.1:2379, https, or with USER:PASSWORD@")
-  private String url;
+  private Optional<String> url;
 
   @Option(names = "--vs", paramLabel = "URL", description = "another endpoint to compare with")
   private Optional<String> versus;
@@ -206,7 +209,9 @@ public final class Bench implements Callable<Integer> {
 
   private BenchPlan plan() {
     List<Target> targets = new ArrayList<>();
-    targets.add(Target.parse(url, label.orElse(""), allowRemote));
+    String endpoint =
+        url.orElseThrow(() -> new IllegalArgumentException("the URL is missing; see --help"));
+    targets.add(Target.parse(endpoint, label.orElse(""), allowRemote));
     versus.ifPresent(
         other -> targets.add(Target.parse(other, versusLabel.orElse(""), allowRemote)));
     return new BenchPlan(

@@ -91,7 +91,7 @@ record BenchPlan(
     return rows.stream().anyMatch(row -> row.workload().isV3());
   }
 
-  private static void within(List<String> problems, String name, long value, long min, long max) {
+  static void within(List<String> problems, String name, long value, long min, long max) {
     if (value < min || value > max) {
       problems.add("%s must be %d to %d, not %d".formatted(name, min, max, value));
     }

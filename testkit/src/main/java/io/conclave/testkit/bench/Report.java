@@ -3,6 +3,7 @@ package io.conclave.testkit.bench;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -10,24 +11,33 @@ import java.util.stream.IntStream;
 enum Report {
   TABLE {
     @Override
-    String render(List<Line> lines) {
-      List<List<String>> cells = cells(lines);
+    String render(List<List<String>> cells, IntPredicate leftAligned) {
       List<Integer> widths =
-          IntStream.range(0, HEADINGS.size()).map(column -> widest(cells, column)).boxed().toList();
+          IntStream.range(0, cells.getFirst().size())
+              .map(column -> widest(cells, column))
+              .boxed()
+              .toList();
       return cells.stream()
-          .map(row -> padded(row, widths).stripTrailing() + "\n")
+          .map(row -> padded(row, widths, leftAligned).stripTrailing() + "\n")
           .collect(Collectors.joining());
     }
   },
   MARKDOWN {
     @Override
-    String render(List<Line> lines) {
-      List<String> rows = new ArrayList<>(cells(lines).stream().map(Report::piped).toList());
-      rows.add(1, piped(HEADINGS.stream().map(heading -> "---").toList()));
+    String render(List<List<String>> cells, IntPredicate leftAligned) {
+      List<String> rows = new ArrayList<>(cells.stream().map(Report::piped).toList());
+      rows.add(1, piped(cells.getFirst().stream().map(heading -> "---").toList()));
       return String.join("", rows);
     }
   },
   CSV {
+    @Override
+    String render(List<List<String>> cells, IntPredicate leftAligned) {
+      return cells.stream()
+          .map(row -> row.stream().map(Report::quoted).collect(Collectors.joining(",", "", "\n")))
+          .collect(Collectors.joining());
+    }
+
     @Override
     String render(List<Line> lines) {
       StringBuilder out = new StringBuilder(CSV_HEADINGS);
@@ -64,7 +74,16 @@ enum Report {
       "workload,connections,kept,target,per_second,per_second_min,per_second_max,p50_ms,p99_ms,"
           + "p99_ms_min,p99_ms_max,p999_ms,longest_ms,first_p50_ms,first_max_ms,cpu_us,failures\n";
 
-  abstract String render(List<Line> lines);
+  String render(List<Line> lines) {
+    return render(cells(lines), column -> column < 3 || column == HEADINGS.size() - 1);
+  }
+
+  /** Renders any table, whose first row has the headings. */
+  abstract String render(List<List<String>> cells, IntPredicate leftAligned);
+
+  private static String quoted(String cell) {
+    return '"' + cell.replace("\"", "\"\"") + '"';
+  }
 
   private static List<List<String>> cells(List<Line> lines) {
     List<List<String>> cells = new ArrayList<>();
@@ -118,11 +137,11 @@ enum Report {
     return quotient(one.median(), other.median());
   }
 
-  private static String quotient(double one, double other) {
+  static String quotient(double one, double other) {
     return Double.isFinite(one / other) ? format("%.2f", one / other) : "-";
   }
 
-  private static String ifKnown(String layout, double figure) {
+  static String ifKnown(String layout, double figure) {
     return Double.isNaN(figure) ? "" : format(layout, figure);
   }
 
@@ -153,11 +172,10 @@ enum Report {
     return cells.stream().mapToInt(row -> row.get(column).length()).max().orElse(0);
   }
 
-  private static String padded(List<String> row, List<Integer> widths) {
+  private static String padded(List<String> row, List<Integer> widths, IntPredicate leftAligned) {
     StringBuilder out = new StringBuilder();
     for (int column = 0; column < row.size(); column++) {
-      boolean leftAligned = column < 3 || column == row.size() - 1;
-      String layout = "%" + (leftAligned ? "-" : "") + widths.get(column) + "s  ";
+      String layout = "%" + (leftAligned.test(column) ? "-" : "") + widths.get(column) + "s  ";
       out.append(format(layout, row.get(column)));
     }
     return out.toString();

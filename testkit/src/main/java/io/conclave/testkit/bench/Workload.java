@@ -87,6 +87,9 @@ enum Workload {
         return workload;
       }
     }
-    throw new IllegalArgumentException("unknown workload: " + label);
+    throw new IllegalArgumentException(
+        label.equals(KubernetesBench.NAME)
+            ? "this workload starts its own servers; see 'conclave-bench kubernetes --help'"
+            : "unknown workload: " + label);
   }
 }

@@ -11,6 +11,11 @@ public record FreePorts(URI clientUrl, URI peerUrl) {
     return new FreePorts(url(FreePort.take()), url(FreePort.take()));
   }
 
+  /** Uses {@code clientPort} and the next port, which the caller knows to be free. */
+  public static FreePorts from(int clientPort) {
+    return new FreePorts(url(clientPort), url(clientPort + 1));
+  }
+
   private static URI url(int port) {
     return URI.create("http://127.0.0.1:" + port);
   }

@@ -144,7 +144,7 @@ public record LaunchCommand(List<String> words, String scheme) {
   }
 
   /** Finds the project root above this build's classes, regardless of the working directory. */
-  static Path projectRoot() throws IOException {
+  public static Path projectRoot() throws IOException {
     String classes = codeOf(LaunchCommand.class);
     Path directory = Path.of(URI.create(classes));
     while (!Files.exists(directory.resolve("deploy/jvm.options"))) {

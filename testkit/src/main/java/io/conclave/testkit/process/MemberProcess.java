@@ -29,12 +29,16 @@ public final class MemberProcess implements AutoCloseable {
   private final Map<String, String> environment;
   private final String name;
   private final Path home;
-  private final FreePorts ports = FreePorts.take();
+  private final FreePorts ports;
   private volatile Process process;
 
   private MemberProcess(
-      LaunchCommand command, Map<String, String> environment, String name, Path home)
-      throws IOException {
+      LaunchCommand command,
+      Map<String, String> environment,
+      String name,
+      Path home,
+      FreePorts ports) {
+    this.ports = ports;
     this.command = command;
     this.environment = Map.copyOf(environment);
     this.name = name;
@@ -54,7 +58,17 @@ public final class MemberProcess implements AutoCloseable {
   public static MemberProcess prepare(
       LaunchCommand command, Map<String, String> environment, String name, Path home)
       throws IOException {
-    MemberProcess member = new MemberProcess(command, environment, name, home);
+    return prepare(command, environment, name, home, FreePorts.take());
+  }
+
+  /** Creates a member on the given ports. */
+  public static MemberProcess prepare(
+      LaunchCommand command,
+      Map<String, String> environment,
+      String name,
+      Path home,
+      FreePorts ports) {
+    MemberProcess member = new MemberProcess(command, environment, name, home, ports);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(member::close));
     return member;
   }
