@@ -56,8 +56,16 @@ public record MemberStatus(
     DISK_FREE("diskFree"),
     DISK_RESERVE("diskReserve"),
     MEMORY("memory"),
+    /** The heap that the keys use. */
     KEY_BYTES("keyBytes"),
     KEY_BYTES_MAX("keyBytesMax"),
+    /** The live data, which the quota limits. */
+    DATA_BYTES("dataBytes"),
+    /** Negative if there is no quota. */
+    QUOTA_BYTES("quotaBytes"),
+    /** 1 during the alarm NOSPACE. */
+    NO_SPACE("noSpace"),
+    DAMAGED_VALUES("damagedValues"),
     REQUESTS("requests"),
     WRITES("writes"),
     PROPOSALS("proposals"),

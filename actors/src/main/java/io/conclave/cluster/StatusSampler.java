@@ -46,6 +46,10 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     ifKnown.accept(Figure.MEMORY, metrics.residentBytes());
     ifKnown.accept(Figure.KEY_BYTES, metrics.treeBytes.current().min());
     ifKnown.accept(Figure.KEY_BYTES_MAX, metrics.treeLimitBytes.current().min());
+    ifKnown.accept(Figure.DATA_BYTES, metrics.dataBytes.current().min());
+    ifKnown.accept(Figure.QUOTA_BYTES, metrics.quotaBytes.current().min());
+    ifKnown.accept(Figure.NO_SPACE, metrics.noSpace.current().min());
+    ifKnown.accept(Figure.DAMAGED_VALUES, metrics.damagedValues.current().min());
     ifKnown.accept(Figure.CERTIFICATE_SECONDS, metrics.certificateExpiry.current().min());
     ifKnown.accept(Figure.CLIENT_CA_UNENFORCED, metrics.caUnenforced.current("client"));
     ifKnown.accept(Figure.PEER_CA_UNENFORCED, metrics.caUnenforced.current("peer"));

@@ -65,6 +65,7 @@ public final class CommandCodec {
   private static final int COMPACT = 18;
   private static final int EXPIRE_LEASES = 19;
   private static final int RAISE_VERSION = 20;
+  private static final int AUTO_COMPACT = 21;
 
   /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
@@ -161,6 +162,8 @@ public final class CommandCodec {
         StoredParts.write(out, clock);
         yield out.finish();
       }
+      case Command.AutoCompact(long revision) ->
+          begin(KeySpaceBatch.VALUE_FILES_VERSION, AUTO_COMPACT, 0).writeVarint(revision).finish();
       case Command.Compact(long revision) ->
           begin(KeySpaceBatch.LEASE_VERSION, COMPACT, 0).writeVarint(revision).finish();
     };
@@ -233,6 +236,14 @@ public final class CommandCodec {
     return versionOf(command) > tree.commandVersion() && tree.isFounding(VERSION);
   }
 
+  /**
+   * Whether an encoded command frees memory that the other commands use up, so that it must be
+   * accepted even under overload. Each member has at most one such command pending.
+   */
+  public static boolean isUrgent(Bytes command) {
+    return command.length() > 1 && command.at(1) == AUTO_COMPACT;
+  }
+
   private static int versionOf(Bytes command) {
     return Byte.toUnsignedInt(command.at(0));
   }
@@ -292,6 +303,7 @@ public final class CommandCodec {
       case KEEP_ALIVE -> new Command.KeepAlive(in.readList(Long.BYTES, BinaryReader::readLong));
       case RAISE_VERSION -> new Command.RaiseVersion(in.readByte());
       case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));
+      case AUTO_COMPACT -> new Command.AutoCompact(in.readNatural());
       case COMPACT -> new Command.Compact(in.readNatural());
       default -> throw new MalformedData("unknown kind of command " + kind);
     };

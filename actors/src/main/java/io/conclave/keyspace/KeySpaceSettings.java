@@ -4,14 +4,17 @@ import com.typesafe.config.Config;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
+import java.time.Duration;
 
 /**
  * Settings of the key space; each is explained at its key in {@code reference.conf}.
  *
  * @param history the limits of the event and change histories
- * @param limit the limit on the heap that keys may use
+ * @param compaction when the history is compacted, with the limits on the keys
  */
-public record KeySpaceSettings(HistoryLimits history, TreeLimit limit) {
+public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compaction) {
+  /** The longest retention period: a century. */
+  public static final Duration RETENTION_MAX = Duration.ofDays(36_500);
 
   /**
    * @param root the whole configuration
@@ -19,13 +22,36 @@ public record KeySpaceSettings(HistoryLimits history, TreeLimit limit) {
    */
   public static KeySpaceSettings from(Config root) {
     SettingsReader reader = new SettingsReader(root, "conclave.keyspace");
-    KeySpaceSettings settings =
-        new KeySpaceSettings(
-            new HistoryLimits(
-                reader.integer("history-events", 1, 10_000_000),
-                reader.bytes("history-bytes-max", 0, 1L << 40)),
-            new TreeLimit(reader.bytesOrShare("tree-bytes-max", 1, 1L << 40)));
+    HistoryLimits history =
+        new HistoryLimits(
+            reader.integer("history-events", 1, 10_000_000),
+            reader.bytes("history-bytes-max", 0, 1L << 40));
+    TreeLimit limit =
+        new TreeLimit(
+            reader.number("quota-bytes", Long.MIN_VALUE, Long.MAX_VALUE),
+            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40));
+    long historyHeap = reader.bytesOrShare("history-heap-max", 0, 1L << 40);
+    CompactionPolicy compaction =
+        new CompactionPolicy(retention(reader), limit, historyHeap, history.bytesMax());
     reader.finish();
-    return settings;
+    return new KeySpaceSettings(history, compaction);
+  }
+
+  private static Retention retention(SettingsReader reader) {
+    Duration period = reader.duration("retention-period", Duration.ZERO, RETENTION_MAX);
+    long revisions = reader.number("retention-revisions", 0, Long.MAX_VALUE);
+    reader.check(
+        period.isZero() || revisions == 0,
+        "retention-revisions",
+        "must be 0 if retention-period is set");
+    if (revisions > 0) {
+      return new Retention.Revisions(revisions);
+    }
+    return period.isZero() ? Retention.UNLIMITED : new Retention.Periodic(period);
+  }
+
+  /** Returns the limits on the keys. */
+  public TreeLimit limit() {
+    return compaction.limit();
   }
 }

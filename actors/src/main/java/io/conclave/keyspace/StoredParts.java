@@ -13,6 +13,8 @@ import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.ClusterState;
+import io.conclave.keyspace.state.RevisionTimes;
+import io.conclave.keyspace.state.StorageState;
 import io.conclave.keyspace.state.StoreStats;
 import io.conclave.keyspace.state.StoredHeader;
 import io.conclave.keyspace.tree.StoredNode;
@@ -96,6 +98,23 @@ final class StoredParts {
         .writeVarint(clock.resumedAt())
         .writeVarint(clock.extendedAt())
         .writeVarint(clock.electionMillis());
+  }
+
+  static void write(BinaryWriter out, StorageState storage) {
+    out.writeVarint(storage.inheritedBytes()).writeSignedVarint(storage.clientCompaction());
+    out.writeVarint(storage.times().samples().size());
+    for (RevisionTimes.Sample sample : storage.times().samples()) {
+      out.writeVarint(sample.clusterTime()).writeVarint(sample.revision());
+    }
+  }
+
+  static StorageState readStorage(BinaryReader in) {
+    return new StorageState(
+        in.readNatural(),
+        in.readSignedVarint(),
+        new RevisionTimes(
+            in.readList(
+                2, each -> new RevisionTimes.Sample(each.readNatural(), each.readNatural()))));
   }
 
   static LeaseClock readLeaseClock(BinaryReader in) {

@@ -17,6 +17,7 @@ import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.state.KeySpaceRestore;
+import io.conclave.keyspace.state.StorageState;
 import io.conclave.keyspace.state.StoredHeader;
 import io.conclave.keyspace.tree.StoredNode;
 import java.nio.ByteBuffer;
@@ -96,6 +97,9 @@ public final class TreeCodec {
 
   private static final int LEASE_SCHEDULE = 18;
 
+  /** Occurs only from {@link KeySpaceBatch#VALUE_FILES_VERSION} on. */
+  private static final int STORAGE = 24;
+
   private static final int LENGTH_BYTES = 4;
 
   private TreeCodec() {}
@@ -136,6 +140,9 @@ public final class TreeCodec {
     }
     if (!tree.leaseClock().equals(LeaseClock.ZERO)) {
       StoredParts.write(blocks.records.writeByte(LEASE_CLOCK), tree.leaseClock());
+    }
+    if (!tree.storage().equals(StorageState.NONE)) {
+      StoredParts.write(blocks.records.writeByte(STORAGE), tree.storage());
     }
     tree.allLeases().forEach(blocks::lease);
     tree.storedNodes().forEachRemaining(blocks::node);
@@ -365,6 +372,7 @@ public final class TreeCodec {
           case LEASE_SCHEDULE ->
               restore.leaseSchedule(in.readLong(), in.readNatural(), in.readNatural());
           case LEASE_CLOCK -> restore.leaseClock(StoredParts.readLeaseClock(in));
+          case STORAGE -> restore.storage(StoredParts.readStorage(in));
           case KEY_LEASE -> keyLease = in.readLong();
           case AUTH -> restore.auth(AuthCodec.readState(in));
           default -> throw new MalformedData("unknown kind of record " + kind);

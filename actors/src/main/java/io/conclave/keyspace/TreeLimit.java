@@ -2,39 +2,143 @@ package io.conclave.keyspace;
 
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.Optional;
 
 /**
- * The limit on the heap that keys may use on this member. It is checked before a command is
- * proposed, never when one is applied: all members must apply the log identically, whatever their
- * heap sizes.
+ * The two limits on the keys of this member: the quota for all live data, and the limit on the part
+ * that is in the heap. They are checked before a command is proposed, never when one is applied:
+ * all members must apply the log identically, whatever their settings.
  *
- * @param bytesMax the maximum of {@link KeySpace#treeBytes}
+ * @param quotaSetting the quota in bytes, 0 for the default, or a negative number for no quota
+ * @param heapBytesMax the maximum of {@link KeySpace#treeHeapBytes}
  */
-public record TreeLimit(long bytesMax) {
+public record TreeLimit(long quotaSetting, long heapBytesMax) {
+  /** The default quota of etcd. */
+  public static final long QUOTA_DEFAULT = 2L << 30;
+
+  /** The share of a limit from which operators are warned. */
+  public static final double NEARLY_FULL = 0.8;
+
   private static final long MIB = 1 << 20;
 
+  /** While a limit is half used at most and this far away, the growth is not estimated. */
+  private static final long AMPLE_BYTES = 16 * MIB;
+
+  /** One of the two limits. */
+  public enum Kind {
+    QUOTA(
+        "database space exceeded",
+        "delete keys, or restart the members with a larger --quota-backend-bytes"),
+    HEAP("out of memory for keys", "delete keys, or raise -Xmx in deploy/jvm.options or JAVA_OPTS");
+
+    private final String cause;
+    private final String remedy;
+
+    Kind(String cause, String remedy) {
+      this.cause = cause;
+      this.remedy = remedy;
+    }
+
+    public String remedy() {
+      return remedy;
+    }
+  }
+
+  /** How much of a limit the keys use. */
+  public record Use(Kind kind, long bytes, long bytesMax) {
+    public boolean fits(long addedBytes) {
+      return addedBytes <= bytesMax - bytes;
+    }
+
+    public double share() {
+      return (double) bytes / bytesMax;
+    }
+
+    private boolean isAmple(long pendingBytes) {
+      return fits(pendingBytes + Math.max(bytesMax / 2, AMPLE_BYTES));
+    }
+  }
+
+  /** A write that is refused because it would add {@code growth} bytes to this use. */
+  public record Excess(Use use, long growth) {
+    /** Returns the error message for the client. */
+    public String message() {
+      return "%s: %s use %d MiB, the limit is %d MiB, and this write would add %d bytes; %s"
+          .formatted(
+              use.kind.cause,
+              use.kind == Kind.HEAP ? "they" : "the keys",
+              use.bytes / MIB,
+              use.bytesMax / MIB,
+              growth,
+              use.kind.remedy);
+    }
+  }
+
   /**
-   * Checks whether {@code command} may be proposed. Deletes and writes that shorten a value always
-   * pass.
+   * Returns the maximum of {@link KeySpace#treeBytes}; {@link Long#MAX_VALUE} if there is no quota.
+   * By default a store that an earlier release filled may grow to twice its size at the upgrade.
+   */
+  public long quotaBytes(KeySpace tree) {
+    if (quotaSetting != 0) {
+      return quotaSetting < 0 ? Long.MAX_VALUE : quotaSetting;
+    }
+    long inherited = isUpgraded(tree) ? tree.storage().inheritedBytes() : tree.treeBytes();
+    return Math.max(QUOTA_DEFAULT, 2 * inherited);
+  }
+
+  public Use use(Kind kind, KeySpace tree) {
+    return switch (kind) {
+      case QUOTA -> new Use(kind, tree.treeBytes(), quotaBytes(tree));
+      case HEAP ->
+          new Use(
+              kind, countsAllValues(tree) ? tree.treeBytes() : tree.treeHeapBytes(), heapBytesMax);
+    };
+  }
+
+  /**
+   * Whether large values count against the heap limit too, because members of an earlier release
+   * keep them in their heaps. A store that is far beyond this member's limit shows that those heaps
+   * are larger than its own, so that its limit says nothing about them.
+   */
+  private boolean countsAllValues(KeySpace tree) {
+    return !isUpgraded(tree) && tree.treeBytes() <= overdrawnHeapBytes();
+  }
+
+  private long overdrawnHeapBytes() {
+    return heapBytesMax + heapBytesMax / 4;
+  }
+
+  private static boolean isUpgraded(KeySpace tree) {
+    return tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION;
+  }
+
+  /**
+   * Checks whether {@code command} may be proposed. Deletes and writes that do not grow the store
+   * pass. The only exception is a small value that replaces a large one, and so moves into the
+   * heap: it is refused once the heap limit is exceeded by a quarter.
    *
    * @param tree the newest applied tree
    * @param pendingBytes the size of the commands that are proposed but not yet applied to {@code
    *     tree}
-   * @return empty if the command may be proposed, otherwise the error message for the client
+   * @return empty if the command may be proposed
    */
-  public Optional<String> refusal(KeySpace tree, Command command, long pendingBytes) {
-    long bytes = tree.treeBytes();
-    if (bytes + pendingBytes <= bytesMax / 2) {
+  public Optional<Excess> refusal(KeySpace tree, Command command, long pendingBytes) {
+    Use quota = use(Kind.QUOTA, tree);
+    Use heap = use(Kind.HEAP, tree);
+    // The pending commands are assumed to have the same share of large values as the store.
+    long pendingHeap = (long) (pendingBytes * ((heap.bytes + 1.0) / (quota.bytes + 1.0)));
+    if (quota.isAmple(pendingBytes) && heap.isAmple(pendingHeap)) {
       return Optional.empty();
     }
     long growth = tree.growth(command);
-    if (growth == 0 || bytes + pendingBytes + growth <= bytesMax) {
-      return Optional.empty();
+    if (growth > 0 && !quota.fits(pendingBytes + growth)) {
+      return Optional.of(new Excess(quota, growth));
     }
-    return Optional.of(
-        ("out of memory for keys: they use %d MiB, the limit is %d MiB, and this write would add %d"
-                + " bytes; delete keys, or raise -Xmx in deploy/jvm.options or JAVA_OPTS")
-            .formatted(bytes / MIB, bytesMax / MIB, growth));
+    long heapGrowth = countsAllValues(tree) ? growth : tree.heapGrowth(command);
+    long allowed = growth > 0 ? heapBytesMax : overdrawnHeapBytes();
+    return heapGrowth == 0 || heap.bytes + pendingHeap + heapGrowth <= allowed
+        ? Optional.empty()
+        : Optional.of(new Excess(heap, heapGrowth));
   }
 }

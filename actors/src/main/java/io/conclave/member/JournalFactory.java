@@ -30,4 +30,9 @@ public interface JournalFactory {
    * reads continue. Called at each tick, so it must return within microseconds.
    */
   boolean hasSpace();
+
+  /** Returns the free disk space beyond what {@link #hasSpace} requires, as quickly as that. */
+  default long spareBytes() {
+    return Long.MAX_VALUE;
+  }
 }

@@ -2,6 +2,7 @@ package io.conclave.member;
 
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
+import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
@@ -64,6 +65,7 @@ final class RaftMember implements MemberPort {
   private final MemberAccess.Session session;
   private final MemberLoop loop;
   private final ViewPublisher view;
+  private final CompactionLog compactions = new CompactionLog();
   private RoleBehavior behavior;
   private boolean begun;
   private long tickedNanos = System.nanoTime();
@@ -105,6 +107,7 @@ final class RaftMember implements MemberPort {
                 raft.core(),
                 raft.pending().proposalBytesMax(),
                 setup.keySpace().history(),
+                setup.keySpace().compaction(),
                 raft.intervals()),
             environment.directory(),
             new MemberLoop.Start(
@@ -270,6 +273,16 @@ final class RaftMember implements MemberPort {
   @Override
   public boolean diskHasSpace() {
     return environment.journals().hasSpace();
+  }
+
+  @Override
+  public long diskSpareBytes() {
+    return environment.journals().spareBytes();
+  }
+
+  @Override
+  public void compacting(CompactionPolicy.Due due) {
+    compactions.proposed(due, nanos());
   }
 
   @Override

@@ -33,6 +33,8 @@ import org.apache.pekko.actor.Extension;
  * behaviour depends on a metric.
  */
 public final class Metrics extends Declarations implements Extension {
+  private static final String DATA_HELP = "Bytes of live data, which the quota limits.";
+
   private static final Id ID = new Id();
   private static final String RESIDENT_MEMORY = "process_resident_memory_bytes";
 
@@ -174,6 +176,28 @@ public final class Metrics extends Declarations implements Extension {
       gauge("etcd_store_tree_bytes", "Estimated bytes of heap that the keys use.");
   public final Value treeLimitBytes =
       gauge("etcd_store_tree_limit_bytes", "Limit on the bytes of heap that the keys use.");
+  public final Value dataBytes = gauge("etcd_mvcc_db_total_size_in_bytes", DATA_HELP);
+  public final Value quotaBytes =
+      gauge("etcd_server_quota_backend_bytes", "Limit on the live data; -1 if there is none.");
+  public final Value noSpace =
+      gauge(
+          "etcd_store_no_space",
+          "1 while the quota, the heap or the disk is full (alarm NOSPACE).");
+  public final Value changeBytes =
+      gauge(
+          "etcd_store_revision_history_bytes", "Bytes that the v3 history adds to the live data.");
+  public final Value changeHeapBytes =
+      gauge(
+          "etcd_store_revision_history_heap_bytes",
+          "Estimated bytes of heap that the v3 history uses.");
+  public final Value valueFileBytes =
+      gauge(
+          "etcd_store_value_file_bytes",
+          "Size of the value files, including space not yet reclaimed.");
+  public final Value damagedValues =
+      gauge(
+          "etcd_store_damaged_values",
+          "Values that are damaged on disk and not repaired (alarm CORRUPT).");
   public final Value historyBytes =
       gauge("etcd_store_history_bytes", "Bytes that the event history holds.");
   public final Histogram applies =
@@ -277,12 +301,10 @@ public final class Metrics extends Declarations implements Extension {
         .read(proposalsFailed::getLongValue);
     gauge(fileDescriptors, "os_fd_used", "Open file descriptors.");
 
-    // There is no database file: the size is that of the keys, as in the call Status.
-    String size = "Estimated bytes of heap that the keys use.";
-    gauge(treeBytes, "etcd_mvcc_db_total_size_in_bytes", size);
-    gauge(treeBytes, "etcd_mvcc_db_total_size_in_use_in_bytes", size);
-    gauge(treeBytes, "etcd_debugging_mvcc_db_total_size_in_bytes", size);
-    gauge(treeLimitBytes, "etcd_server_quota_backend_bytes", "Limit on the heap of the keys.");
+    // History and unused space in files are dropped automatically, so they must not trigger
+    // etcd's alerts on the quota and on fragmentation.
+    gauge(dataBytes, "etcd_mvcc_db_total_size_in_use_in_bytes", DATA_HELP);
+    gauge(dataBytes, "etcd_debugging_mvcc_db_total_size_in_bytes", DATA_HELP);
 
     alias(journalAppends, "etcd_disk_wal_fsync_duration_seconds");
     gauge("etcd_disk_wal_write_bytes_total", "Bytes of events appended to the journal.")

@@ -28,9 +28,14 @@ public final class SettingsReader {
 
   /** Reads a whole number within the given range, both ends included. */
   public int integer(String key, int min, int max) {
-    long value = read(key, config::getLong, (long) min);
+    return (int) number(key, min, max);
+  }
+
+  /** Like {@link #integer}, for a number of 64 bits. */
+  public long number(String key, long min, long max) {
+    long value = read(key, config::getLong, min);
     boolean legal = value >= min && value <= max;
-    return inRange(key, legal, min + " to " + max, value) ? (int) value : min;
+    return inRange(key, legal, min + " to " + max, value) ? value : min;
   }
 
   /** Reads a size such as {@code 64 MiB}. */

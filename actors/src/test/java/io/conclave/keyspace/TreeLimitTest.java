@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class TreeLimitTest {
-  private static final TreeLimit LIMIT = new TreeLimit(10 << 20);
+  private static final TreeLimit LIMIT = new TreeLimit(0, 10 << 20);
   private static final KeyPath LARGE = KeyPath.of("/large");
 
   private final KeySpace full =
@@ -25,7 +25,7 @@ final class TreeLimitTest {
   }
 
   private Optional<String> refusal(Command command) {
-    return LIMIT.refusal(full, command, 0);
+    return LIMIT.refusal(full, command, 0).map(TreeLimit.Excess::message);
   }
 
   @Test
@@ -59,7 +59,7 @@ final class TreeLimitTest {
 
   @Test
   void whatMakesTheTreeSmallerPassesHoweverFullItIs() {
-    KeySpace overfull = full.apply(set("/more", 8 << 20), Stamp.ZERO).after();
+    KeySpace overfull = full.apply(set("/more", 2 << 20), Stamp.ZERO).after();
     assertEquals(
         Optional.empty(), LIMIT.refusal(overfull, new Command.Delete(LARGE, false, false), 0));
     assertEquals(Optional.empty(), LIMIT.refusal(overfull, new Command.Sync(), 0));

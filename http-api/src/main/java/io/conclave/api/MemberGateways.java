@@ -1,7 +1,8 @@
 package io.conclave.api;
 
 import io.conclave.keyspace.Published;
-import io.conclave.keyspace.TreeLimit;
+import io.conclave.keyspace.SpaceAlarm;
+import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.Publications;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -22,7 +24,8 @@ import org.slf4j.event.Level;
  *
  * @param published the published state from which reads are served
  * @param member the entry point for writes and linearizable reads
- * @param treeLimit the limit on the memory that the keys may use on this member
+ * @param space the limits on the keys of this member
+ * @param values the files of the large values
  * @param watchers the actor with which watches are registered
  * @param watchStats the statistics published by the watcher hub
  * @param requestTimeout timeout of a write or a linearizable read; 5 s + 2 election timeouts in
@@ -39,7 +42,8 @@ import org.slf4j.event.Level;
 public record MemberGateways(
     Publications published,
     MemberAccess member,
-    TreeLimit treeLimit,
+    SpaceAlarm space,
+    ValueStore values,
     ActorRef<WatchRequest> watchers,
     Published<WatchStats> watchStats,
     Duration requestTimeout,
@@ -54,6 +58,16 @@ public record MemberGateways(
   /** Returns the latest command version that all members support. */
   public int commandVersion() {
     return published.tree().get().commandVersion();
+  }
+
+  /** Returns the cause and the remedy while the alarm NOSPACE is raised on this member. */
+  public Optional<String> spaceProblem() {
+    if (!hasDiskSpace.getAsBoolean()) {
+      return Optional.of("there is still no space on the disk: free some");
+    }
+    return space
+        .exceeded(published.tree().get())
+        .map(use -> "there is still no space for more keys: " + use.kind().remedy());
   }
 
   /** Returns the deadline for a request that arrives now, for {@link MemberAccess}. */

@@ -205,19 +205,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
                   + " disk, or one of its own.")
               .formatted(name, syncMicros / 1000));
     }
-    long limit = status.get(Figure.KEY_BYTES_MAX).orElse(0);
-    long keys = status.get(Figure.KEY_BYTES).orElse(0);
-    if (limit > 0 && keys > FULL * limit) {
-      findings.add(
-          "the keys use %.0f %% of their memory limit on %s: delete some, or give it a larger heap."
-              .formatted(100.0 * keys / limit, name));
-    }
-    if (status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
-        < status.get(Figure.DISK_RESERVE).orElse(0)) {
-      findings.add(
-          "the disk of %s is full, so it refuses writes: free some space; no restart is needed."
-              .formatted(name));
-    }
+    checkStorage(name, status, findings);
     long seconds = status.get(Figure.CERTIFICATE_SECONDS).orElse(Long.MAX_VALUE);
     if (seconds < 0) {
       findings.add("a certificate of %s has expired: replace it.".formatted(name));
@@ -226,6 +214,45 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
           "a certificate of %s expires in %d days: replace it."
               .formatted(name, Duration.ofSeconds(seconds).toDays()));
     }
+  }
+
+  private static void checkStorage(String name, MemberStatus status, List<String> findings) {
+    double heap = share(status, Figure.KEY_BYTES, Figure.KEY_BYTES_MAX);
+    double quota = share(status, Figure.DATA_BYTES, Figure.QUOTA_BYTES);
+    boolean isDiskFull =
+        status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
+            < status.get(Figure.DISK_RESERVE).orElse(0);
+    boolean isFull = status.get(Figure.NO_SPACE).orElse(0) > 0 && !isDiskFull;
+    String refuses = ", which refuses writes (alarm NOSPACE)";
+    if (heap > FULL || isFull && heap > quota) {
+      findings.add(
+          "the keys use %.0f %% of their memory limit on %s%s: delete some, or give it a larger heap."
+              .formatted(100 * heap, name, isFull && heap > quota ? refuses : ""));
+    }
+    if (quota > FULL || isFull && heap <= quota) {
+      findings.add(
+          ("the keys use %.0f %% of the quota on %s%s: delete some, or restart the members with a"
+                  + " larger --quota-backend-bytes.")
+              .formatted(100 * quota, name, isFull && heap <= quota ? refuses : ""));
+    }
+    if (isDiskFull) {
+      findings.add(
+          "the disk of %s is full, so it refuses writes: free some space; no restart is needed."
+              .formatted(name));
+    }
+    long damaged = status.get(Figure.DAMAGED_VALUES).orElse(0);
+    if (damaged > 0) {
+      findings.add(
+          ("%d values are damaged on the disk of %s (alarm CORRUPT): check that disk. Unless a peer"
+               + " repairs them, write or delete the keys that its log names, or restore a backup.")
+              .formatted(damaged, name));
+    }
+  }
+
+  /** Returns the used share of a limit, or 0 if the member has no such limit. */
+  private static double share(MemberStatus status, Figure used, Figure limit) {
+    long max = status.get(limit).orElse(0);
+    return max > 0 ? (double) status.get(used).orElse(0) / max : 0;
   }
 
   private static void compare(List<MemberReport> members, List<String> findings) {

@@ -24,6 +24,10 @@ final class DiskWatch {
     metrics.diskReserveBytes.read(reserve::reserveBytes);
   }
 
+  long spareBytes() {
+    return reserve.usableBytes() - reserve.reserveBytes();
+  }
+
   boolean hasSpace() {
     boolean isLow = reserve.isLow();
     if (low.compareAndSet(!isLow, isLow)) {

@@ -131,6 +131,13 @@ public sealed interface Command {
     }
   }
 
+  /**
+   * A compaction that a member proposes for its retention or for lack of space. It needs no
+   * permission, and unlike {@link Compact} it does not make a client's compaction to an earlier
+   * revision fail.
+   */
+  record AutoCompact(long revision) implements Command {}
+
   /** Changes users or roles, or enables or disables auth. It changes no key. */
   record ChangeAuth(AuthChange change) implements Command {}
 

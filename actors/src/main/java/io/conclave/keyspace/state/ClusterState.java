@@ -22,7 +22,8 @@ public record ClusterState(
     Membership membership,
     NavigableMap<MemberId, Attributes> published,
     String version,
-    int commandVersion) {
+    int commandVersion,
+    StorageState storage) {
   /** Placeholder for the command version of a member of the first release, which published none. */
   public static final int FIRST_RELEASE = 0;
 
@@ -41,6 +42,19 @@ public record ClusterState(
       int all = published.values().stream().mapToInt(Attributes::commandVersion).min().orElse(1);
       commandVersion = Math.max(commandVersion, all);
     }
+  }
+
+  /** Creates a state that has no {@link StorageState} yet. */
+  public ClusterState(
+      Membership membership,
+      NavigableMap<MemberId, Attributes> published,
+      String version,
+      int commandVersion) {
+    this(membership, published, version, commandVersion, StorageState.NONE);
+  }
+
+  ClusterState withStorage(StorageState changed) {
+    return new ClusterState(membership, published, version, commandVersion, changed);
   }
 
   /**
@@ -85,19 +99,20 @@ public record ClusterState(
   }
 
   ClusterState withCommandVersion(int raised) {
-    return new ClusterState(membership, published, version, Math.max(commandVersion, raised));
+    return new ClusterState(
+        membership, published, version, Math.max(commandVersion, raised), storage);
   }
 
   ClusterState withMembership(Membership changed) {
     NavigableMap<MemberId, Attributes> remaining = new TreeMap<>(published);
     remaining.keySet().retainAll(changed.members().keySet());
-    return new ClusterState(changed, remaining, version, commandVersion);
+    return new ClusterState(changed, remaining, version, commandVersion, storage);
   }
 
   ClusterState withAttributes(MemberId member, Attributes attributes) {
     NavigableMap<MemberId, Attributes> changed = new TreeMap<>(published);
     changed.put(member, attributes);
-    return new ClusterState(membership, changed, version, commandVersion);
+    return new ClusterState(membership, changed, version, commandVersion, storage);
   }
 
   /**
@@ -105,11 +120,11 @@ public record ClusterState(
    * versions are kept.
    */
   ClusterState restoredFor(Membership founders) {
-    return new ClusterState(founders, new TreeMap<>(), version, commandVersion);
+    return new ClusterState(founders, new TreeMap<>(), version, commandVersion, storage);
   }
 
   ClusterState withVersion(String changed) {
-    return new ClusterState(membership, published, changed, commandVersion);
+    return new ClusterState(membership, published, changed, commandVersion, storage);
   }
 
   /** Returns all members, ordered by id. */

@@ -15,6 +15,7 @@ import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.Node;
 import io.conclave.keyspace.tree.TreeEdit;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /**
  * Estimates how many bytes a command would add to the tree, for the limits on its size. The result
@@ -28,8 +29,13 @@ final class Growth {
 
   private final KeySpace before;
   private final Directory root;
+  private final ToLongFunction<Directory> size;
 
-  Growth(KeySpace before) {
+  /**
+   * @param size measures the root of a tree
+   */
+  Growth(KeySpace before, ToLongFunction<Directory> size) {
+    this.size = size;
     this.before = before;
     this.root = before.root();
   }
@@ -55,6 +61,7 @@ final class Growth {
       case Command.Delete delete -> 0;
       case Command.CompareAndDelete delete -> 0;
       case Command.Compact compact -> 0;
+      case Command.AutoCompact compact -> 0;
       case Command.Sync() -> 0;
       case Command.RaiseVersion raise -> 0;
       case Command.ExpireLeases expiry -> 0;
@@ -117,6 +124,6 @@ final class Growth {
   }
 
   private long added(TreeEdit tree) {
-    return Math.max(0, tree.root().dataBytes() - root.dataBytes());
+    return Math.max(0, size.applyAsLong(tree.root()) - size.applyAsLong(root));
   }
 }

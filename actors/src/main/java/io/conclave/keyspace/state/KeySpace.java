@@ -327,7 +327,28 @@ public final class KeySpace {
    * upper bound, except for a few bytes of indexes.
    */
   public long growth(Command command) {
-    return new Growth(this).of(command);
+    return new Growth(this, Directory::dataBytes).of(command);
+  }
+
+  /** Like {@link #growth}, for {@link #treeHeapBytes}. */
+  public long heapGrowth(Command command) {
+    return new Growth(this, keys -> keys.dataBytes() - keys.largeValueBytes()).of(command);
+  }
+
+  /** Returns the part of {@link #treeBytes} that is in the heap. */
+  public long treeHeapBytes() {
+    return treeBytes() - largeValueBytes();
+  }
+
+  public StorageState storage() {
+    return cluster.storage();
+  }
+
+  /** Returns a revision that the store had reached at {@code clusterTime}; 0 if none is known. */
+  public long revisionAtTime(long clusterTime) {
+    return clusterTime >= stamp.clusterTime()
+        ? revision()
+        : storage().times().revisionAt(clusterTime);
   }
 
   public Optional<Lease> lease(long id) {

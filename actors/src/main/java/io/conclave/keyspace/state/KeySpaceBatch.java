@@ -75,6 +75,9 @@ public final class KeySpaceBatch {
   private Stamp stamp;
   private boolean sealed;
 
+  /** The command version before the entry that is being applied. */
+  private int versionBefore;
+
   KeySpaceBatch(KeySpace before, ValueKeeper values) {
     this.writes = new KeyWrites(before, values);
     this.v2 = new V2Writes(writes);
@@ -158,7 +161,8 @@ public final class KeySpaceBatch {
       case Command.Revoke(long lease) -> writes.revoke(lease);
       case Command.KeepAlive(List<Long> leases) -> writes.renew(leases);
       case Command.ExpireLeases(LeaseClock clock) -> writes.expireLeases(clock);
-      case Command.Compact(long revision) -> writes.compact(revision);
+      case Command.Compact(long revision) -> compact(revision);
+      case Command.AutoCompact(long revision) -> autoCompact(revision);
       case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
       case Command.Publish publish -> publish(publish);
       case Command.RaiseVersion(int version) -> raiseVersion(version);
@@ -217,13 +221,49 @@ public final class KeySpaceBatch {
   private void begin(Stamp stampOfEntry) {
     require(!sealed, "batch is sealed");
     writes.begin(stampOfEntry, cluster.commandVersion());
+    versionBefore = cluster.commandVersion();
+    if (versionBefore >= VALUE_FILES_VERSION
+        && RevisionTimes.isSampledBetween(stamp.clusterTime(), stampOfEntry.clusterTime())) {
+      cluster =
+          cluster.withStorage(cluster.storage().withSample(stamp.clusterTime(), writes.revision()));
+    }
     stamp =
         new Stamp(
             Math.max(stamp.clusterTime(), stampOfEntry.clusterTime()), stampOfEntry.wallOffset());
   }
 
   private Applied applied(Outcome outcome) {
+    if (versionBefore < VALUE_FILES_VERSION
+        && cluster.commandVersion() >= VALUE_FILES_VERSION
+        && writes.root().keys() > 0) {
+      long bytes = writes.root().dataBytes() + writes.leases().heapBytes();
+      cluster = cluster.withStorage(cluster.storage().withInheritedBytes(bytes));
+    }
     return new Applied(outcome, writes.events(), writes.omitsEvents());
+  }
+
+  /** A client's compaction also succeeds if only an automatic one has gone beyond its revision. */
+  private Outcome compact(long revision) {
+    StorageState storage = cluster.storage();
+    long compacted = writes.compacted();
+    if (revision <= compacted && revision > storage.clientCompactionOr(compacted)) {
+      cluster = cluster.withStorage(storage.withClientCompaction(revision));
+      return new Outcome.Done(writes.revision());
+    }
+    Outcome outcome = writes.compact(revision);
+    if (outcome instanceof Outcome.Done) {
+      cluster = cluster.withStorage(storage.withClientCompaction(StorageState.NOT_OVERTAKEN));
+    }
+    return outcome;
+  }
+
+  private Outcome autoCompact(long revision) {
+    long byClient = cluster.storage().clientCompactionOr(writes.compacted());
+    Outcome outcome = writes.compact(revision);
+    if (outcome instanceof Outcome.Done) {
+      cluster = cluster.withStorage(cluster.storage().withClientCompaction(byClient));
+    }
+    return outcome;
   }
 
   /** Stores a member's attributes, unless the member has been removed meanwhile. */

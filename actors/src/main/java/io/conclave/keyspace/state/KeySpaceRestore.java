@@ -38,6 +38,7 @@ public final class KeySpaceRestore implements StoredChanges {
   private final List<RevisionChanges.Part> parts = new ArrayList<>();
   private AuthState auth = AuthState.NONE;
   private Leases leases = Leases.NONE;
+  private StorageState storage = StorageState.NONE;
 
   public KeySpaceRestore(StoredHeader header) {
     this.header = header;
@@ -65,6 +66,11 @@ public final class KeySpaceRestore implements StoredChanges {
     Lease lease = leases.findOrNull(id);
     require(lease != null, "a lease schedule refers to an unknown lease");
     leases = leases.with(lease.scheduled(pausedBefore, checkAt), this);
+  }
+
+  /** Sets the storage state. It is not called for {@link StorageState#NONE}. */
+  public void storage(StorageState stored) {
+    storage = stored;
   }
 
   /** Sets the lease clock. It is not called for {@link LeaseClock#ZERO}. */
@@ -125,7 +131,7 @@ public final class KeySpaceRestore implements StoredChanges {
         history,
         changes.orElseGet(() -> ChangeHistory.notKept(history, root)),
         header.stats(),
-        header.cluster(),
+        header.cluster().withStorage(storage),
         auth);
   }
 }

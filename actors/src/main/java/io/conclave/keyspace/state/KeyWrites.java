@@ -118,6 +118,11 @@ final class KeyWrites {
     return version >= KeySpaceBatch.REVISION_VERSION && index == revisionEnd ? revision : index;
   }
 
+  /** See {@link ChangeHistory#compacted}. */
+  long compacted() {
+    return changes.compacted();
+  }
+
   /** See {@link TreeEdit#frozenRoot}. */
   Directory frozenRoot() {
     return tree.frozenRoot();

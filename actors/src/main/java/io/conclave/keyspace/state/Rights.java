@@ -46,6 +46,7 @@ record Rights(AuthState auth, Leases leases, int commandVersion) {
                   ? AccessRule.allowsLeases(auth, caller)
                   : AccessRule.isRoot(auth, caller);
           case Command.ChangeAuth change -> AccessRule.isRoot(auth, caller);
+          case Command.AutoCompact compact -> true;
           case Command.Sync sync -> true;
           case Command.RaiseVersion raise -> true;
           case Command.ExpireLeases expiry -> true;

@@ -2,6 +2,7 @@ package io.conclave.member.loop;
 
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
@@ -59,6 +60,7 @@ public final class MemberLoop {
   private final LeaseRequests leases;
   private final MemberSnapshots snapshots;
   private final HistoryLimits history;
+  private final CompactionPolicy compaction;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
@@ -85,6 +87,7 @@ public final class MemberLoop {
       RaftOptions core,
       long proposalBytesMax,
       HistoryLimits history,
+      CompactionPolicy compaction,
       Intervals intervals) {}
 
   /**
@@ -154,6 +157,8 @@ public final class MemberLoop {
     this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.history = settings.history();
+    this.compaction = settings.compaction();
+    core.exemptFromOverload(CommandCodec::isUrgent);
     Introduction introduction =
         new Introduction(
             new Pins.Known(directory.origin().durableSeq(), core.lastPosition().index()),
@@ -374,6 +379,9 @@ public final class MemberLoop {
     leases.tick(applied.tree(), now);
     leading().ifPresent(term -> term.advance(applied));
     introduce();
+    if (hasSpace) {
+      compact(now);
+    }
     endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
     note(now);
     if (greetings.isOver(now)) {
@@ -382,6 +390,20 @@ public final class MemberLoop {
     if (heartbeats.isOver(now)) {
       onHeartbeatInterval();
     }
+  }
+
+  /** Proposes a compaction of the history if one is due. */
+  private void compact(long now) {
+    if (core.leader().isNone() || !own.mayCompact(applied)) {
+      return;
+    }
+    compaction
+        .due(applied.tree(), leads(), core.now().clusterTime(), port.diskSpareBytes())
+        .ifPresent(
+            due -> {
+              port.compacting(due);
+              requests.propose(own.compact(due.revision(), now), applied.tree());
+            });
   }
 
   private void note(long now) {

@@ -1,5 +1,6 @@
 package io.conclave.member.loop;
 
+import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Effect;
@@ -71,6 +72,12 @@ public interface MemberPort {
 
   /** Whether the disk has enough free space for appends. Returns within microseconds. */
   boolean diskHasSpace();
+
+  /** Returns the free disk space beyond what appends need. Returns within microseconds. */
+  long diskSpareBytes();
+
+  /** Observes a compaction that this member is about to propose. */
+  void compacting(CompactionPolicy.Due due);
 
   /**
    * Applies the next entries of the log, publishes the tree, then notifies their proposers; {@link

@@ -13,8 +13,8 @@ import java.util.Optional;
  * Creates the proposals that a member makes by itself. At each start it publishes its name and
  * client URLs. Then, if it leads and the cluster version is not set yet, it proposes that version
  * (spec v2-cluster §7, v2-keys §14). Only then is it ready to serve, so that the first client write
- * of a fresh member gets index 4. As leader it also proposes the Sync that expires keys. At most
- * one proposal of each kind is pending.
+ * of a fresh member gets index 4. As leader it also proposes the Sync that expires keys, and any
+ * member may propose a compaction. At most one proposal of each kind is pending.
  */
 final class OwnProposals {
   /** The version of the v2 API that all members of a cluster speak. */
@@ -24,6 +24,7 @@ final class OwnProposals {
   private final long timeoutNanos;
   private Pending introduction = Pending.NONE;
   private Pending sync = Pending.NONE;
+  private Pending compaction = Pending.NONE;
   private boolean published;
 
   /**
@@ -98,6 +99,17 @@ final class OwnProposals {
     }
     sync = new Pending();
     return Optional.of(propose(new Command.Sync(), sync, nowNanos));
+  }
+
+  /** Whether the member has caught up since its start, and has no compaction pending. */
+  boolean mayCompact(MemberLoop.Applied now) {
+    return isIntroduced(now.tree()) && !compaction.isUnderWay(now);
+  }
+
+  /** Returns the proposal of a compaction. Call it only if {@link #mayCompact}. */
+  Request.Propose compact(long revision, long nowNanos) {
+    compaction = new Pending();
+    return propose(new Command.AutoCompact(revision), compaction, nowNanos);
   }
 
   private Request.Propose propose(Command command, Pending pending, long nowNanos) {

@@ -70,6 +70,9 @@ final class Requests {
         };
     if (refusal.isPresent()) {
       request.failed(new Failure.NotYet(refusal.get()));
+    } else if (request.content() instanceof Proposal.Command(Bytes command)
+        && CommandCodec.isUrgent(command)) {
+      proposals.proposeBeyondLimit(request.content(), request.proposer(), request.deadlineNanos());
     } else if (!proposals.propose(request.content(), request.proposer(), request.deadlineNanos())) {
       request.failed(TOO_MANY);
     }

@@ -192,8 +192,10 @@ final class Leader extends RoleRules {
     if (member.snapshots.compactIfFull()) {
       return Optional.of(Refusal.LOG_FULL);
     }
-    if (uncommitted >= limits.uncommittedEntriesMax()
-        || uncommittedBytes >= limits.uncommittedBytesMax()) {
+    boolean isOverloaded =
+        uncommitted >= limits.uncommittedEntriesMax()
+            || uncommittedBytes >= limits.uncommittedBytesMax();
+    if (isOverloaded && !member.isUrgent.test(command)) {
       return Optional.of(Refusal.OVERLOADED);
     }
     LogEntry entry = member.appendOwn(id, new Payload.Command(command));

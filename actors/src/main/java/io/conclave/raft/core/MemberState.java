@@ -2,12 +2,14 @@ package io.conclave.raft.core;
 
 import static io.conclave.base.Require.require;
 
+import io.conclave.base.Bytes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -26,6 +28,7 @@ final class MemberState {
   final Snapshots snapshots;
   final Set<MemberId> published = new HashSet<>();
   boolean diskHasSpace = true;
+  Predicate<Bytes> isUrgent = _ -> false;
 
   private final Map<MemberId, Inflight> inflights = new HashMap<>();
   private final List<Effect> effects = new ArrayList<>();

@@ -141,15 +141,20 @@ public final class ProposalTracker<R> {
 
   /** Accepts a proposal. Returns false if it would exceed the limit on pending bytes. */
   public boolean propose(Proposal.Content content, R reply, long deadlineNanos) {
-    Pending<R> pending = new Pending<>(content, reply, deadlineNanos);
-    long bytes = pendingBytes + overdueBytes + pending.bytes();
+    long bytes = pendingBytes + overdueBytes + content.length();
     if (bytes > pendingBytesMax && size() > 0) {
       return false;
     }
+    proposeBeyondLimit(content, reply, deadlineNanos);
+    return true;
+  }
+
+  /** Accepts a proposal however many bytes are pending. */
+  public void proposeBeyondLimit(Proposal.Content content, R reply, long deadlineNanos) {
+    Pending<R> pending = new Pending<>(content, reply, deadlineNanos);
     pendingBytes += pending.bytes();
     pending.waited = leader.isNone();
     held.add(pending);
-    return true;
   }
 
   /**

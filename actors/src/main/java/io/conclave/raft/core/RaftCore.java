@@ -1,5 +1,6 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.Bytes;
 import io.conclave.raft.core.RaftMessage.AppendEntries;
 import io.conclave.raft.core.RaftMessage.AppendEntriesRejected;
 import io.conclave.raft.core.RaftMessage.ForwardRefused;
@@ -12,6 +13,7 @@ import io.conclave.raft.core.RaftMessage.RequestVote;
 import io.conclave.raft.core.RaftMessage.RequestVoteResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -42,6 +44,13 @@ public final class RaftCore {
     this.member = new MemberState(self, options, recovered, random);
     this.reportedRole = roleNow();
     this.reportedMembership = member.membership();
+  }
+
+  /**
+   * Makes a leader accept the commands that {@code isUrgent} selects even when it is overloaded.
+   */
+  public void exemptFromOverload(Predicate<Bytes> isUrgent) {
+    member.isUrgent = isUrgent;
   }
 
   /** Processes one input. Its effects accumulate until {@link #drain} is called. */

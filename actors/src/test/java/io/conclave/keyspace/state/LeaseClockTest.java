@@ -168,7 +168,7 @@ final class LeaseClockTest {
   @Test
   void aRenewalNeedsNoMemoryForKeys() {
     Command renewal = new Command.KeepAlive(List.of(LEASE));
-    assertEquals(Optional.empty(), new TreeLimit(1).refusal(tree, renewal, 0));
+    assertEquals(Optional.empty(), new TreeLimit(1, 1).refusal(tree, renewal, 0));
   }
 
   @Test

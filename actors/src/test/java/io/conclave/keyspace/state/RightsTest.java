@@ -157,6 +157,7 @@ final class RightsTest {
   void compactionNeedsRootAndRevocationAUser() {
     assertEquals(true, tree.allows(ROOT, new Command.Compact(1)));
     assertEquals(false, tree.allows(ANN, new Command.Compact(1)));
+    assertEquals(true, tree.allows(new Caller.Guest(), new Command.AutoCompact(1)));
     long withoutKeys = 3;
     assertEquals(true, tree.allows(ANN, new Command.Revoke(withoutKeys)));
     assertEquals(false, tree.allows(GUEST, new Command.Revoke(withoutKeys)));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
@@ -113,6 +114,7 @@ final class MemberLoopTest {
             RaftOptions.DEFAULT,
             1 << 30,
             HistoryLimits.ofEvents(100),
+            CompactionPolicy.NEVER,
             new MemberLoop.Intervals(TICK, 100 * TICK, 100 * TICK, 500 * TICK)),
         new PeerDirectory(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1)),
         new MemberLoop.Start(

@@ -1,5 +1,6 @@
 package io.conclave.member.loop;
 
+import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Effect;
@@ -15,6 +16,14 @@ import java.util.List;
 
 /** A {@link MemberPort} that does nothing. Tests override the methods that they need. */
 class NoOpPort implements MemberPort {
+  @Override
+  public long diskSpareBytes() {
+    return Long.MAX_VALUE;
+  }
+
+  @Override
+  public void compacting(CompactionPolicy.Due due) {}
+
   @Override
   public void append(JournalEvent event) {}
 

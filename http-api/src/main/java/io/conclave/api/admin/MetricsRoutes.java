@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
+import io.conclave.keyspace.TreeLimit;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.StoreStats;
 import io.conclave.keyspace.state.StoreStats.Counter;
@@ -123,13 +124,26 @@ public final class MetricsRoutes {
         "compareAndDelete", Counter.COMPARE_AND_DELETE_SUCCESS, Counter.COMPARE_AND_DELETE_FAIL);
     metrics.storeExpires.read(() -> tree.get().stats().get(Counter.EXPIRE_COUNT));
     metrics.storeIndex.read(() -> tree.get().index());
-    metrics.treeBytes.read(() -> tree.get().treeBytes());
-    metrics.treeLimitBytes.read(() -> gateways.treeLimit().bytesMax());
+    registerSpace();
     metrics.historyBytes.read(() -> tree.get().history().bytes());
     Supplier<WatchStats> watches = gateways.watchStats()::get;
     metrics.watchers.read(() -> watches.get().watchers());
     metrics.watchesSlow.read(() -> watches.get().slow());
     metrics.watchesRefused.read(() -> watches.get().refused());
+  }
+
+  private void registerSpace() {
+    Supplier<KeySpace> tree = gateways.published().tree()::get;
+    TreeLimit limit = gateways.space().limit();
+    metrics.treeBytes.read(() -> limit.use(TreeLimit.Kind.HEAP, tree.get()).bytes());
+    metrics.treeLimitBytes.read(limit::heapBytesMax);
+    metrics.dataBytes.read(() -> tree.get().treeBytes());
+    metrics.quotaBytes.read(() -> limit.quotaSetting() < 0 ? -1 : limit.quotaBytes(tree.get()));
+    metrics.noSpace.read(() -> gateways.spaceProblem().isPresent() ? 1 : 0);
+    metrics.changeBytes.read(() -> tree.get().changes().bytes());
+    metrics.changeHeapBytes.read(() -> tree.get().changes().heapBytes());
+    metrics.valueFileBytes.read(() -> gateways.values().usage().diskBytes());
+    metrics.damagedValues.read(() -> gateways.values().usage().damagedValues());
   }
 
   /** Registers the write counter of one action. As in etcd, it includes successes and failures. */

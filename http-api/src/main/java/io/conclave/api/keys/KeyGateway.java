@@ -214,7 +214,8 @@ public final class KeyGateway {
    */
   public CompletionStage<MemberReply<Outcome>> write(
       Command command, BooleanSupplier clientHasGone) {
-    Optional<String> refusal = refusal(command);
+    Optional<String> refusal =
+        gateways.space().refusal(newest(), command, gateways.member().proposalBytes());
     if (refusal.isPresent()) {
       metrics.proposalsFailed.inc();
       return CompletableFuture.completedFuture(
@@ -246,16 +247,6 @@ public final class KeyGateway {
               return null;
             });
     return result;
-  }
-
-  /** Returns why the tree's memory limit rejects {@code command}, or empty if the command fits. */
-  private Optional<String> refusal(Command command) {
-    return gateways.treeLimit().refusal(newest(), command, gateways.member().proposalBytes());
-  }
-
-  /** Whether there is enough memory and disk space to accept {@code command}. */
-  public boolean hasSpaceFor(Command command) {
-    return gateways.hasDiskSpace().getAsBoolean() && refusal(command).isEmpty();
   }
 
   /** Estimates the size of the response to {@code reply}, in bytes. */

@@ -149,7 +149,7 @@ public final class Apis {
     var v3Access = new V3Access(gateways, access, tokens(settings));
     this.keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, header);
     this.longResponses =
-        new LongResponses(responseBudget, gateway::newest, gateways.treeLimit().bytesMax());
+        new LongResponses(responseBudget, gateway::newest, gateways.space().limit().heapBytesMax());
     this.watchCalls =
         new WatchCalls(
             gateways.published().tree(),
@@ -160,8 +160,9 @@ public final class Apis {
             settings.watchBytesMax(),
             settings.v3Api().progressInterval());
     watchCalls.registerMetrics(metrics.v3);
-    var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, header);
-    this.monitoringProbes = Probes.ofEtcd3(gateways, metrics, maintenance::hasSpaceAlarm);
+    var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, header, statuses);
+    this.monitoringProbes =
+        Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
     this.probes =
         settings.v3Api().etcd3Conventions() ? monitoringProbes : Probes.ofEtcd2(gateways, metrics);
     var calls =

@@ -125,7 +125,7 @@ public final class KeyCalls implements Calls {
         (tree, caller) -> tree.allows(caller, command),
         tree ->
             Reply.now(
-                tree.changes().compacted() == 0
+                tree.storage().clientCompactionOr(tree.changes().compacted()) == 0
                     ? compacted(tree.revision())
                     : refused(Outcome.Rejected.COMPACTED)));
   }

@@ -3,9 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.keys.KeyGateway;
-import io.conclave.base.Bytes;
-import io.conclave.keyspace.command.Command;
-import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
@@ -27,28 +25,19 @@ import java.util.concurrent.CompletionStage;
  * leader transfer.
  */
 public final class MaintenanceCalls implements Calls {
-  /** Values of AlarmType. */
-  private static final long ANY_ALARM = 0;
-
-  private static final long NO_SPACE = 1;
-
-  /** Values of AlarmAction. */
-  private static final long GET = 0;
-
-  private static final long DEACTIVATE = 2;
-
-  /** A sample write, never proposed, that is used to test whether writes would be accepted. */
-  private static final Command SMALL_WRITE =
-      new Command.Operate(
-          new KeyOperation.Put(Bytes.utf8("/a"), Bytes.utf8("b"), false, false, false));
-
   private final MemberGateways gateways;
   private final KeyGateway keys;
   private final V3Access access;
   private final ReplyHeader header;
+  private final Alarms alarms;
 
   public MaintenanceCalls(
-      MemberGateways gateways, KeyGateway keys, V3Access access, ReplyHeader header) {
+      MemberGateways gateways,
+      KeyGateway keys,
+      V3Access access,
+      ReplyHeader header,
+      StatusBoard statuses) {
+    this.alarms = new Alarms(gateways, statuses);
     this.gateways = gateways;
     this.keys = keys;
     this.access = access;
@@ -60,8 +49,8 @@ public final class MaintenanceCalls implements Calls {
     if (call.name().equals("Status")) {
       return Reply.now(Reply.of(status()));
     }
-    if (call.name().equals("Alarm") && request.number("action") == GET) {
-      return Reply.now(Reply.of(alarms(request)));
+    if (call.name().equals("Alarm") && request.number("action") == Alarms.GET) {
+      return Reply.now(Reply.of(alarms.list(request)));
     }
     KeySpace tree = keys.newest();
     return access
@@ -70,14 +59,9 @@ public final class MaintenanceCalls implements Calls {
         .orElseGet(() -> handleAsRoot(call, request, tree));
   }
 
-  /** Whether the alarm NOSPACE is raised: writes are refused for lack of memory or disk. */
-  public boolean hasSpaceAlarm() {
-    return !keys.hasSpaceFor(SMALL_WRITE);
-  }
-
   private CompletionStage<Reply> handleAsRoot(EtcdApi.Call call, Message request, KeySpace tree) {
     return switch (call.name()) {
-      case "Alarm" -> Reply.now(changeAlarm(request));
+      case "Alarm" -> Reply.now(alarms.change(request));
       case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
       case "Downgrade" ->
           Reply.now(
@@ -125,10 +109,7 @@ public final class MaintenanceCalls implements Calls {
     if (!view.hasLeader()) {
       errors.add("etcdserver: no leader");
     }
-    if (hasSpaceAlarm()) {
-      errors.add(
-          "memberID:%s alarm:NOSPACE ".formatted(Long.toUnsignedString(view.self().value())));
-    }
+    errors.addAll(alarms.errors());
     return Message.of("StatusResponse")
         .set("header", header.at(tree.revision()))
         .set("version", EtcdVersion.V3.server())
@@ -140,42 +121,6 @@ public final class MaintenanceCalls implements Calls {
         .setTexts("errors", errors)
         .set("dbSizeInUse", tree.treeBytes())
         .set("isLearner", !tree.membership().voters().contains(view.self()));
-  }
-
-  /** The only alarm follows the free space, so clients can neither raise nor clear it. */
-  private Reply changeAlarm(Message request) {
-    if (request.number("action") != DEACTIVATE) {
-      return Reply.failed(
-          Code.UNIMPLEMENTED,
-          "etcdserver: alarms cannot be activated: NOSPACE is raised only by a lack of space");
-    }
-    long member = request.number("memberID");
-    boolean isThisMember =
-        member == 0 || member == gateways.published().view().get().self().value();
-    return isThisMember && isRaised(request)
-        ? Reply.failed(
-            Code.FAILED_PRECONDITION,
-            "etcdserver: there is still no space: delete keys or free disk space, and the alarm"
-                + " clears by itself")
-        : Reply.of(Message.of("AlarmResponse"));
-  }
-
-  /** Whether this member has an alarm of the type that the request names. */
-  private boolean isRaised(Message request) {
-    long type = request.number("alarm");
-    return (type == ANY_ALARM || type == NO_SPACE) && hasSpaceAlarm();
-  }
-
-  private Message alarms(Message request) {
-    Message alarms = Message.of("AlarmResponse"); // etcd has no header here
-    return !isRaised(request)
-        ? alarms
-        : alarms.setAll(
-            "alarms",
-            List.of(
-                Message.of("AlarmMember")
-                    .set("memberID", gateways.published().view().get().self().value())
-                    .set("alarm", NO_SPACE)));
   }
 
   private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {

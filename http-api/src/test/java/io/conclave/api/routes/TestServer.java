@@ -8,6 +8,8 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.cluster.StatusSampler;
 import io.conclave.keyspace.KeySpaceSettings;
 import io.conclave.keyspace.Published;
+import io.conclave.keyspace.SpaceAlarm;
+import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.ApplyingMember;
 import io.conclave.member.MemberAccess;
@@ -77,7 +79,8 @@ public final class TestServer implements AutoCloseable {
         new MemberGateways(
             published,
             access,
-            KeySpaceSettings.from(config).limit(),
+            new SpaceAlarm(KeySpaceSettings.from(config).limit()),
+            ValueStore.IN_HEAP,
             hub.<WatchRequest>narrow(),
             stats,
             Duration.ofSeconds(7),

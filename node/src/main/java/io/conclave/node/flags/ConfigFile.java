@@ -250,7 +250,7 @@ final class ConfigFile {
             case "no", "n", "off" -> "false";
             default -> text;
           };
-      case NUMBER -> integer(text).orElse(text);
+      case NUMBER, SIGNED_NUMBER -> integer(text).orElse(text);
       case DURATION -> integer(text).map(nanos -> nanos + "ns").orElse(text); // as Go stores it
       // A long list is often folded over several lines.
       default ->

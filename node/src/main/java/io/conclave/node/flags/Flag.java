@@ -9,6 +9,7 @@ import static io.conclave.node.flags.FlagKind.GATES;
 import static io.conclave.node.flags.FlagKind.IGNORED;
 import static io.conclave.node.flags.FlagKind.NUMBER;
 import static io.conclave.node.flags.FlagKind.REMOVED;
+import static io.conclave.node.flags.FlagKind.SIGNED_NUMBER;
 import static io.conclave.node.flags.FlagKind.TEXT;
 import static io.conclave.node.flags.FlagKind.URLS;
 import static io.conclave.node.flags.FlagOutcome.NO_EFFECT;
@@ -175,9 +176,24 @@ public enum Flag {
   GRPC_KEEPALIVE_MIN_TIME(
       Section.V3, NO_EFFECT, DURATION, "", "clients may send pings at any rate"),
   QUOTA_BACKEND_BYTES(
-      Section.V3, UNSUPPORTED, NUMBER, "0", "the size of the heap (-Xmx) limits the keys"),
-  AUTO_COMPACTION_RETENTION(Section.V3, UNSUPPORTED, TEXT, "0", Defaults.HISTORY),
-  AUTO_COMPACTION_MODE(Section.V3, UNSUPPORTED, TEXT, "periodic", Defaults.HISTORY),
+      Section.MEMBER,
+      OBEYED_IF_VALID,
+      SIGNED_NUMBER,
+      "0",
+      "The limit on the live data, in bytes. 0 is 2 GiB, and a negative number is no limit."),
+  AUTO_COMPACTION_RETENTION(
+      Section.V3,
+      OBEYED_IF_VALID,
+      TEXT,
+      "0",
+      "The history to keep: hours or a time such as 30m, or a number of revisions. 0 keeps what"
+          + " fits."),
+  AUTO_COMPACTION_MODE(
+      Section.V3,
+      OBEYED_IF_VALID,
+      CHOICE,
+      "periodic,revision",
+      "Whether --auto-compaction-retention is a time or a number of revisions."),
 
   INITIAL_ADVERTISE_PEER_URLS(
       Section.CLUSTERING,
@@ -517,7 +533,7 @@ public enum Flag {
       "127.0.0.1:2378",
       "the v3 API is served at the client URLs"),
   EXPERIMENTAL_AUTO_COMPACTION_RETENTION(
-      Section.EXPERIMENTAL, NO_EFFECT, NUMBER, "0", Defaults.HISTORY),
+      Section.EXPERIMENTAL, NO_EFFECT, NUMBER, "0", "use --auto-compaction-retention"),
   EXPERIMENTAL_ENABLE_V2V3(
       Section.EXPERIMENTAL,
       UNSUPPORTED,
@@ -672,7 +688,6 @@ public enum Flag {
     /** As an old name, this stands for the flag's name with this prefix. */
     static final String EXPERIMENTAL = "experimental-";
 
-    static final String HISTORY = "the history is limited by its size, not by age or revisions";
     static final String NO_BBOLT = "the keys are not stored in bbolt";
     static final String NO_TRACES = "no traces are exported";
     static final String PEER_TIMEOUTS = "connections between members have their own timeouts";

@@ -103,7 +103,7 @@ final class FlagHelp {
   private static String paramLabel(Flag flag) {
     return switch (flag.kind()) {
       case BOOLEAN -> "true|false";
-      case NUMBER -> "N";
+      case NUMBER, SIGNED_NUMBER -> "N";
       case DURATION -> "TIME";
       case GATES -> "NAME=true|false,...";
       case URLS, CLIENT_URLS -> "URL,...";

@@ -12,6 +12,8 @@ enum FlagKind {
   TEXT,
   /** Zero or a positive whole number; {@code 0x}, {@code 0} and {@code 0b} prefixes as in Go. */
   NUMBER,
+  /** Like {@link #NUMBER}, but it may have a sign. */
+  SIGNED_NUMBER,
   /** A time with its unit, as in Go: {@code 5s}, {@code 1m30s}. */
   DURATION,
   /** Given alone or with {@code =}; never takes the next argument. */
@@ -47,6 +49,7 @@ enum FlagKind {
     return switch (this) {
       case TEXT, IGNORED -> Optional.empty();
       case NUMBER -> problemOfNumber(text);
+      case SIGNED_NUMBER -> problemOfNumber(text.replaceFirst("^[+-]", ""));
       case DURATION -> problemOfDuration(text);
       case BOOLEAN -> GoText.bool(text).isPresent() ? Optional.empty() : PARSE_ERROR;
       case CHOICE -> flag.choices().contains(text) ? Optional.empty() : INVALID;

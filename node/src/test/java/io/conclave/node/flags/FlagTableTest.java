@@ -65,7 +65,9 @@ final class FlagTableTest {
       delimiter = '|',
       value = {
         "backend-batch-limit | nonsense | not set, warnings: 0",
-        "quota-backend-bytes | 0 | not set, warnings: 0",
+        "quota-backend-bytes | -1 | -1, warnings: 0",
+        "quota-backend-bytes | 8GB | not set, warnings: 1",
+        "auto-compaction-mode | hourly | not set, warnings: 1",
         "unsafe-no-fsync | true | not set, warnings: 1",
         "log-level | nonsense | not set, warnings: 1",
         "log-level | WARN | warn, warnings: 0",

@@ -66,6 +66,8 @@ public enum CountedEvent {
   WATCH_BEGUN("watch of v3 begun"),
   WATCH_PROGRESS("watch of v3 told how far it is"),
   WATCH_COMPACTED("watch of v3 lost behind the history"),
+  COMPACTED_BY_AGE("history compacted for the retention"),
+  COMPACTED_FOR_SPACE("history compacted for lack of space"),
   MESSAGE_IN_PIECES("message sent in pieces"),
   MEETING("boot of a peer believed"),
   DATA_DIR_REFUSED("other data dir refused"),

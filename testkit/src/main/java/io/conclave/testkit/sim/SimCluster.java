@@ -38,6 +38,7 @@ final class SimCluster {
   }
 
   final RunPlan plan;
+  final SimCompaction compaction;
   final SplittableRandom random;
 
   /** A separate generator for watches, so that they do not alter the rest of the run. */
@@ -63,8 +64,13 @@ final class SimCluster {
   private long appliedMembershipIndex;
   private long changesOpenUntilMicros;
 
-  SimCluster(RunPlan plan, SplittableRandom random, SplittableRandom watchRandom) {
+  SimCluster(
+      RunPlan plan,
+      SimCompaction compaction,
+      SplittableRandom random,
+      SplittableRandom watchRandom) {
     this.plan = plan;
+    this.compaction = compaction;
     this.random = random;
     this.watchRandom = watchRandom;
     this.network =

@@ -2,6 +2,7 @@ package io.conclave.testkit.sim;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.Clocks;
@@ -109,6 +110,7 @@ final class SimMember implements MemberPort {
         cluster.plan.options(),
         PROPOSAL_BYTES_MAX,
         cluster.plan.history(),
+        cluster.compaction.policyOf(id),
         new MemberLoop.Intervals(
             pace.tickMicros() * 1000,
             pace.greetingMicros() * 1000,
@@ -315,6 +317,19 @@ final class SimMember implements MemberPort {
   @Override
   public boolean diskHasSpace() {
     return host.diskHasSpace();
+  }
+
+  @Override
+  public long diskSpareBytes() {
+    return cluster.compaction.diskSpareBytesOf(host.id);
+  }
+
+  @Override
+  public void compacting(CompactionPolicy.Due due) {
+    host.count(
+        due.reason() == CompactionPolicy.Reason.RETENTION
+            ? CountedEvent.COMPACTED_BY_AGE
+            : CountedEvent.COMPACTED_FOR_SPACE);
   }
 
   @Override

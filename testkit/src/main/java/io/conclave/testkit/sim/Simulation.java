@@ -50,7 +50,11 @@ public final class Simulation {
   private Simulation(long seed) {
     this.random = new SplittableRandom(seed);
     this.cluster =
-        new SimCluster(RunPlan.draw(random), random.split(), new SplittableRandom(~seed));
+        new SimCluster(
+            RunPlan.draw(random),
+            SimCompaction.of(seed),
+            random.split(),
+            new SplittableRandom(~seed));
     this.faults = new FaultPlan(cluster, cluster.faults, random.split());
     this.operator = new Operator(cluster, random.split(), usesStandbys(seed));
   }
@@ -207,6 +211,12 @@ public final class Simulation {
           "without load %d members are never quiet, and write up to %d",
           cluster.up().size(),
           cluster.checker.lastApplied());
+    }
+    for (SimHost host : members()) {
+      SafetyChecker.check(
+          !host.isUp() || cluster.compaction.fits(host.id, host.member().keySpace().tree()),
+          "the history of the idle cluster exceeds the limits of member %s",
+          host.id);
     }
   }
 

@@ -1,0 +1,84 @@
+package io.conclave.keyspace;
+
+import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import java.util.Optional;
+
+/**
+ * Decides when a member proposes to compact the v3 history. The leader follows the retention. Every
+ * member guards its own quota, heap and disk, so the most limited member decides for all.
+ *
+ * @param heapBytesMax the maximum of {@link ChangeHistory#heapBytes}
+ * @param guaranteedBytes the size of the history that is never dropped for lack of space
+ */
+public record CompactionPolicy(
+    Retention retention, TreeLimit limit, long heapBytesMax, long guaranteedBytes) {
+  /** Never compacts. */
+  public static final CompactionPolicy NEVER =
+      new CompactionPolicy(Retention.UNLIMITED, new TreeLimit(-1, 1L << 40), 1L << 60, 1L << 60);
+
+  /** A history that exceeds a limit is cut to one step below it, so that compactions are rare. */
+  private static final int STEPS = 10;
+
+  /** The number of new snapshots for which the history leaves space on the disk. */
+  private static final int SNAPSHOTS = 2;
+
+  /** The cause of a compaction. */
+  public enum Reason {
+    RETENTION,
+    QUOTA,
+    HEAP,
+    DISK
+  }
+
+  /** A compaction to propose. */
+  public record Due(long revision, Reason reason) {}
+
+  /**
+   * Returns the compaction that this member should propose now, if any.
+   *
+   * @param diskSpareBytes the free disk space beyond the reserve
+   */
+  public Optional<Due> due(KeySpace tree, boolean leads, long clusterTime, long diskSpareBytes) {
+    if (tree.commandVersion() < KeySpaceBatch.VALUE_FILES_VERSION) {
+      return Optional.empty(); // the history still drops its oldest changes by itself
+    }
+    ChangeHistory history = tree.changes();
+    long retained = leads ? retention.revisionDue(tree, clusterTime) : 0;
+    if (dropsMore(history, retained)) {
+      return Optional.of(new Due(retained, Reason.RETENTION));
+    }
+    long byQuota = limit.quotaBytes(tree) - tree.treeBytes();
+    long byDisk = allowedByDisk(tree, diskSpareBytes);
+    long bytesMax = Math.min(byQuota, byDisk);
+    boolean isTooLarge = history.bytes() > withGuarantee(bytesMax);
+    if (!isTooLarge && history.heapBytes() <= withGuarantee(heapBytesMax)) {
+      return Optional.empty();
+    }
+    long revision = history.revisionKeeping(stepBelow(bytesMax), stepBelow(heapBytesMax));
+    Reason reason = !isTooLarge ? Reason.HEAP : byQuota <= byDisk ? Reason.QUOTA : Reason.DISK;
+    return dropsMore(history, revision) ? Optional.of(new Due(revision, reason)) : Optional.empty();
+  }
+
+  /**
+   * The history may be as large as the space that is still free. So it is cut long before the disk
+   * is full, and writes can continue until the space of dropped changes returns, some snapshots
+   * later. A compaction does not change this limit, so the wait causes no further compactions.
+   */
+  private static long allowedByDisk(KeySpace tree, long diskSpareBytes) {
+    return diskSpareBytes - SNAPSHOTS * tree.treeHeapBytes();
+  }
+
+  private static boolean dropsMore(ChangeHistory history, long revision) {
+    return revision > history.compacted() && revision >= history.first();
+  }
+
+  private long withGuarantee(long bytesMax) {
+    return Math.max(bytesMax, guaranteedBytes + guaranteedBytes / STEPS);
+  }
+
+  private long stepBelow(long bytesMax) {
+    return Math.max(bytesMax - bytesMax / STEPS, guaranteedBytes);
+  }
+}

@@ -1,0 +1,45 @@
+package io.conclave.keyspace;
+
+import io.conclave.keyspace.state.KeySpace;
+import java.time.Duration;
+
+/**
+ * The history that the operator wants to keep, with the timing of etcd's automatic compaction. The
+ * schedule is aligned to cluster time and needs no state, so a new leader simply continues it.
+ */
+public sealed interface Retention {
+  Retention UNLIMITED = new Unlimited();
+
+  /** Returns the revision to which the history should be compacted by now, or at most 0 if none. */
+  long revisionDue(KeySpace tree, long clusterTime);
+
+  /** No compaction by age or by number of revisions. */
+  record Unlimited() implements Retention {
+    @Override
+    public long revisionDue(KeySpace tree, long clusterTime) {
+      return 0;
+    }
+  }
+
+  /** Keeps the revisions of the last {@code period}. Compacts once per period, at least hourly. */
+  record Periodic(Duration period) implements Retention {
+    private static final long INTERVAL_MIN_MILLIS = 1000;
+    private static final long INTERVAL_MAX_MILLIS = Duration.ofHours(1).toMillis();
+
+    @Override
+    public long revisionDue(KeySpace tree, long clusterTime) {
+      long interval = Math.clamp(period.toMillis(), INTERVAL_MIN_MILLIS, INTERVAL_MAX_MILLIS);
+      return tree.revisionAtTime(clusterTime / interval * interval - period.toMillis());
+    }
+  }
+
+  /** Keeps the last {@code count} revisions. Compacts every five minutes. */
+  record Revisions(long count) implements Retention {
+    private static final long INTERVAL_MILLIS = Duration.ofMinutes(5).toMillis();
+
+    @Override
+    public long revisionDue(KeySpace tree, long clusterTime) {
+      return tree.revisionAtTime(clusterTime / INTERVAL_MILLIS * INTERVAL_MILLIS) - count;
+    }
+  }
+}

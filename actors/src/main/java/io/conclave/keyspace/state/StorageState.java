@@ -1,0 +1,38 @@
+package io.conclave.keyspace.state;
+
+import io.conclave.keyspace.command.Command;
+
+/**
+ * The replicated facts on which the quota and the automatic compaction depend. They are recorded
+ * from {@link KeySpaceBatch#VALUE_FILES_VERSION} on.
+ *
+ * @param inheritedBytes the size of the keys when the cluster reached that version. Earlier
+ *     releases had no quota, so the default quota must allow for this size
+ * @param clientCompaction the revision of the last {@link Command.Compact} if a {@link
+ *     Command.AutoCompact} has gone beyond it, and otherwise {@link #NOT_OVERTAKEN}
+ */
+public record StorageState(long inheritedBytes, long clientCompaction, RevisionTimes times) {
+  static final long NOT_OVERTAKEN = -1;
+
+  public static final StorageState NONE = new StorageState(0, NOT_OVERTAKEN, RevisionTimes.NONE);
+
+  StorageState withInheritedBytes(long bytes) {
+    return new StorageState(bytes, clientCompaction, times);
+  }
+
+  StorageState withClientCompaction(long revision) {
+    return new StorageState(inheritedBytes, revision, times);
+  }
+
+  StorageState withSample(long clusterTime, long revision) {
+    return new StorageState(
+        inheritedBytes,
+        clientCompaction,
+        times.with(new RevisionTimes.Sample(clusterTime, revision)));
+  }
+
+  /** Returns the last revision that a client compacted to, given that of any last compaction. */
+  public long clientCompactionOr(long compacted) {
+    return clientCompaction == NOT_OVERTAKEN ? compacted : clientCompaction;
+  }
+}

@@ -1,0 +1,152 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.StatusBoard;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.raft.core.MemberId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Implements the v3 call {@code Alarm}. An alarm is not stored, as it is in etcd, but follows the
+ * state of a member and ends with its cause. The alarms of other members come from their statuses.
+ */
+final class Alarms {
+  /** Values of AlarmAction. */
+  static final long GET = 0;
+
+  private static final long DEACTIVATE = 2;
+
+  private final MemberGateways gateways;
+  private final StatusBoard statuses;
+
+  /** The values of AlarmType, with the figure of a status that is positive during the alarm. */
+  private enum Type {
+    NOSPACE(1, Figure.NO_SPACE),
+    CORRUPT(2, Figure.DAMAGED_VALUES);
+
+    private final long number;
+    private final Figure figure;
+
+    Type(long number, Figure figure) {
+      this.number = number;
+      this.figure = figure;
+    }
+
+    private boolean isNamedBy(Message request) {
+      return request.number("alarm") == 0 || request.number("alarm") == number;
+    }
+  }
+
+  private record Alarm(MemberId member, Type type) {
+    private Message message() {
+      return Message.of("AlarmMember").set("memberID", member.value()).set("alarm", type.number);
+    }
+  }
+
+  Alarms(MemberGateways gateways, StatusBoard statuses) {
+    this.gateways = gateways;
+    this.statuses = statuses;
+  }
+
+  /** Returns the alarms of all members that have the requested type. */
+  Message list(Message request) {
+    return response(all().stream().filter(alarm -> alarm.type.isNamedBy(request)).toList());
+  }
+
+  /**
+   * Returns the errors of a status response: each alarm in etcd's format, then the cause and remedy
+   * of this member's alarms.
+   */
+  List<String> errors() {
+    List<String> errors = new ArrayList<>();
+    for (Alarm alarm : all()) {
+      errors.add(
+          "memberID:%s alarm:%s "
+              .formatted(Long.toUnsignedString(alarm.member.value()), alarm.type));
+    }
+    for (Type type : Type.values()) {
+      ownProblem(type).ifPresent(errors::add);
+    }
+    return errors;
+  }
+
+  /** Refuses to raise an alarm, and to clear one of this member while its cause remains. */
+  Reply change(Message request) {
+    if (request.number("action") != DEACTIVATE) {
+      return Reply.failed(
+          Code.UNIMPLEMENTED,
+          "etcdserver: alarms cannot be activated: they follow the space and the data of a member");
+    }
+    long member = request.number("memberID");
+    List<Alarm> cleared = new ArrayList<>();
+    for (Type type : Type.values()) {
+      boolean isOwn = member == 0 || member == self().value();
+      if (isOwn && type.isNamedBy(request) && ownProblem(type).isPresent()) {
+        if (type == Type.NOSPACE) {
+          gateways.space().disarm();
+        }
+        Optional<String> remaining = ownProblem(type);
+        if (remaining.isPresent()) {
+          return Reply.failed(
+              Code.FAILED_PRECONDITION,
+              "etcdserver: " + remaining.get() + "; the alarm then clears by itself");
+        }
+        cleared.add(new Alarm(self(), type));
+      }
+    }
+    return Reply.of(response(cleared));
+  }
+
+  private static Message response(List<Alarm> alarms) {
+    Message response = Message.of("AlarmResponse"); // etcd has no header here
+    return alarms.isEmpty()
+        ? response
+        : response.setAll("alarms", alarms.stream().map(Alarm::message).toList());
+  }
+
+  private List<Alarm> all() {
+    List<Alarm> alarms = new ArrayList<>();
+    for (Type type : Type.values()) {
+      ownProblem(type).ifPresent(_ -> alarms.add(new Alarm(self(), type)));
+      for (MemberId member : gateways.published().tree().get().membership().members().keySet()) {
+        if (!member.equals(self()) && isReported(member, type)) {
+          alarms.add(new Alarm(member, type));
+        }
+      }
+    }
+    return alarms;
+  }
+
+  private boolean isReported(MemberId member, Type type) {
+    return statuses
+        .of(member)
+        .filter(KnownStatus::isCurrent)
+        .filter(known -> known.status().get(type.figure).orElse(0) > 0)
+        .isPresent();
+  }
+
+  /** Returns the cause and the remedy if this member has the alarm. */
+  private Optional<String> ownProblem(Type type) {
+    return switch (type) {
+      case NOSPACE -> gateways.spaceProblem();
+      case CORRUPT ->
+          Optional.of(gateways.values().usage().damagedValues())
+              .filter(damaged -> damaged > 0)
+              .map(
+                  damaged ->
+                      damaged
+                          + " values are damaged on disk: unless a peer repairs them, write or"
+                          + " delete the keys that the log names, or restore a backup");
+    };
+  }
+
+  private MemberId self() {
+    return gateways.published().view().get().self();
+  }
+}

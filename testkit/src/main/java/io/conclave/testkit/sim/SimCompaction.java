@@ -1,0 +1,53 @@
+package io.conclave.testkit.sim;
+
+import io.conclave.keyspace.CompactionPolicy;
+import io.conclave.keyspace.Retention;
+import io.conclave.keyspace.TreeLimit;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.MemberId;
+import java.time.Duration;
+
+/**
+ * The automatic compaction of a run. It follows from the seed without a random draw, which would
+ * alter the other runs.
+ */
+enum SimCompaction {
+  /** The members keep all history. */
+  NONE,
+  /** The leader compacts by age. */
+  BY_AGE,
+  /** The members have little heap, quota or disk for the history, and each has another limit. */
+  FOR_SPACE;
+
+  private static final long AMPLE_BYTES = 1L << 40;
+  private static final long GUARANTEED_BYTES = 2_000;
+
+  static SimCompaction of(long seed) {
+    return switch (Math.floorMod(seed, 40)) {
+      case 33, 34, 35 -> FOR_SPACE;
+      case 37 -> BY_AGE;
+      default -> NONE;
+    };
+  }
+
+  CompactionPolicy policyOf(MemberId member) {
+    Retention retention =
+        this == BY_AGE ? new Retention.Periodic(Duration.ofSeconds(1)) : Retention.UNLIMITED;
+    TreeLimit limit = new TreeLimit(limitOf(member, 0, 30_000), AMPLE_BYTES);
+    return new CompactionPolicy(retention, limit, limitOf(member, 1, 4_000), GUARANTEED_BYTES);
+  }
+
+  long diskSpareBytesOf(MemberId member) {
+    return limitOf(member, 2, 40_000);
+  }
+
+  /** Gives each third member the small limit. */
+  private long limitOf(MemberId member, int remainder, long smallBytes) {
+    return this == FOR_SPACE && member.value() % 3 == remainder ? smallBytes : AMPLE_BYTES;
+  }
+
+  /** Whether the history of {@code tree} is within the member's limits on space. */
+  boolean fits(MemberId member, KeySpace tree) {
+    return policyOf(member).due(tree, false, 0, diskSpareBytesOf(member)).isEmpty();
+  }
+}
