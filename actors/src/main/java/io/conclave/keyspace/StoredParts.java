@@ -8,6 +8,7 @@ import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.NodeView;
+import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.lease.Lease;
@@ -187,6 +188,25 @@ final class StoredParts {
     long created = directory ? modified : modified - in.readNatural();
     Value value = directory ? Bytes.EMPTY : values.read(in);
     return new StoredNode(depth, name, directory, value, created, modified, expires, deadline);
+  }
+
+  static void write(BinaryWriter out, StoredPage page, ValueWriter values) {
+    out.writeVarint(page.first()).writeBytes(page.revisions()).writeVarint(page.lastIndex());
+    values.write(out, page.blob());
+    out.writeVarint(page.replacedLargeBytes()).writeBytes(page.deleted());
+    out.writeVarint(page.removalRevisions().size());
+    page.removalRevisions().forEach(out::writeVarint);
+  }
+
+  static StoredPage readPage(BinaryReader in, ValueReader values) {
+    return new StoredPage(
+        in.readNatural(),
+        in.readBytes(),
+        in.readNatural(),
+        values.read(in),
+        in.readNatural(),
+        in.readBytes(),
+        in.readList(1, BinaryReader::readNatural));
   }
 
   /** Writes an event without its index, which the reader derives because events have no gaps. */

@@ -11,6 +11,7 @@ import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.StoredChanges;
+import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
@@ -96,6 +97,12 @@ public final class TreeCodec {
   private static final int LEASE_CLOCK = 17;
 
   private static final int LEASE_SCHEDULE = 18;
+
+  /** This kind and the next two hold the pages of the change history, from command version 7 on. */
+  private static final int PAGED = 19;
+
+  private static final int PAGE_VALUE = 20;
+  private static final int PAGE = 21;
 
   /** Occurs only from {@link KeySpaceBatch#VALUE_FILES_VERSION} on. */
   private static final int STORAGE = 24;
@@ -208,6 +215,23 @@ public final class TreeCodec {
     @Override
     public void changesFrom(long first, long compacted) {
       records.writeByte(CHANGES_FROM).writeVarint(first).writeVarint(compacted);
+    }
+
+    @Override
+    public void paged() {
+      records.writeByte(PAGED);
+    }
+
+    @Override
+    public void pageValue(Value large) {
+      values.write(records.writeByte(PAGE_VALUE), large);
+      closeIfFull();
+    }
+
+    @Override
+    public void page(StoredPage page) {
+      StoredParts.write(records.writeByte(PAGE), page, values);
+      closeIfFull();
     }
 
     @Override
@@ -360,6 +384,9 @@ public final class TreeCodec {
           case EVENT -> readEvent(Optional.of(StoredParts.readEvent(in, index + events, values)));
           case SILENT_EVENT -> readEvent(Optional.empty());
           case CHANGES_FROM -> restore.changesFrom(in.readNatural(), in.readNatural());
+          case PAGED -> restore.paged();
+          case PAGE_VALUE -> restore.pageValue(values.read(in));
+          case PAGE -> restore.page(StoredParts.readPage(in, values));
           case CHANGED ->
               restore.changed(
                   in.readBytes(),

@@ -3,8 +3,11 @@ package io.conclave.keyspace.history;
 import static io.conclave.base.Require.require;
 
 import io.conclave.keyspace.command.HistoryLimits;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.LongUnaryOperator;
 import java.util.function.ToLongFunction;
 
 /**
@@ -75,6 +78,11 @@ final class BoundedLog<T> {
     return new BoundedLog<>(limits, bytesOf, newest, 0, 0, new Chunk[0], new Object[0], 0);
   }
 
+  /** Returns an empty log that drops values only through {@link #from}. */
+  static <T> BoundedLog<T> unlimited() {
+    return startingAfter(0, HistoryLimits.ofEvents(Integer.MAX_VALUE), value -> 0);
+  }
+
   HistoryLimits limits() {
     return limits;
   }
@@ -116,6 +124,40 @@ final class BoundedLog<T> {
       }
     }
     return (T) closed[low].values[(int) (number - closed[low].first)];
+  }
+
+  /** Returns a copy of the values, oldest first. */
+  List<T> toList() {
+    List<T> values = new ArrayList<>(size);
+    for (long number = oldest(); number <= newest; number++) {
+      values.add(at(number));
+    }
+    return values;
+  }
+
+  /**
+   * Returns the number of the first value whose key is at least {@code wanted}, or the next number
+   * if there is none. The keys must ascend.
+   */
+  long firstReaching(long wanted, ToLongFunction<T> keyOf) {
+    // Fast path: watches that are up to date request the newest value or the next.
+    long from = size > 2 && keyOf.applyAsLong(at(newest - 1)) < wanted ? newest : oldest();
+    return firstReaching(wanted, from, newest + 1, number -> keyOf.applyAsLong(at(number)));
+  }
+
+  /** The same search among the numbers from {@code from} to just before {@code end}. */
+  static long firstReaching(long wanted, long from, long end, LongUnaryOperator keyOf) {
+    long low = from;
+    long high = end;
+    while (low < high) {
+      long middle = (low + high) >>> 1;
+      if (keyOf.applyAsLong(middle) < wanted) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 
   /** Returns the log with {@code value} appended, and with old values dropped to fit the limits. */
@@ -170,7 +212,7 @@ final class BoundedLog<T> {
 
   /**
    * Returns the log without the values before {@code first}, which must be in the log or the next
-   * number.
+   * number. The result does not refer to them any more.
    */
   BoundedLog<T> from(long first) {
     long rest = bytes;
@@ -178,8 +220,17 @@ final class BoundedLog<T> {
       rest -= bytesOf.applyAsLong(at(number));
     }
     int kept = (int) (newest - first + 1);
-    Chunk[] chunks = chunksFrom(first, false);
-    return new BoundedLog<>(limits, bytesOf, newest, kept, rest, chunks, tail, tailBytes);
+    Chunk[] chunks = chunksFrom(first, false).clone();
+    if (chunks.length > 0 && chunks[0].first < first) {
+      chunks[0] = new Chunk(first, lastOf(chunks[0].values, (int) (chunks[0].last() - first + 1)));
+    }
+    Object[] values = lastOf(tail, Math.min(kept, tail.length));
+    return new BoundedLog<>(
+        limits, bytesOf, newest, kept, rest, chunks, values, Math.min(tailBytes, rest));
+  }
+
+  private static Object[] lastOf(Object[] values, int count) {
+    return Arrays.copyOfRange(values, values.length - count, values.length);
   }
 
   /** True if both hold the same values under the same numbers, and have the same count limit. */

@@ -2,58 +2,29 @@ package io.conclave.keyspace.history;
 
 import static io.conclave.base.Require.require;
 
-import io.conclave.keyspace.command.Command;
+import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.tree.Directory;
-import io.conclave.keyspace.tree.TreeEdit;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * The changes of v3 keys in the latest revisions, for watches and for reads at older revisions. It
- * reaches back as far as its byte limit allows, or to the last {@link Command.Compact}. Members
- * keep it from the moment when all can. It is an immutable value, like the tree that it belongs to.
+ * The changes of v3 keys in past revisions, for watches and for reads at older revisions. It is an
+ * immutable value, like the tree that it belongs to. From command version 7 on, it is a {@link
+ * PagedHistory}, which lasts until a compaction. Versions 5 and 6 have a {@link BoundedHistory}.
  *
- * <p>Watches learn of a new tree with a delay, and may skip trees. A compaction, or one very large
- * revision, would take changes away from watches that are up to date. So changes that have left the
- * history are <em>retained</em> for some seconds, for watches that are running already. Retained
- * changes are local to a member: they are not in snapshots, and not part of {@link #equals}.
+ * <p>Watches learn of a new tree with a delay, and may skip trees. A compaction would take changes
+ * away from watches that are up to date. So changes that have left the history are
+ * <em>retained</em> for some seconds, for watches that are running already. Retained changes are
+ * local to a member: a snapshot does not restore them, and they are not part of {@link #equals}.
  */
-public final class ChangeHistory {
+public abstract sealed class ChangeHistory permits BoundedHistory, PagedHistory {
   /** Cluster time for which changes are retained, unless newer ones need their memory. */
-  private static final long RETAINED_MILLIS = 10_000;
-
-  /** Retained and current changes, one for each revision that changed a key, without gaps. */
-  private final BoundedLog<RevisionChanges> log;
-
-  private final Extent extent;
-  private final Retention retention;
-
-  /**
-   * The part of {@link #log} that is replicated state.
-   *
-   * @param oldest the position in {@link #log} of the oldest replicated changes
-   */
-  private record Extent(long oldest, long bytes, long first, long compacted) {
-    private Extent without(RevisionChanges dropped) {
-      return new Extent(oldest + 1, bytes - dropped.bytes(), dropped.revision() + 1, compacted);
-    }
-  }
-
-  /**
-   * The member-local state of the retained changes.
-   *
-   * @param first the oldest revision from which on all changes are in {@link #log}
-   * @param releasedBytes see {@link ChangeHistory#releasedBytes}
-   * @param duePosition the changes before this position are released at {@code dueTime}
-   */
-  private record Retention(long first, long releasedBytes, long duePosition, long dueTime) {}
-
-  private ChangeHistory(BoundedLog<RevisionChanges> log, Extent extent, Retention retention) {
-    this.log = log;
-    this.extent = extent;
-    this.retention = retention;
-  }
+  static final long RETAINED_MILLIS = 10_000;
 
   /**
    * Returns the empty history that is used while members do not record changes yet. It starts after
@@ -67,155 +38,96 @@ public final class ChangeHistory {
     return restored(untouched ? 0 : history.newestIndex() + 1, 0, history.limits());
   }
 
+  /** Returns an empty history that is not {@linkplain #paged paged} yet. */
   public static ChangeHistory restored(long first, long compacted, HistoryLimits limits) {
     require(
         first >= 0 && compacted >= 0,
         "invalid history: it starts at %d and is compacted to %d",
         first,
         compacted);
-    // One very large revision fits into the log beside others, and two of them do not.
-    long weightMax = limits.bytesMax() / 2 + 1;
-    return new ChangeHistory(
-        BoundedLog.startingAfter(
-            0,
-            new HistoryLimits(Integer.MAX_VALUE, limits.bytesMax()),
-            changes -> Math.min(changes.bytes(), weightMax)),
-        new Extent(1, 0, first, compacted),
-        new Retention(first, 0, 0, 0));
+    return BoundedHistory.empty(first, compacted, limits);
   }
+
+  /** Returns this history in the form that only a compaction shortens. */
+  public abstract PagedHistory paged(ValueKeeper values);
 
   /** The oldest revision at which a new watch can start without missing a change. */
-  public long first() {
-    return extent.first;
-  }
+  public abstract long first();
 
   /** The oldest revision from which a running watch can continue. */
-  public long firstRetained() {
-    return retention.first;
-  }
+  public abstract long firstRetained();
 
   /** The revision of the last compaction; 0 if there was none. */
-  public long compacted() {
-    return extent.compacted;
-  }
+  public abstract long compacted();
 
   /** Returns the size that the history adds to the live data: changes and replaced values. */
-  public long bytes() {
-    return extent.bytes;
-  }
+  public abstract long bytes();
 
-  /** Returns the heap that the history needs when its pages and large values are on disk. */
-  public long heapBytes() {
-    return extent.bytes;
-  }
+  /**
+   * Returns the heap that the history needs when its pages and large values are on disk. The
+   * objects of the recent pages have a fixed limit and are not included.
+   */
+  public abstract long heapBytes();
 
   /** Returns the part of {@link #bytes} that a member has in value files. */
-  public long storedBytes() {
-    return 0;
-  }
+  public abstract long storedBytes();
 
   /**
    * Returns the lowest revision to compact to so that {@link #bytes} and {@link #heapBytes} are
-   * within these limits, or 0 if they already are. It is at most the revision of the newest change.
+   * within these limits. It is at most the revision of the newest change. Returns 0 if the limits
+   * hold already, or if no compaction would help.
    */
-  public long revisionKeeping(long bytesMax, long heapBytesMax) {
-    Extent kept = extent;
-    while (kept.oldest < log.newest() && kept.bytes > Math.min(bytesMax, heapBytesMax)) {
-      kept = kept.without(log.at(kept.oldest));
-    }
-    return kept == extent ? 0 : log.at(kept.oldest).revision();
+  public abstract long revisionKeeping(long bytesMax, long heapBytesMax);
+
+  /**
+   * Returns the total heap of the replaced and deleted keys that this history has released. The
+   * difference between two trees bounds what the older one keeps from being garbage collected.
+   */
+  public abstract long releasedBytes();
+
+  /** Returns the first changes that were made at {@code revision} or later. It may block. */
+  public final Optional<RevisionChanges> from(long revision) {
+    return retainedFrom(Math.max(revision, first()));
   }
 
   /**
-   * Returns the total size of the replaced and deleted keys that this history has released. The
-   * difference between two trees bounds what the older one keeps from being garbage collected.
+   * Like {@link #from}, but includes the retained changes. To read many revisions that are not
+   * {@linkplain #isRecent recent}, use {@link #load}.
    */
-  public long releasedBytes() {
-    return retention.releasedBytes;
-  }
-
-  /** Returns the number of revisions in the history, not counting retained ones. */
-  public int size() {
-    return (int) (log.newest() - extent.oldest + 1);
-  }
-
-  /** Returns the first changes that were made at {@code revision} or later. */
-  public Optional<RevisionChanges> from(long revision) {
-    return retainedFrom(Math.max(revision, extent.first));
-  }
-
-  /** Like {@link #from}, but includes the retained changes. */
-  public Optional<RevisionChanges> retainedFrom(long revision) {
-    long position = positionOf(revision);
-    return position > log.newest() ? Optional.empty() : Optional.of(log.at(position));
+  public final Optional<RevisionChanges> retainedFrom(long revision) {
+    List<RevisionChanges> found = load(revision);
+    return found.isEmpty() ? Optional.empty() : Optional.of(found.getFirst());
   }
 
   /**
    * Whether the first retained changes from {@code revision} on are objects in the heap, or there
    * are none. If not, {@link #retainedFrom} decodes a page, and may block on the disk for that.
    */
-  public boolean isRecent(long revision) {
-    return true;
-  }
+  public abstract boolean isRecent(long revision);
 
   /**
    * Returns consecutive retained changes, beginning with the first at {@code revision} or later:
    * the rest of one page, or one recent revision. The list is empty if there are none. This may
    * block unless the revision {@link #isRecent}.
    *
-   * @throws io.conclave.base.UnreadableValue if the page is damaged
+   * @throws UnreadableValue if the page is damaged
    */
-  public List<RevisionChanges> load(long revision) {
-    return retainedFrom(revision).stream().toList();
-  }
+  public abstract List<RevisionChanges> load(long revision);
 
   /** Like {@link #load}, but never blocks: returns null if the page is not in the heap now. */
-  public List<RevisionChanges> cachedOrNull(long revision) {
-    return load(revision);
-  }
-
-  private long positionOf(long revision) {
-    long low = log.oldest();
-    long high = log.newest() + 1;
-    if (high - low > 2 && log.at(high - 2).revision() < revision) {
-      low = high - 1; // fast path: up-to-date watches request the newest revision or the next
-    }
-    while (low < high) {
-      long middle = (low + high) >>> 1;
-      if (log.at(middle).revision() < revision) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
-  }
+  public abstract List<RevisionChanges> cachedOrNull(long revision);
 
   /**
    * Returns the revision of the last write if that write ended at {@code index}, else the index.
    */
-  public long revisionAt(long index) {
-    RevisionChanges last = size() == 0 ? null : log.at(log.newest());
-    return last != null && last.lastIndex() == index ? last.revision() : index;
-  }
+  public abstract long revisionAt(long index);
 
-  public ChangeHistory append(RevisionChanges next) {
-    Extent kept = extent;
-    while (kept.oldest <= log.newest() && kept.bytes + next.bytes() > log.limits().bytesMax()) {
-      kept = kept.without(log.at(kept.oldest));
-    }
-    return with(
-        log.append(next),
-        new Extent(kept.oldest, kept.bytes + next.bytes(), kept.first, kept.compacted));
-  }
+  /**
+   * @param values takes over a page if {@code next} completes one
+   */
+  public abstract ChangeHistory append(RevisionChanges next, ValueKeeper values);
 
-  public ChangeHistory resized(HistoryLimits limits) {
-    ChangeHistory resized = restored(extent.first, extent.compacted, limits);
-    for (long position = extent.oldest; position <= log.newest(); position++) {
-      resized = resized.append(log.at(position));
-    }
-    return resized;
-  }
+  public abstract ChangeHistory resized(HistoryLimits limits);
 
   /**
    * Drops the changes before a revision that is above the last compaction.
@@ -223,82 +135,79 @@ public final class ChangeHistory {
    * @param allowsGap revisions have gaps, and a client resumes its watch right after its last
    *     event. If true, a watch can still start in the gap before {@code revision}.
    */
-  public ChangeHistory compact(long revision, boolean allowsGap) {
-    Extent kept = extent;
-    while (kept.oldest <= log.newest() && log.at(kept.oldest).revision() < revision) {
-      kept = kept.without(log.at(kept.oldest));
-    }
-    long first = allowsGap && kept.first > 0 ? kept.first : Math.max(kept.first, revision);
-    return with(log, new Extent(kept.oldest, kept.bytes, first, revision));
+  public abstract ChangeHistory compact(long revision, boolean allowsGap);
+
+  /**
+   * Returns {@link #first} after a compaction to {@code revision}.
+   *
+   * @param afterDropped the revision that follows the last one that was ever dropped
+   */
+  static long firstAfterCompaction(long afterDropped, long revision, boolean allowsGap) {
+    return allowsGap && afterDropped > 0 ? afterDropped : Math.max(afterDropped, revision);
   }
 
   /** Releases the retained changes that running watches have had enough time to read. */
-  public ChangeHistory releasedAt(long clusterTime) {
-    if (log.oldest() == extent.oldest) {
-      return this;
-    }
-    if (retention.duePosition <= log.oldest()) {
-      long dueTime = clusterTime + RETAINED_MILLIS;
-      return new ChangeHistory(
-          log,
-          extent,
-          new Retention(retention.first, retention.releasedBytes, extent.oldest, dueTime));
-    }
-    return clusterTime < retention.dueTime ? this : with(log.from(retention.duePosition), extent);
+  public abstract ChangeHistory releasedAt(long clusterTime);
+
+  /** Whether the keys of an older revision can be reconstructed. */
+  public final boolean reaches(long revision) {
+    return revision >= compacted() && revision >= first() - 1;
   }
 
-  /** Accounts for the changes that are in {@link #log} and not in {@code changed}. */
-  private ChangeHistory with(BoundedLog<RevisionChanges> changed, Extent changedExtent) {
-    Retention left = retention;
-    for (long position = log.oldest(); position < changed.oldest(); position++) {
-      RevisionChanges released = log.at(position);
-      long releasedBytes = left.releasedBytes + released.replacedBytes();
-      left = new Retention(released.revision() + 1, releasedBytes, left.duePosition, left.dueTime);
-    }
-    return new ChangeHistory(changed, changedExtent, left);
-  }
-
-  /** Whether the tree of an older revision can be reconstructed. */
-  public boolean reaches(long revision) {
-    return revision >= extent.compacted && revision >= extent.first - 1;
-  }
-
-  /** Rolls {@code tree} back from revision {@code later} to {@code revision}. */
-  public void undo(long later, long revision, TreeEdit tree) {
-    long last = positionOf(revision + 1);
-    for (long position = positionOf(later + 1) - 1; position >= last; position--) {
-      log.at(position).undo(tree);
+  /**
+   * Reconstructs the keys in {@code ranges} at a revision that this history {@link #reaches}. It
+   * may block on the disk.
+   *
+   * @param live the current keys
+   * @return empty if the work needs more heap than {@code heapBytesMax}
+   * @throws UnreadableValue if a page that it needs is damaged
+   */
+  public final Optional<OldKeys> keysAt(
+      long revision, List<KeyRange> ranges, Directory live, long heapBytesMax) {
+    Rollback rollback = new Rollback(live, revision, heapBytesMax);
+    try {
+      ranges.forEach(range -> rollBack(range, rollback));
+      return Optional.of(rollback.finish());
+    } catch (Rollback.TooLarge tooLarge) {
+      return Optional.empty();
     }
   }
+
+  abstract void rollBack(KeyRange range, Rollback rollback);
 
   /** Writes the replicated part of the history to {@code to}, for a snapshot. */
-  public void writeTo(StoredChanges to) {
-    to.changesFrom(extent.first, extent.compacted);
-    for (long position = extent.oldest; position <= log.newest(); position++) {
-      log.at(position).writeTo(to);
-    }
+  public abstract void writeTo(StoredChanges to);
+
+  private Iterator<RevisionChanges> revisions() {
+    return Stream.iterate(
+            load(first()), some -> !some.isEmpty(), some -> load(some.getLast().revision() + 1))
+        .flatMap(List::stream)
+        .iterator();
   }
 
-  /** True if both reach back equally far and hold the same changes. */
+  /** True if both reach back equally far and hold the same changes. It reads all pages. */
   @Override
-  public boolean equals(Object other) {
+  public final boolean equals(Object other) {
+    if (this == other) {
+      return true;
+    }
     if (!(other instanceof ChangeHistory that)
         || first() != that.first()
-        || compacted() != that.compacted()
-        || size() != that.size()) {
+        || compacted() != that.compacted()) {
       return false;
     }
-    long apart = that.log.newest() - log.newest();
-    for (long position = extent.oldest; position <= log.newest(); position++) {
-      if (!log.at(position).equals(that.log.at(position + apart))) {
+    Iterator<RevisionChanges> these = revisions();
+    Iterator<RevisionChanges> those = that.revisions();
+    while (these.hasNext() && those.hasNext()) {
+      if (!these.next().equals(those.next())) {
         return false;
       }
     }
-    return true;
+    return these.hasNext() == those.hasNext();
   }
 
   @Override
-  public int hashCode() {
+  public final int hashCode() {
     return Long.hashCode(first());
   }
 }

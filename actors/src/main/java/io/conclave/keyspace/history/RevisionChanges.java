@@ -24,12 +24,27 @@ import java.util.function.Consumer;
  * receive them together.
  */
 public final class RevisionChanges {
+  /** The heap of the objects around one change, without the bytes of its key and its files. */
+  private static final int OBJECT_BYTES = 128;
+
+  /** The limits of a bulk removal that is {@linkplain #expanded expanded}. */
+  private static final int EXPANDED_KEYS_MAX = 256;
+
+  private static final int EXPANDED_BYTES_MAX = 64 << 10;
+
   private final long revision;
+  private final long lastIndex;
   private final List<Part> parts;
   private final long bytes;
 
+  /** Each part takes one store index, beginning with the revision. */
   public RevisionChanges(long revision, List<Part> parts) {
+    this(revision, revision + parts.size() - 1, parts);
+  }
+
+  RevisionChanges(long revision, long lastIndex, List<Part> parts) {
     this.revision = revision;
+    this.lastIndex = lastIndex;
     this.parts = List.copyOf(parts);
     this.bytes = parts.stream().mapToLong(Part::bytes).sum();
   }
@@ -40,8 +55,8 @@ public final class RevisionChanges {
   public sealed interface Part {
     long bytes();
 
-    /** Returns the size of the nodes that this part replaced or deleted. */
-    long replacedBytes();
+    /** Returns the heap of the nodes that this part replaced or deleted, without large values. */
+    long replacedHeapBytes();
   }
 
   /** A put or delete of one key. */
@@ -58,6 +73,14 @@ public final class RevisionChanges {
       this.key = key;
       this.after = afterOrNull == null ? null : afterOrNull.entry();
       this.before = beforeOrNull == null ? null : beforeOrNull.entry();
+    }
+
+    Bytes key() {
+      return key;
+    }
+
+    boolean isDelete() {
+      return after == null;
     }
 
     FileNode afterOrNull() {
@@ -77,8 +100,17 @@ public final class RevisionChanges {
     }
 
     @Override
-    public long replacedBytes() {
-      return before == null ? 0 : beforeOrNull().dataBytes();
+    public long replacedHeapBytes() {
+      return before == null ? 0 : beforeOrNull().dataBytes() - beforeOrNull().largeValueBytes();
+    }
+
+    private HistorySize size() {
+      long packedBytes =
+          key.length()
+              + (long) (after == null ? 0 : afterOrNull().packed().length())
+              + (before == null ? 0 : beforeOrNull().packed().length());
+      long largeBytes = before == null ? 0 : beforeOrNull().largeValueBytes();
+      return new HistorySize(packedBytes + largeBytes, packedBytes + OBJECT_BYTES, largeBytes);
     }
   }
 
@@ -100,8 +132,30 @@ public final class RevisionChanges {
     }
 
     @Override
-    public long replacedBytes() {
-      return bytes();
+    public long replacedHeapBytes() {
+      return root.dataBytes() - root.largeValueBytes();
+    }
+
+    /** A subtree has the name of a directory once, so its keys can be much longer than it is. */
+    private boolean isSmall() {
+      long bytesLeft = replacedHeapBytes();
+      if (root.keys() > EXPANDED_KEYS_MAX || bytesLeft > EXPANDED_BYTES_MAX) {
+        return false;
+      }
+      for (FlatWalk walk = new FlatWalk(root, KeyRange.ALL); walk.next(); ) {
+        bytesLeft -= walk.key().length();
+      }
+      return bytesLeft >= 0;
+    }
+
+    HistorySize size() {
+      return new HistorySize(bytes(), replacedHeapBytes(), root.largeValueBytes());
+    }
+
+    void writeTo(StoredChanges to) {
+      to.removed();
+      new StoredNodes(root).forEachRemaining(to::node);
+      to.removed();
     }
   }
 
@@ -109,20 +163,56 @@ public final class RevisionChanges {
     return revision;
   }
 
-  /** Each part takes one store index, beginning with the revision. */
+  /** Returns the last of the store indexes that these changes took. */
   public long lastIndex() {
-    return revision + parts.size() - 1;
+    return lastIndex;
   }
 
-  long replacedBytes() {
+  List<Part> parts() {
+    return parts;
+  }
+
+  long replacedHeapBytes() {
     long replaced = 0;
     for (Part part : parts) {
-      replaced += part.replacedBytes();
+      replaced += part.replacedHeapBytes();
     }
     return replaced;
   }
 
-  /** Returns the size of these changes, as counted against the history's byte limit. */
+  /** Returns these changes with small bulk removals as single deletes, which can leave the heap. */
+  RevisionChanges expanded() {
+    if (parts.size() == 1 && parts.getFirst() instanceof Changed) {
+      return this;
+    }
+    List<Part> all = new ArrayList<>();
+    for (Part part : parts) {
+      if (part instanceof Removed removed && removed.isSmall()) {
+        for (FlatWalk walk = new FlatWalk(removed.root, KeyRange.ALL); walk.next(); ) {
+          all.add(new Changed(walk.key(), null, walk.file()));
+        }
+      } else {
+        all.add(part);
+      }
+    }
+    return new RevisionChanges(revision, lastIndex, all);
+  }
+
+  /** Returns what these changes add to the live data while they are in an open page. */
+  HistorySize size() {
+    HistorySize size = HistorySize.ZERO;
+    for (Part part : parts) {
+      size =
+          size.plus(
+              switch (part) {
+                case Changed changed -> changed.size();
+                case Removed removed -> removed.size();
+              });
+    }
+    return size;
+  }
+
+  /** Returns the size of these changes with all their values, both new and replaced. */
   public long bytes() {
     return bytes;
   }
@@ -222,37 +312,12 @@ public final class RevisionChanges {
     }
   }
 
-  /** Reverts these changes in {@code tree}. */
-  void undo(TreeEdit tree) {
-    for (Part part : parts.reversed()) {
-      switch (part) {
-        case Changed changed -> {
-          if (changed.before == null) {
-            tree.removeKey(changed.key);
-          } else {
-            tree.putKey(changed.key, changed.beforeOrNull(), revision);
-          }
-        }
-        case Removed(Directory root) -> {
-          FlatWalk walk = new FlatWalk(root, KeyRange.ALL);
-          while (walk.next()) {
-            tree.putKey(walk.key(), walk.file(), revision);
-          }
-        }
-      }
-    }
-  }
-
   void writeTo(StoredChanges to) {
     for (Part part : parts) {
       switch (part) {
         case Changed changed ->
             to.changed(changed.key, stored(changed.afterOrNull()), stored(changed.beforeOrNull()));
-        case Removed(Directory root) -> {
-          to.removed();
-          new StoredNodes(root).forEachRemaining(to::node);
-          to.removed();
-        }
+        case Removed removed -> removed.writeTo(to);
       }
     }
     to.revision(revision);
@@ -273,7 +338,7 @@ public final class RevisionChanges {
   public boolean equals(Object other) {
     return other instanceof RevisionChanges that
         && revision == that.revision
-        && bytes == that.bytes
+        && lastIndex == that.lastIndex
         && allChanges().equals(that.allChanges());
   }
 

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.tree.StoredNode;
 import java.util.Optional;
 
@@ -14,6 +15,15 @@ public interface StoredChanges {
    * not called if no history is stored.
    */
   void changesFrom(long first, long compacted);
+
+  /** Follows {@link #changesFrom} if the history is a {@link PagedHistory}. */
+  void paged();
+
+  /** Receives the next large value of the page that follows. */
+  void pageValue(Value large);
+
+  /** Receives a page, after its large values and its {@linkplain #removed bulk removals}. */
+  void page(StoredPage page);
 
   /** Receives the change of one key. {@link #revision} follows after all changes of a revision. */
   void changed(Bytes key, Optional<StoredNode> after, Optional<StoredNode> before);

@@ -1,5 +1,5 @@
 /**
- * The recent changes, for watches and for reads at older revisions: {@code EventHistory} for v1 and
+ * The past changes, for watches and for reads at older revisions: {@code EventHistory} for v1 and
  * v2, and {@code ChangeHistory} for v3. It is pure, and may use {@code keyspace.tree} and the
  * packages below that.
  */

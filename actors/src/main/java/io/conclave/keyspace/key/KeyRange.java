@@ -33,6 +33,15 @@ public record KeyRange(Bytes key, Bytes end) {
         : key.compareTo(other) <= 0 && (!hasEnd() || other.compareTo(end) < 0);
   }
 
+  /** Whether every key that {@code other} can contain is in this range. */
+  public boolean encloses(KeyRange other) {
+    if (!contains(other.key)) {
+      return false;
+    }
+    return other.isOneKey()
+        || !isOneKey() && (!hasEnd() || other.hasEnd() && other.end.compareTo(end) <= 0);
+  }
+
   /** False if the range has no upper bound. It is true for a single key. */
   public boolean hasEnd() {
     return !end.equals(NO_END);

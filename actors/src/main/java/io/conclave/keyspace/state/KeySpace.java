@@ -15,6 +15,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
@@ -34,14 +35,10 @@ import io.conclave.keyspace.tree.TreeEdit;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
@@ -380,34 +377,24 @@ public final class KeySpace {
   }
 
   /**
-   * Reconstructs the v3 keys at older revisions. The returned trees are only for {@link #read}:
-   * everything but their keys is current. The time taken grows with the changes since the oldest
-   * revision, and the trees share their unchanged parts. Returns empty if the history does not
-   * reach back that far.
+   * Reconstructs the v3 keys in {@code ranges} at a revision that {@link #canReadAt} allows. It may
+   * block on the disk.
    *
-   * @param revisions the revisions to reconstruct, none of them above {@link #index}
+   * @return empty if the work needs more heap than {@code heapBytesMax}
    */
-  public Optional<Map<Long, KeySpace>> at(NavigableSet<Long> revisions) {
-    require(revisions.last() <= index, "revision %d is in the future", revisions.last());
-    if (!canReadAt(revisions.first())) {
-      return Optional.empty();
-    }
-    Map<Long, KeySpace> trees = new HashMap<>();
-    Directory keys = root;
-    long later = index;
-    for (long revision : revisions.descendingSet()) {
-      TreeEdit tree = new TreeEdit(keys);
-      changes.undo(later, revision, tree);
-      keys = tree.root();
-      later = revision;
-      trees.put(revision, withKeys(keys));
-    }
-    return Optional.of(trees);
+  public Optional<OldKeys> keysAt(long revision, List<KeyRange> ranges, long heapBytesMax) {
+    require(revision <= index && canReadAt(revision), "revision %d can't be read", revision);
+    return changes.keysAt(revision, ranges, root, heapBytesMax);
   }
 
-  /** Like {@link #at(NavigableSet)}, for a single revision. */
+  /**
+   * Returns this key space with all v3 keys of an older revision, without a limit on the heap.
+   * Returns empty if the history does not reach back that far.
+   */
   public Optional<KeySpace> at(long revision) {
-    return at(new TreeSet<>(List.of(revision))).map(trees -> trees.get(revision));
+    return canReadAt(revision)
+        ? keysAt(revision, List.of(KeyRange.ALL), Long.MAX_VALUE).map(this::withKeys)
+        : Optional.empty();
   }
 
   /** Whether the keys at {@code revision} can still be read. */
@@ -415,13 +402,9 @@ public final class KeySpace {
     return revision == revision() || changes.reaches(revision);
   }
 
-  /** Returns this key space with the keys of a tree {@linkplain #at of an older revision}. */
-  public KeySpace withKeysOf(KeySpace old) {
-    return withKeys(old.root);
-  }
-
-  private KeySpace withKeys(Directory keys) {
-    return new KeySpace(index, stamp, keys, leases, history, changes, stats, cluster, auth);
+  /** Returns a key space that is only for reading {@code old}: all but its keys is current. */
+  public KeySpace withKeys(OldKeys old) {
+    return new KeySpace(index, stamp, old.root(), leases, history, changes, stats, cluster, auth);
   }
 
   /**

@@ -4,12 +4,16 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
+import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.history.StoredChanges;
+import io.conclave.keyspace.history.StoredPage;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.tree.Directory;
@@ -36,6 +40,7 @@ public final class KeySpaceRestore implements StoredChanges {
   private Optional<TreeRestore> removed = Optional.empty();
 
   private final List<RevisionChanges.Part> parts = new ArrayList<>();
+  private final List<Value> pageValues = new ArrayList<>();
   private AuthState auth = AuthState.NONE;
   private Leases leases = Leases.NONE;
   private StorageState storage = StorageState.NONE;
@@ -95,6 +100,34 @@ public final class KeySpaceRestore implements StoredChanges {
   }
 
   @Override
+  public void paged() {
+    changes = Optional.of(begunChanges().paged(ValueKeeper.IN_HEAP));
+  }
+
+  @Override
+  public void pageValue(Value large) {
+    pageValues.add(large);
+  }
+
+  @Override
+  public void page(StoredPage page) {
+    List<RevisionChanges.Removed> removals = new ArrayList<>();
+    for (RevisionChanges.Part part : parts) {
+      require(part instanceof RevisionChanges.Removed, "a change precedes a page of the history");
+      removals.add((RevisionChanges.Removed) part);
+    }
+    require(begunChanges() instanceof PagedHistory, "a page is in a history that has no pages");
+    changes = Optional.of(((PagedHistory) begunChanges()).withPage(page, pageValues, removals));
+    parts.clear();
+    pageValues.clear();
+  }
+
+  private ChangeHistory begunChanges() {
+    require(changes.isPresent(), "a record precedes the start of the change history");
+    return changes.get();
+  }
+
+  @Override
   public void changed(Bytes key, Optional<StoredNode> after, Optional<StoredNode> before) {
     parts.add(
         new RevisionChanges.Changed(
@@ -111,8 +144,8 @@ public final class KeySpaceRestore implements StoredChanges {
 
   @Override
   public void revision(long revision) {
-    require(changes.isPresent(), "a revision precedes the start of the change history");
-    changes = changes.map(known -> known.append(new RevisionChanges(revision, parts)));
+    RevisionChanges next = new RevisionChanges(revision, parts);
+    changes = Optional.of(begunChanges().append(next, ValueKeeper.IN_HEAP));
     parts.clear();
   }
 

@@ -106,6 +106,9 @@ final class KeyWrites {
       changes = ChangeHistory.notKept(history, tree.root());
       keepsChanges = version >= KeySpaceBatch.LEASE_VERSION;
     }
+    if (version >= KeySpaceBatch.VALUE_FILES_VERSION) {
+      changes = changes.paged(values);
+    }
     events = List.of();
   }
 
@@ -191,7 +194,7 @@ final class KeyWrites {
 
   private void flushChanges() {
     if (!changed.isEmpty()) {
-      changes = changes.append(new RevisionChanges(revision, changed));
+      changes = changes.append(new RevisionChanges(revision, changed), values);
       changed = new ArrayList<>();
     }
   }

@@ -4,38 +4,44 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Range;
 import io.conclave.keyspace.command.KeyOperation.Txn;
 import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.RangeReader;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.TreeSet;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
  * Handles the ranges of a v3 operation that read at older revisions. These reads never enter the
- * log, because reconstructing an old tree can take long and members may not have the same history.
- * Instead, the member that received the request reads them itself and inserts them into the result.
+ * log, because reconstructing old keys can take long and may read the disk. Instead, the member
+ * that received the request reads them itself and inserts them into the result.
  */
 public final class PastReads {
+  /**
+   * A result up to this size is copied if its old tree is larger, so that the response does not
+   * keep that tree alive.
+   */
+  private static final long COPIED_BYTES_MAX = 1 << 20;
+
   private PastReads() {}
 
-  /** Returns the older revisions that an operation reads, in either branch of a transaction. */
-  public static NavigableSet<Long> revisions(KeyOperation operation) {
-    NavigableSet<Long> revisions = new TreeSet<>();
-    collect(operation, revisions);
-    return revisions;
+  /** Returns the ranges that an operation reads at each older revision, in either branch. */
+  public static NavigableMap<Long, List<KeyRange>> ranges(KeyOperation operation) {
+    NavigableMap<Long, List<KeyRange>> ranges = new TreeMap<>();
+    collect(operation, ranges);
+    return ranges;
   }
 
-  private static void collect(KeyOperation operation, NavigableSet<Long> revisions) {
+  private static void collect(KeyOperation operation, Map<Long, List<KeyRange>> ranges) {
     if (operation instanceof Range range && range.revision() > 0) {
-      revisions.add(range.revision());
+      ranges.computeIfAbsent(range.revision(), revision -> new ArrayList<>()).add(range.keys());
     } else if (operation instanceof Txn txn) {
-      txn.success().forEach(each -> collect(each, revisions));
-      txn.failure().forEach(each -> collect(each, revisions));
+      txn.success().forEach(each -> collect(each, ranges));
+      txn.failure().forEach(each -> collect(each, ranges));
     }
   }
 
@@ -52,17 +58,26 @@ public final class PastReads {
     return operations.stream().map(PastReads::without).toList();
   }
 
+  /** Like {@link ResultSize#sortBytes}, for an operation that also reads older revisions. */
+  public static long sortBytes(KeySpace tree, KeyOperation operation, Map<Long, OldKeys> trees) {
+    return trees.values().stream()
+        .mapToLong(old -> ResultSize.sortBytes(tree.withKeys(old), operation))
+        .reduce(ResultSize.sortBytes(tree, without(operation)), Math::max);
+  }
+
   /**
    * Reads the older revisions of both branches, which may take long.
    *
-   * @param trees the tree for each of the {@link #revisions}
+   * @param trees the keys for each revision of {@link #ranges}
    * @return a function that inserts these reads into the result of the operation that {@link
    *     #without} returned
    */
-  public static UnaryOperator<KeyResult> read(KeyOperation operation, Map<Long, KeySpace> trees) {
+  public static UnaryOperator<KeyResult> read(KeyOperation operation, Map<Long, OldKeys> trees) {
     if (operation instanceof Range range && range.revision() > 0) {
-      Directory root = trees.get(range.revision()).root();
-      KeyResult found = RangeReader.read(root, range, Transaction.COPIED_BYTES_MAX);
+      OldKeys old = trees.get(range.revision());
+      long copiedBytesMax =
+          Math.clamp(old.heapBytes(), Transaction.COPIED_BYTES_MAX, COPIED_BYTES_MAX);
+      KeyResult found = RangeReader.read(old.root(), range, copiedBytesMax);
       return placeholder -> found;
     }
     if (!(operation instanceof Txn txn)) {

@@ -53,19 +53,6 @@ public final class ResultSize {
     return branch.stream().mapToLong(each -> sortBytes(tree, each)).max().orElse(0);
   }
 
-  /**
-   * Returns the heap that the tree of an older revision takes beside the current tree, with which
-   * it shares all files and unchanged nodes.
-   *
-   * @param old the tree of {@code revision}
-   */
-  public static long oldTreeBytes(KeySpace tree, long revision, KeySpace old) {
-    long oldKeys = old.root().keys();
-    // A change takes one index, except that a bulk delete takes one for all of its keys.
-    long changes = tree.index() - revision + Math.max(0, oldKeys - tree.root().keys());
-    return Math.min(changes * HistoryLimits.EVENT_BYTES, Long.BYTES * oldKeys);
-  }
-
   /** Whether the result of an operation can contain keys and values. */
   public static boolean returnsKeys(KeyOperation operation) {
     return switch (operation) {

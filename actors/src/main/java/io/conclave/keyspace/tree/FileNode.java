@@ -29,7 +29,8 @@ import java.util.Arrays;
  *   <li>the value, up to the end of the array.
  * </ol>
  *
- * <p>Numbers are varints: seven bits a byte, lowest first.
+ * <p>Numbers are varints: seven bits a byte, lowest first. Pages of the history store these arrays
+ * as they are, so the layout is a stored format.
  *
  * <p>A value of {@link HeapBytes#SHARED_VALUE_BYTES_MIN} bytes or more is kept outside the array
  * and never copied; on a member it is a handle into a value file. It is shared by the command that
@@ -104,6 +105,16 @@ public final class FileNode extends Node {
   /** Returns a view of an object that {@link #entry} returned. */
   public static FileNode ofEntry(Object entry) {
     return entry instanceof byte[] packed ? new FileNode(packed, null) : (FileNode) entry;
+  }
+
+  /** Returns the file with this {@link #packed} array, and with its value if that is large. */
+  public static FileNode ofPacked(Bytes packed, Value largeOrNull) {
+    return new FileNode(packed.unsafeArray(), largeOrNull);
+  }
+
+  /** Returns the array, which has everything but a large value. */
+  public Bytes packed() {
+    return Bytes.adopt(packed);
   }
 
   @Override

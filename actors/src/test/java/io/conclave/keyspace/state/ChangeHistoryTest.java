@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how far back the history reaches. {@link FlatKeyProperties} checks its contents. */
 final class ChangeHistoryTest {
@@ -89,17 +91,18 @@ final class ChangeHistoryTest {
   }
 
   @Test
-  void itReachesBackAsFarAsItsBytes() {
-    tree = tree.withHistory(new HistoryLimits(5, BYTES_MAX));
+  void upToVersion6ItReachesBackAsFarAsItsBytes() {
+    tree = FlatKeyProperties.ofCommandVersion(6).withHistory(new HistoryLimits(5, BYTES_MAX));
     long revision = 0;
     for (int i = 0; i < 100; i++) {
       revision = puts("a", "v" + i);
     }
     ChangeHistory changes = tree.changes();
-    assertTrue(changes.size() > 20 && changes.bytes() <= BYTES_MAX, "size " + changes.size());
+    int size = told().size();
+    assertTrue(size > 20 && changes.bytes() <= BYTES_MAX, "size " + size);
     assertEquals(changes.first(), changes.from(0).orElseThrow().revision());
     assertEquals("v99", value("a", revision));
-    assertEquals("v" + (99 - changes.size()), value("a", changes.first() - 1));
+    assertEquals("v" + (99 - size), value("a", changes.first() - 1));
     assertEquals(Optional.empty(), tree.at(changes.first() - 2));
   }
 
@@ -116,8 +119,10 @@ final class ChangeHistoryTest {
     assertEquals(Outcome.Rejected.FUTURE_REVISION, apply(new Command.Compact(tree.index() + 1)));
   }
 
-  @Test
-  void aSnapshotBringsAllOfItBack() {
+  @ParameterizedTest
+  @ValueSource(ints = {6, 7})
+  void aSnapshotBringsAllOfItBack(int version) {
+    tree = FlatKeyProperties.ofCommandVersion(version);
     puts("/d/a", "1");
     apply(new Command.Compact(tree.index()));
     apply(new Command.Delete(KeyPath.of("/d"), true, true));
@@ -155,8 +160,10 @@ final class ChangeHistoryTest {
     return snapshot.finish();
   }
 
-  @Test
-  void compactedChangesAreRetainedForSomeSecondsOnThisMemberOnly() {
+  @ParameterizedTest
+  @ValueSource(ints = {6, 7})
+  void compactedChangesAreRetainedForSomeSecondsOnThisMemberOnly(int version) {
+    tree = FlatKeyProperties.ofCommandVersion(version);
     long first = puts("a", "1");
     puts("a", "2");
     apply(new Command.Compact(puts("a", "3")));
@@ -166,6 +173,5 @@ final class ChangeHistoryTest {
 
     tree = tree.apply(new Command.Sync(), new Stamp(10_000, 0)).after();
     assertEquals(first + 2, tree.changes().firstRetained());
-    assertTrue(tree.changes().releasedBytes() > 0);
   }
 }

@@ -34,7 +34,6 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -250,10 +249,9 @@ final class FlatKeyProperties {
     assertEquals(List.copyOf(model.values()), List.copyOf(watched.values()), context);
     long revision = past.firstKey() + random.nextLong(tree.revision() - past.firstKey() + 1);
     if (random.nextInt(10) == 0) {
-      var known = new TreeSet<>(List.of(past.ceilingKey(revision), past.firstKey()));
-      tree.at(known)
-          .orElseThrow()
-          .forEach((at, old) -> assertEquals(past.get(at), all(old), context + ", at " + at));
+      for (long at : List.of(past.ceilingKey(revision), past.firstKey())) {
+        assertEquals(past.get(at), all(tree.at(at).orElseThrow()), context + ", at " + at);
+      }
     }
   }
 

@@ -25,6 +25,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.Found;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.BulkDelete;
 import io.conclave.keyspace.tree.RangeReader;
@@ -202,7 +203,7 @@ final class LargeRangesTest {
   @Test
   void theTreeBeforeABulkDeleteCountsWithItsOwnKeys() {
     KeySpace after = operate(new DeleteRange(MANY, false)).after();
-    KeySpace old = after.at(FULL.revision()).orElseThrow();
-    assertTrue(ResultSize.oldTreeBytes(after, FULL.revision(), old) > Integer.BYTES * KEYS);
+    OldKeys keys = after.keysAt(FULL.revision(), List.of(MANY), Long.MAX_VALUE).orElseThrow();
+    assertTrue(keys.heapBytes() > Integer.BYTES * KEYS);
   }
 }

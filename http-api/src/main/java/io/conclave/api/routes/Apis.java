@@ -34,6 +34,7 @@ import io.conclave.api.v3.KeyCalls;
 import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
 import io.conclave.api.v3.MaintenanceCalls;
+import io.conclave.api.v3.OldTrees;
 import io.conclave.api.v3.ReplyHeader;
 import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.WatchCalls;
@@ -89,7 +90,7 @@ public final class Apis {
 
   private final OpenWatches watches;
   private final boolean v3;
-  private final KeyCalls keyCalls;
+  private final OldTrees oldTrees = new OldTrees();
   private final WatchCalls watchCalls;
   private final LongResponses longResponses;
   private final GrpcServer grpc;
@@ -147,7 +148,7 @@ public final class Apis {
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     var v3Access = new V3Access(gateways, access, tokens(settings));
-    this.keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, header);
+    var keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, oldTrees, header);
     this.longResponses =
         new LongResponses(responseBudget, gateway::newest, gateways.space().limit().heapBytesMax());
     this.watchCalls =
@@ -160,7 +161,7 @@ public final class Apis {
             settings.watchBytesMax(),
             settings.v3Api().progressInterval());
     watchCalls.registerMetrics(metrics.v3);
-    var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, header, statuses);
+    var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, statuses);
     this.monitoringProbes =
         Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
     this.probes =
@@ -223,7 +224,7 @@ public final class Apis {
   private void sweep() {
     access.refreshRights();
     watches.sweep();
-    keyCalls.sweep();
+    oldTrees.sweep();
     watchCalls.sweep();
     longResponses.sweep();
     grpc.sweep();

@@ -7,6 +7,8 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.OldKeys;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.PastReads;
 import io.conclave.keyspace.state.ResultSize;
@@ -20,10 +22,9 @@ import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -38,7 +39,7 @@ public final class KeyCalls implements Calls {
   private final Reads reads;
   private final ReplyHeader header;
   private final Writes writes;
-  private final OldTrees old = new OldTrees();
+  private final OldTrees old;
   private final WaitingReads waiting;
 
   public KeyCalls(
@@ -46,19 +47,16 @@ public final class KeyCalls implements Calls {
       KeyLimits limits,
       V3Access access,
       ResponseBudget budget,
+      OldTrees old,
       ReplyHeader header) {
     this.keys = keys;
+    this.old = old;
     this.limits = limits;
     this.budget = budget;
     this.waiting = new WaitingReads(budget);
     this.reads = new Reads(keys, access);
     this.header = header;
     this.writes = new Writes(keys, access);
-  }
-
-  /** Frees the cached old tree if it is no longer read. Called periodically. */
-  public void sweep() {
-    old.sweep();
   }
 
   @Override
@@ -72,7 +70,7 @@ public final class KeyCalls implements Calls {
     } catch (KeyRequests.Refused refused) {
       return Reply.now(new Reply.Failed(refused.status()));
     }
-    if (!operation.isRead() && PastReads.revisions(operation).isEmpty()) {
+    if (!operation.isRead() && PastReads.ranges(operation).isEmpty()) {
       return write(from, operation, writes.resultBytesMax(operation), result -> result);
     }
     boolean serializable =
@@ -143,7 +141,7 @@ public final class KeyCalls implements Calls {
   /** Carries out a read, or a write that also reads older revisions. */
   private CompletionStage<Reply> run(
       Credentials from, KeySpace tree, KeyOperation operation, boolean confirmed) {
-    NavigableSet<Long> past = PastReads.revisions(operation);
+    NavigableMap<Long, List<KeyRange>> past = PastReads.ranges(operation);
     if (past.isEmpty()) {
       return keys.read(
           tree,
@@ -152,30 +150,25 @@ public final class KeyCalls implements Calls {
           () -> readReply(tree.read(operation), () -> ResultSize.sortBytes(tree, operation)),
           why -> new Reply.Failed(Writes.unavailable(why.cause())));
     }
-    if (past.last() > tree.revision()) {
+    if (past.lastKey() > tree.revision()) {
       return Reply.now(refused(Outcome.Rejected.FUTURE_REVISION));
     }
-    // Building an old tree may take a second, so it does not happen on an event loop.
+    if (!tree.canReadAt(past.firstKey())) {
+      return Reply.now(refused(Outcome.Rejected.COMPACTED));
+    }
+    // Building an old tree may read the disk, so it does not happen on an event loop.
     return CompletableFuture.supplyAsync(
             () ->
                 old.at(tree, past)
                     .map(trees -> runWithPast(from, tree, operation, trees))
-                    .orElseGet(() -> Reply.now(refused(Outcome.Rejected.COMPACTED))),
+                    .orElseGet(() -> Reply.now(OldTrees.TOO_LARGE)),
             Thread::startVirtualThread)
         .thenCompose(reply -> reply);
   }
 
   private CompletionStage<Reply> runWithPast(
-      Credentials from, KeySpace tree, KeyOperation operation, Map<Long, KeySpace> trees) {
-    long oldestRevision = Collections.min(trees.keySet());
-    KeySpace oldest = trees.get(oldestRevision);
-    long oldTreeBytes = ResultSize.oldTreeBytes(tree, oldestRevision, oldest);
-    if (operation instanceof KeyOperation.Range) {
-      return Reply.now(
-          readReply(
-              oldest.read(operation),
-              () -> oldTreeBytes + ResultSize.sortBytes(oldest, operation)));
-    }
+      Credentials from, KeySpace tree, KeyOperation operation, Map<Long, OldKeys> trees) {
+    long oldTreeBytes = trees.values().stream().mapToLong(OldKeys::heapBytes).sum();
     KeyOperation present = PastReads.without(operation);
     UnaryOperator<KeyResult> withPast = PastReads.read(operation, trees);
     if (!present.isRead()) {
@@ -188,7 +181,7 @@ public final class KeyCalls implements Calls {
             outcome instanceof Outcome.Operated operated
                 ? operated.withResult(withPast.apply(operated.result()))
                 : outcome,
-            () -> oldTreeBytes + ResultSize.sortBytes(oldest, operation)));
+            () -> oldTreeBytes + PastReads.sortBytes(tree, operation, trees)));
   }
 
   /**

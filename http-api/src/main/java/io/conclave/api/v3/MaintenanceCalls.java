@@ -5,6 +5,7 @@ import io.conclave.api.MemberGateways;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
 import io.conclave.net.grpc.Calls;
@@ -16,6 +17,7 @@ import io.conclave.net.grpc.Status.Code;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,6 +30,7 @@ public final class MaintenanceCalls implements Calls {
   private final MemberGateways gateways;
   private final KeyGateway keys;
   private final V3Access access;
+  private final OldTrees old;
   private final ReplyHeader header;
   private final Alarms alarms;
 
@@ -35,12 +38,14 @@ public final class MaintenanceCalls implements Calls {
       MemberGateways gateways,
       KeyGateway keys,
       V3Access access,
+      OldTrees old,
       ReplyHeader header,
       StatusBoard statuses) {
     this.alarms = new Alarms(gateways, statuses);
     this.gateways = gateways;
     this.keys = keys;
     this.access = access;
+    this.old = old;
     this.header = header;
   }
 
@@ -128,13 +133,21 @@ public final class MaintenanceCalls implements Calls {
     if (revision > tree.revision()) {
       return Reply.now(KeyCalls.refused(Outcome.Rejected.FUTURE_REVISION));
     }
+    if (revision > 0 && !tree.canReadAt(revision)) {
+      return Reply.now(KeyCalls.refused(Outcome.Rejected.COMPACTED));
+    }
     // Hashing all keys is slow, so it runs on its own thread.
     return CompletableFuture.supplyAsync(
         () ->
-            (revision > 0 ? tree.at(revision) : Optional.of(tree))
+            (revision > 0 ? keysAt(tree, revision) : Optional.of(tree))
                 .map(keysThen -> hashed(call, keysThen.keysHash(), tree))
-                .orElseGet(() -> KeyCalls.refused(Outcome.Rejected.COMPACTED)),
+                .orElse(OldTrees.TOO_LARGE),
         Thread::startVirtualThread);
+  }
+
+  private Optional<KeySpace> keysAt(KeySpace tree, long revision) {
+    return old.at(tree, Map.of(revision, List.of(KeyRange.ALL)))
+        .map(trees -> tree.withKeys(trees.get(revision)));
   }
 
   /** As in etcd, the hash is never 0, and the compact revision is -1 before any compaction. */

@@ -1,42 +1,151 @@
 package io.conclave.api.v3;
 
+import io.conclave.keyspace.history.OldKeys;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Reconstructs the trees of older revisions, one request at a time: each costs time and memory in
- * proportion to the changes since. The last tree is cached briefly, for clients that read it page
- * by page.
+ * Reconstructs ranges of keys at older revisions, for any number of threads that may block. Only
+ * requests that need more than a few megabytes take turns, which bounds the heap.
+ *
+ * <p>The last results are cached briefly, for clients that read a range page by page: each next
+ * page is a part of the same range at the same revision.
  */
-final class OldTrees {
+public final class OldTrees {
+  static final Reply TOO_LARGE =
+      Reply.failed(
+          Code.RESOURCE_EXHAUSTED,
+          "etcdserver: too many keys have changed since the requested revision to read them in"
+              + " this member's memory; read a smaller range or a newer revision");
+
   private static final long KEPT_NANOS = 10_000_000_000L;
+  private static final int CACHED_MAX = 16;
 
-  private record Cached(long revision, KeySpace tree, long usedNanos) {}
+  /** The heap for one request, and for all cached trees, as divisors of the whole heap. */
+  private static final int REQUEST_DIVISOR = 4;
 
-  private volatile Optional<Cached> last = Optional.empty();
+  private static final int CACHE_DIVISOR = 16;
 
-  /** Returns the tree at each revision, or empty if any of them is no longer in the history. */
-  synchronized Optional<Map<Long, KeySpace>> at(KeySpace newest, NavigableSet<Long> revisions) {
-    long oldest = revisions.first();
-    Optional<Map<Long, KeySpace>> trees =
-        last.filter(cached -> revisions.size() == 1 && cached.revision == oldest)
-            .filter(cached -> newest.canReadAt(oldest))
-            .map(cached -> Map.of(oldest, newest.withKeysOf(cached.tree)))
-            .or(() -> newest.at(revisions));
-    trees
-        .filter(cached -> oldest < newest.revision())
-        .ifPresent(
-            cached ->
-                last = Optional.of(new Cached(oldest, cached.get(oldest), System.nanoTime())));
-    return trees;
+  /** A request that needs more than this fraction of the limit for one request takes a turn. */
+  private static final int LIGHT_DIVISOR = 64;
+
+  private final long requestBytesMax;
+  private final long cacheBytesMax;
+  private final Semaphore heavyTurn = new Semaphore(1, true);
+
+  /** The most recently used entry comes first. */
+  private final AtomicReference<List<Cached>> cache = new AtomicReference<>(List.of());
+
+  /**
+   * @param releasedBytes what the history had released when the keys were reconstructed
+   */
+  private record Cached(
+      long revision, KeyRange range, OldKeys keys, long releasedBytes, long usedNanos) {
+    /** The entry also keeps the nodes of its tree alive that have been replaced since. */
+    private long heapBytes(KeySpace newest) {
+      long treeBytes = keys.root().dataBytes() - keys.root().largeValueBytes();
+      long released = Math.abs(newest.changes().releasedBytes() - releasedBytes);
+      return Math.min(keys.heapBytes() + released, treeBytes);
+    }
   }
 
-  /** Drops the cached tree if it has not been read recently. Called periodically. */
-  void sweep() {
-    if (last.filter(cached -> System.nanoTime() - cached.usedNanos > KEPT_NANOS).isPresent()) {
-      last = Optional.empty();
+  public OldTrees() {
+    this(Runtime.getRuntime().maxMemory());
+  }
+
+  OldTrees(long heapBytes) {
+    this.requestBytesMax = heapBytes / REQUEST_DIVISOR;
+    this.cacheBytesMax = heapBytes / CACHE_DIVISOR;
+  }
+
+  /**
+   * Returns the keys of the given ranges at each revision, or empty if they are {@link #TOO_LARGE}.
+   *
+   * @param wanted revisions that {@code newest} {@linkplain KeySpace#canReadAt can read}
+   */
+  Optional<Map<Long, OldKeys>> at(KeySpace newest, Map<Long, List<KeyRange>> wanted) {
+    Optional<Map<Long, OldKeys>> light = at(newest, wanted, requestBytesMax / LIGHT_DIVISOR);
+    if (light.isPresent()) {
+      return light;
     }
+    // The first attempt is discarded, so that a waiting request holds no memory.
+    heavyTurn.acquireUninterruptibly();
+    try {
+      return at(newest, wanted, requestBytesMax);
+    } finally {
+      heavyTurn.release();
+    }
+  }
+
+  private Optional<Map<Long, OldKeys>> at(
+      KeySpace newest, Map<Long, List<KeyRange>> wanted, long bytesMax) {
+    Map<Long, OldKeys> trees = new HashMap<>();
+    long bytesLeft = bytesMax;
+    for (Map.Entry<Long, List<KeyRange>> each : wanted.entrySet()) {
+      long revision = each.getKey();
+      Optional<OldKeys> keys = cached(newest, revision, each.getValue());
+      if (keys.isEmpty()) {
+        keys = newest.keysAt(revision, each.getValue(), bytesLeft);
+        if (keys.isEmpty()) {
+          return Optional.empty();
+        }
+        bytesLeft -= keys.get().heapBytes();
+        cacheIfUseful(newest, revision, each.getValue().getFirst(), keys.get());
+      }
+      trees.put(revision, keys.get());
+    }
+    return Optional.of(trees);
+  }
+
+  private Optional<OldKeys> cached(KeySpace newest, long revision, List<KeyRange> ranges) {
+    for (Cached entry : cache.get()) {
+      if (entry.revision == revision && ranges.stream().allMatch(entry.range::encloses)) {
+        putFirst(
+            newest,
+            new Cached(revision, entry.range, entry.keys, entry.releasedBytes, System.nanoTime()));
+        return Optional.of(entry.keys);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void cacheIfUseful(KeySpace newest, long revision, KeyRange range, OldKeys keys) {
+    if (!range.isOneKey() && revision < newest.revision()) {
+      long releasedBytes = newest.changes().releasedBytes();
+      putFirst(newest, new Cached(revision, range, keys, releasedBytes, System.nanoTime()));
+    }
+  }
+
+  /** The entry stays however large it is. Others are evicted to make room for it. */
+  private void putFirst(KeySpace newest, Cached used) {
+    cache.updateAndGet(
+        entries -> {
+          List<Cached> kept = new ArrayList<>(List.of(used));
+          long bytes = used.heapBytes(newest);
+          for (Cached other : entries) {
+            long withOther = bytes + other.heapBytes(newest);
+            if (other.keys != used.keys && kept.size() < CACHED_MAX && withOther <= cacheBytesMax) {
+              kept.add(other);
+              bytes = withOther;
+            }
+          }
+          return kept;
+        });
+  }
+
+  /** Drops the cached trees that have not been read recently. Called periodically. */
+  public void sweep() {
+    long now = System.nanoTime();
+    cache.updateAndGet(
+        entries -> entries.stream().filter(entry -> now - entry.usedNanos <= KEPT_NANOS).toList());
   }
 }

@@ -36,11 +36,12 @@ public final class LongResponses {
    * The size of the tree that was current when a response began.
    *
    * @param releasedBytes the bytes that its change history had released so far
-   * @param bytes the size of its keys and its history: the most that the response can keep alive
+   * @param bytes the heap of its keys and its history: the most that the response can keep alive
    */
   private record Source(long releasedBytes, long bytes) {
     private static Source of(KeySpace tree) {
-      return new Source(tree.changes().releasedBytes(), tree.treeBytes() + tree.changes().bytes());
+      return new Source(
+          tree.changes().releasedBytes(), heapBytes(tree) + tree.changes().heapBytes());
     }
 
     /** Returns an upper bound of what this tree keeps alive and a later one does not. */
@@ -94,17 +95,22 @@ public final class LongResponses {
             });
   }
 
+  /** Large values are on disk, so an old tree holds only their handles. */
+  private static long heapBytes(KeySpace tree) {
+    return tree.treeBytes() - tree.largeValueBytes();
+  }
+
   /** Evicts the responses whose trees take too much memory. To be called every second. */
   public void sweep() {
     List<Map.Entry<PiecewiseBody, Source>> newestFirst = new ArrayList<>(open.entrySet());
     newestFirst.sort(Comparator.comparingLong(each -> -each.getValue().releasedBytes));
     KeySpace tree = newest.get();
     Source later = Source.of(tree);
-    long keptBytes = tree.treeBytes();
+    long keptBytes = heapBytes(tree);
     for (Map.Entry<PiecewiseBody, Source> each : newestFirst) {
       keptBytes += each.getValue().bytesBeside(later);
       later = each.getValue();
-      if (keptBytes > Math.max(keptBytesMax, tree.treeBytes())) {
+      if (keptBytes > Math.max(keptBytesMax, heapBytes(tree))) {
         each.getKey().evict();
       }
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Long responses that keep overwritten values alive are evicted before these fill the heap. */
 final class OldTreeEvictionTest {
   private static final int BUDGET_KEYS = 100;
-  private static final int VALUE_BYTES = 10_000;
+  private static final int VALUE_BYTES = 1_000;
 
   private KeySpace tree = empty();
   private final LongResponses responses =
@@ -54,7 +54,7 @@ final class OldTreeEvictionTest {
 
   @Test
   void theOldestResponseOfAFullStoreIsEvictedFirst() {
-    overwrite(95);
+    overwrite(92);
     PiecewiseBody older = open();
     overwrite(30);
     PiecewiseBody newer = open();

@@ -16,6 +16,9 @@ import java.util.TreeMap;
 final class KnownChanges {
   private static final int TREES_MAX = 100;
 
+  /** The keys of an older revision are checked in one of this many published trees. */
+  private static final int PAST_CHECK_INTERVAL = 32;
+
   private final TreeMap<Long, RevisionChanges> byRevision = new TreeMap<>();
 
   /** The most recent trees, by revision. */
@@ -25,6 +28,7 @@ final class KnownChanges {
   private long first;
 
   private long newest;
+  private long published;
 
   /** Records the new changes in a tree that a member has just published. */
   void applied(KeySpace tree) {
@@ -32,6 +36,9 @@ final class KnownChanges {
     trees.putIfAbsent(tree.revision(), tree);
     if (trees.size() > TREES_MAX) {
       trees.pollFirstEntry();
+    }
+    if (++published % PAST_CHECK_INTERVAL == 0) {
+      checkPast(tree);
     }
     if (tree.revision() <= newest) {
       return;
@@ -50,6 +57,20 @@ final class KnownChanges {
             || tree.commandVersion() < KeySpaceBatch.REVISION_VERSION,
         "a read reports revision %d, which no write reported",
         newest);
+  }
+
+  /** Checks the oldest known revision that {@code tree} can read against the tree of that time. */
+  private void checkPast(KeySpace tree) {
+    ChangeHistory changes = tree.changes();
+    Map.Entry<Long, KeySpace> old =
+        trees.ceilingEntry(Math.max(changes.compacted(), changes.first() - 1));
+    if (old != null && old.getKey() < tree.revision()) {
+      SafetyChecker.check(
+          tree.at(old.getKey()).orElseThrow().keysHash() == old.getValue().keysHash(),
+          "a read of revision %d at revision %d returns other keys than at that time",
+          old.getKey(),
+          tree.revision());
+    }
   }
 
   /** Whether a watch that resumes at {@code from} misses nothing by starting at {@code later}. */

@@ -1,0 +1,155 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.LaterVersion;
+import io.conclave.base.Value;
+import io.conclave.keyspace.history.RevisionChanges.Changed;
+import io.conclave.keyspace.history.RevisionChanges.Part;
+import io.conclave.keyspace.history.RevisionChanges.Removed;
+import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.keyspace.tree.FileNode;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * Packs revisions into a {@link Page} and decodes them again. Equal changes give equal bytes, which
+ * lets a member replace a damaged blob with that of a peer.
+ *
+ * <p>The blob is a stored format. It begins with a version byte. Each revision is its distance from
+ * the previous one (from 0 for the first), the distance to its last index, and a list of parts. A
+ * part begins with a byte of flags. 0 stands for the page's next bulk removal. Otherwise the key
+ * follows, and then the arrays of the {@link FileNode}s after and before the change, if they exist.
+ * A file that is flagged as large has the page's next large value.
+ */
+final class PageCodec {
+  private static final int VERSION = 1;
+
+  private static final int REMOVAL = 0;
+  private static final int HAS_FILE = 1;
+  private static final int IS_LARGE = 2;
+
+  /** The flags of the file before the change are shifted by this. */
+  private static final int BEFORE_SHIFT = 2;
+
+  private final BinaryWriter out;
+  private final List<Value> large = new ArrayList<>();
+  private final List<Removed> removals = new ArrayList<>();
+  private final List<Long> removalRevisions = new ArrayList<>();
+  private final TreeMap<Bytes, Long> createdByDeletedKey = new TreeMap<>();
+  private long replacedLargeBytes;
+
+  private PageCodec(int expectedBytes) {
+    this.out = new BinaryWriter(expectedBytes);
+  }
+
+  /**
+   * @param expectedBytes a guess of the size of the blob
+   */
+  static Page pack(List<RevisionChanges> revisions, int expectedBytes, ValueKeeper values) {
+    return new PageCodec(expectedBytes).pack(revisions, values);
+  }
+
+  private Page pack(List<RevisionChanges> revisions, ValueKeeper values) {
+    long first = revisions.getFirst().revision();
+    BitSet numbers = new BitSet();
+    out.writeByte(VERSION);
+    long previous = 0;
+    for (RevisionChanges changes : revisions) {
+      long revision = changes.revision();
+      numbers.set(Math.toIntExact(revision - first));
+      out.writeVarint(revision - previous).writeVarint(changes.lastIndex() - revision);
+      write(changes);
+      previous = revision;
+    }
+    StoredPage stored =
+        new StoredPage(
+            first,
+            Bytes.adopt(numbers.toByteArray()),
+            revisions.getLast().lastIndex(),
+            values.keepIfLarge(out.finish()),
+            replacedLargeBytes,
+            DeletedKeys.of(createdByDeletedKey).bytes(),
+            removalRevisions);
+    return new Page(stored, large, removals);
+  }
+
+  private void write(RevisionChanges changes) {
+    out.writeVarint(changes.parts().size());
+    for (Part part : changes.parts()) {
+      switch (part) {
+        case Changed one -> write(one.key(), one.afterOrNull(), one.beforeOrNull());
+        case Removed removed -> {
+          out.writeByte(REMOVAL);
+          removals.add(removed);
+          removalRevisions.add(changes.revision());
+        }
+      }
+    }
+  }
+
+  private void write(Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
+    out.writeByte(flags(afterOrNull) | flags(beforeOrNull) << BEFORE_SHIFT).writeBytes(key);
+    if (afterOrNull != null) {
+      write(afterOrNull);
+    } else {
+      createdByDeletedKey.putIfAbsent(key, beforeOrNull.revisions().created());
+    }
+    if (beforeOrNull != null) {
+      write(beforeOrNull);
+      replacedLargeBytes += beforeOrNull.largeValueBytes();
+    }
+  }
+
+  private static int flags(FileNode fileOrNull) {
+    return fileOrNull == null ? 0 : HAS_FILE | (fileOrNull.largeValueBytes() > 0 ? IS_LARGE : 0);
+  }
+
+  private void write(FileNode file) {
+    out.writeBytes(file.packed());
+    if (file.largeValueBytes() > 0) {
+      large.add(file.content());
+    }
+  }
+
+  /** Returns the revisions of {@code page}, oldest first, given the bytes of its blob. */
+  static List<RevisionChanges> decode(Page page, Bytes blob) {
+    BinaryReader in = new BinaryReader(blob);
+    int version = in.readByte();
+    if (version != VERSION) {
+      throw new LaterVersion("history pages", version, VERSION);
+    }
+    Iterator<Value> large = page.large().iterator();
+    Iterator<Page.Removal> removals = page.removals().iterator();
+    List<RevisionChanges> revisions = new ArrayList<>();
+    long revision = 0;
+    while (in.remaining() > 0) {
+      revision += in.readNatural();
+      long lastIndex = revision + in.readNatural();
+      List<Part> parts = in.readList(1, same -> readPart(in, large, removals));
+      revisions.add(new RevisionChanges(revision, lastIndex, parts));
+    }
+    return revisions;
+  }
+
+  private static Part readPart(
+      BinaryReader in, Iterator<Value> large, Iterator<Page.Removal> removals) {
+    int flags = in.readByte();
+    return flags == REMOVAL
+        ? removals.next().part()
+        : new Changed(
+            in.readBytes(),
+            readFileOrNull(in, flags, large),
+            readFileOrNull(in, flags >> BEFORE_SHIFT, large));
+  }
+
+  private static FileNode readFileOrNull(BinaryReader in, int flags, Iterator<Value> large) {
+    return (flags & HAS_FILE) == 0
+        ? null
+        : FileNode.ofPacked(in.readBytes(), (flags & IS_LARGE) == 0 ? null : large.next());
+  }
+}

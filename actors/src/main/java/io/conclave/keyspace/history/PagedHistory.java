@@ -1,0 +1,350 @@
+package io.conclave.keyspace.history;
+
+import static io.conclave.base.Require.require;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.Value;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.keyspace.tree.KeyCount;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * The history from command version 7 on, which only a compaction shortens. New revisions collect in
+ * an {@link OpenPage}. When that is full, it is packed into a {@link Page}, whose changes can leave
+ * the heap. The bounds of pages depend only on the changes and on the history's byte limit, so all
+ * members have the same pages.
+ *
+ * <p>A member also keeps the objects of the last few megabytes of pages, so that watches that are
+ * up to date neither decode nor read anything.
+ */
+public final class PagedHistory extends ChangeHistory {
+  private static final int PAGE_BYTES_MAX = 64 << 10;
+
+  /** With a small byte limit, a page is this fraction of it. */
+  private static final int PAGE_DIVISOR = 16;
+
+  private static final long RECENT_BYTES_MAX = 4 << 20;
+
+  /** {@link HistoryLimits#bytesMax}, which here bounds only what is kept as objects. */
+  private final long bytesMax;
+
+  private final long first;
+  private final long compacted;
+  private final Pages pages;
+  private final OpenPage open;
+  private final Retention retention;
+
+  /**
+   * The member-local state of the retained changes, which are those from {@code first} to just
+   * before {@code end}.
+   *
+   * @param dueEnd the changes before this revision are released at {@code dueTime}
+   */
+  private record Retention(long first, long end, long dueEnd, long dueTime) {}
+
+  private PagedHistory(
+      long bytesMax, long first, long compacted, Pages pages, OpenPage open, Retention retention) {
+    this.bytesMax = bytesMax;
+    this.first = first;
+    this.compacted = compacted;
+    this.pages = pages;
+    this.open = open;
+    this.retention = retention;
+  }
+
+  /**
+   * Returns a history with the bounds and the retained changes of {@code former}, to which the
+   * caller appends the other changes.
+   */
+  static PagedHistory continuing(
+      ChangeHistory former, List<RevisionChanges> retained, long bytesMax) {
+    long end = retained.isEmpty() ? 0 : retained.getLast().revision() + 1;
+    PagedHistory history =
+        new PagedHistory(
+            bytesMax,
+            former.first(),
+            former.compacted(),
+            Pages.none(former.releasedBytes()),
+            OpenPage.EMPTY,
+            new Retention(former.firstRetained(), end, 0, 0));
+    // Members retain different changes, so these get pages of their own, which stay in the heap.
+    for (RevisionChanges changes : retained) {
+      history = history.append(changes, ValueKeeper.IN_HEAP);
+    }
+    history = history.open.isEmpty() ? history : history.closed(ValueKeeper.IN_HEAP);
+    return history.with(history.pages.compactedBefore(end), OpenPage.EMPTY);
+  }
+
+  private PagedHistory with(Pages changedPages, OpenPage changedOpen) {
+    return new PagedHistory(bytesMax, first, compacted, changedPages, changedOpen, retention);
+  }
+
+  /** Adds the next page of a snapshot. All pages come before the revisions of the open page. */
+  public PagedHistory withPage(
+      StoredPage stored, List<Value> large, List<RevisionChanges.Removed> removals) {
+    require(
+        open.isEmpty() && stored.first() > newestRevision(),
+        "the history page at revision %d is out of order",
+        stored.first());
+    return with(pages.append(new Page(stored, large, removals)), open);
+  }
+
+  @Override
+  public PagedHistory paged(ValueKeeper values) {
+    return this;
+  }
+
+  @Override
+  public long first() {
+    return first;
+  }
+
+  @Override
+  public long firstRetained() {
+    return retention.first;
+  }
+
+  @Override
+  public long compacted() {
+    return compacted;
+  }
+
+  /** A closed page counts in full until all its revisions are compacted. */
+  private HistorySize size() {
+    return pages.size().plus(open.size()).minus(open.compactedSize());
+  }
+
+  @Override
+  public long bytes() {
+    return size().bytes();
+  }
+
+  @Override
+  public long heapBytes() {
+    return size().heapBytes();
+  }
+
+  @Override
+  public long storedBytes() {
+    return size().storedBytes();
+  }
+
+  @Override
+  public long revisionKeeping(long keptBytesMax, long heapBytesMax) {
+    HistorySize rest = size();
+    long revision = 0;
+    for (long number = pages.oldestKept();
+        number < openPage() && !rest.isWithin(keptBytesMax, heapBytesMax);
+        number++) {
+      rest = rest.minus(page(number).size());
+      revision = page(number).last() + 1;
+    }
+    for (long position = open.positionOf(first);
+        position <= open.log().newest() && !rest.isWithin(keptBytesMax, heapBytesMax);
+        position++) {
+      rest = rest.minus(open.log().at(position).size());
+      revision = open.log().at(position).revision() + 1;
+    }
+    long possible = Math.min(revision, newestRevision());
+    return possible > compacted && lastBefore(possible) >= first ? possible : 0;
+  }
+
+  @Override
+  public long releasedBytes() {
+    return pages.releasedBytes();
+  }
+
+  /** The number of the open page, which follows those of the closed pages. */
+  long openPage() {
+    return pages.next();
+  }
+
+  /** Returns the first page that can have changes at {@code revision} or later. */
+  long pageOf(long revision) {
+    return pages.numberOf(revision);
+  }
+
+  Page page(long number) {
+    return pages.log().at(number);
+  }
+
+  /** Whether {@link #changesOf} needs no decoding. */
+  boolean hasObjects(long number) {
+    return number == openPage() || pages.objectsOrNull(number) != null;
+  }
+
+  /** Returns all revisions of a page, also compacted ones. It may block. */
+  List<RevisionChanges> changesOf(long number) {
+    if (number == openPage()) {
+      return open.revisions();
+    }
+    List<RevisionChanges> objects = pages.objectsOrNull(number);
+    return objects != null ? objects : PageCodec.decode(page(number), page(number).blob().read());
+  }
+
+  @Override
+  public boolean isRecent(long revision) {
+    return hasObjects(pageOf(Math.max(revision, retention.first)));
+  }
+
+  @Override
+  public List<RevisionChanges> load(long revision) {
+    return loadOrNull(Math.max(revision, retention.first), Value::readAndCache);
+  }
+
+  @Override
+  public List<RevisionChanges> cachedOrNull(long revision) {
+    return loadOrNull(Math.max(revision, retention.first), Value::cachedOrNull);
+  }
+
+  private List<RevisionChanges> loadOrNull(long revision, Function<Value, Bytes> readOrNull) {
+    long number = pageOf(revision);
+    if (number == openPage()) {
+      long position = open.positionOf(revision);
+      return position > open.log().newest() ? List.of() : List.of(open.log().at(position));
+    }
+    List<RevisionChanges> objects = pages.objectsOrNull(number);
+    if (objects != null) {
+      return List.of(objects.get(positionIn(objects, revision)));
+    }
+    Bytes blob = readOrNull.apply(page(number).blob());
+    if (blob == null) {
+      return null;
+    }
+    List<RevisionChanges> decoded = PageCodec.decode(page(number), blob);
+    return decoded.subList(positionIn(decoded, revision), decoded.size());
+  }
+
+  private static int positionIn(List<RevisionChanges> page, long revision) {
+    return (int)
+        BoundedLog.firstReaching(revision, 0, page.size(), at -> page.get((int) at).revision());
+  }
+
+  /** Returns the revision of the newest change, or -1 if there is none. */
+  private long newestRevision() {
+    if (!open.isEmpty()) {
+      return open.last().revision();
+    }
+    return pages.log().size() == 0 ? -1 : page(openPage() - 1).last();
+  }
+
+  /** Returns the revision of the last change before {@code revision}, or -1 if none is known. */
+  private long lastBefore(long revision) {
+    long position = open.positionOf(revision);
+    if (position > open.log().oldest()) {
+      return open.log().at(position - 1).revision();
+    }
+    long number = pages.log().firstReaching(revision, Page::first) - 1;
+    return number < pages.log().oldest() ? -1 : page(number).lastBefore(revision);
+  }
+
+  @Override
+  public long revisionAt(long index) {
+    return lastIndex() == index && newestRevision() >= first ? newestRevision() : index;
+  }
+
+  /** Returns the last store index that the newest change took, or -1 if there is none. */
+  private long lastIndex() {
+    if (!open.isEmpty()) {
+      return open.last().lastIndex();
+    }
+    return pages.log().size() == 0 ? -1 : page(openPage() - 1).lastIndex();
+  }
+
+  @Override
+  public PagedHistory append(RevisionChanges next, ValueKeeper values) {
+    PagedHistory before = open.canTake(next) ? this : closed(values);
+    PagedHistory after = before.with(before.pages, before.open.append(next, first));
+    return after.open.isFull(pageBytes()) ? after.closed(values) : after;
+  }
+
+  private int pageBytes() {
+    return Math.clamp(bytesMax / PAGE_DIVISOR, HeapBytes.SHARED_VALUE_BYTES_MIN, PAGE_BYTES_MAX);
+  }
+
+  private PagedHistory closed(ValueKeeper values) {
+    List<RevisionChanges> revisions =
+        open.revisions().stream().map(RevisionChanges::expanded).toList();
+    Page page = PageCodec.pack(revisions, pageBytes() + pageBytes() / 4, values);
+    long objectBytes = open.size().heapBytes() - page.sizeOfRemovals().heapBytes();
+    Pages.Recent objects = new Pages.Recent(revisions, objectBytes);
+    Pages longer = pages.append(page, objects, Math.min(bytesMax, RECENT_BYTES_MAX));
+    return with(longer.compactedBefore(first), OpenPage.EMPTY);
+  }
+
+  /** Existing pages stay as they are. */
+  @Override
+  public ChangeHistory resized(HistoryLimits limits) {
+    return new PagedHistory(limits.bytesMax(), first, compacted, pages, open, retention);
+  }
+
+  @Override
+  public ChangeHistory compact(long revision, boolean allowsGap) {
+    long end = lastBefore(revision) + 1;
+    long kept = firstAfterCompaction(Math.max(first, end), revision, allowsGap);
+    Retention longer =
+        new Retention(
+            retention.first, Math.max(retention.end, end), retention.dueEnd, retention.dueTime);
+    Pages rest = pages.compactedBefore(kept);
+    return new PagedHistory(bytesMax, kept, revision, rest, open.compactedBefore(kept), longer)
+        .releasedBefore(rest.releaseNeededBefore(bytesMax));
+  }
+
+  @Override
+  public ChangeHistory releasedAt(long clusterTime) {
+    if (retention.end <= retention.first) {
+      return this;
+    }
+    if (retention.dueEnd <= retention.first) {
+      long dueTime = clusterTime + RETAINED_MILLIS;
+      Retention due = new Retention(retention.first, retention.end, retention.end, dueTime);
+      return new PagedHistory(bytesMax, first, compacted, pages, open, due);
+    }
+    return clusterTime < retention.dueTime ? this : releasedBefore(retention.dueEnd);
+  }
+
+  private PagedHistory releasedBefore(long revision) {
+    if (revision <= retention.first) {
+      return this;
+    }
+    Retention rest = new Retention(revision, retention.end, retention.dueEnd, retention.dueTime);
+    return new PagedHistory(bytesMax, first, compacted, pages.releasedBefore(revision), open, rest);
+  }
+
+  /** Reverts all later changes if they are fewer than the keys that a search would visit. */
+  @Override
+  void rollBack(KeyRange range, Rollback rollback) {
+    long revision = rollback.revision();
+    if (newestRevision() <= revision) {
+      return;
+    }
+    if (lastIndex() - revision > KeyCount.of(rollback.live(), range)) {
+      new KeySearch(this, range, rollback).run();
+      return;
+    }
+    long firstPage = pageOf(revision + 1);
+    for (long number = openPage(); number >= firstPage; number--) {
+      boolean decoded = !hasObjects(number);
+      for (RevisionChanges changes : changesOf(number).reversed()) {
+        if (changes.revision() > revision) {
+          rollback.undo(changes, range, decoded);
+        }
+      }
+    }
+  }
+
+  /** The compacted revisions of the open page are included, because they will be in its blob. */
+  @Override
+  public void writeTo(StoredChanges to) {
+    to.changesFrom(first, compacted);
+    to.paged();
+    for (long number = pages.oldestKept(); number < openPage(); number++) {
+      page(number).writeTo(to);
+    }
+    open.revisions().forEach(changes -> changes.writeTo(to));
+  }
+}
