@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
+import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.LiveEvent;
@@ -81,6 +82,36 @@ public final class AppliedTree {
    *     the next command may be unreadable
    */
   public Applied apply(List<LogEntry> entries) {
+    Applied applied = applyWithoutReading(entries);
+    return applied.outcomes().isEmpty() && !entries.isEmpty()
+        ? applyReading(entries.getFirst())
+        : applied;
+  }
+
+  /**
+   * Like {@link #apply}, but never blocks: it stops before an entry that may read a value from the
+   * disk. The result is empty if that is the first entry.
+   */
+  Applied applyWithoutReading(List<LogEntry> entries) {
+    return apply(entries, false);
+  }
+
+  /**
+   * Applies one entry, and may block on the disk for that.
+   *
+   * @throws UnreadableValue if the entry needs a damaged value; then nothing has changed
+   */
+  Applied applyReading(LogEntry entry) {
+    LogPosition before = position;
+    try {
+      return apply(List.of(entry), true);
+    } catch (UnreadableValue unreadable) {
+      position = before;
+      throw unreadable;
+    }
+  }
+
+  private Applied apply(List<LogEntry> entries, boolean mayRead) {
     observer.batchBegins(tree);
     KeySpaceBatch batch = tree.batch(bytes -> values.keep(bytes, position.index()));
     List<Outcome> outcomes = new ArrayList<>();
@@ -88,7 +119,15 @@ public final class AppliedTree {
     long held = 0;
     boolean omitsEvents = false;
     for (Iterator<LogEntry> rest = entries.iterator(); rest.hasNext() && held < HELD_BYTES_MAX; ) {
-      KeySpaceBatch.Applied step = apply(batch, rest.next());
+      LogEntry entry = rest.next();
+      Command commandOrNull =
+          entry.payload() instanceof Payload.Command(Bytes bytes)
+              ? decode(bytes, entry.index())
+              : null;
+      if (!mayRead && commandOrNull != null && !batch.prepareWithoutReading(commandOrNull)) {
+        break;
+      }
+      KeySpaceBatch.Applied step = apply(batch, entry, commandOrNull);
       outcomes.add(step.outcome());
       events.addAll(step.events());
       held += step.bytes();
@@ -100,7 +139,7 @@ public final class AppliedTree {
     return new Applied(outcomes, events, omitsEvents);
   }
 
-  private KeySpaceBatch.Applied apply(KeySpaceBatch batch, LogEntry entry) {
+  private KeySpaceBatch.Applied apply(KeySpaceBatch batch, LogEntry entry, Command commandOrNull) {
     require(
         entry.index() == position.index() + 1 && entry.term() >= position.term(),
         "entry %s does not follow %s",
@@ -109,10 +148,9 @@ public final class AppliedTree {
     position = entry.position();
     return switch (entry.payload()) {
       case Payload.Empty() -> new KeySpaceBatch.Applied(new Outcome.Done(batch.index()), List.of());
-      case Payload.Command(var bytes) -> {
-        Command command = decode(bytes);
-        KeySpaceBatch.Applied applied = batch.apply(command, entry.stamp());
-        observer.commandApplied(command, applied.outcome());
+      case Payload.Command _ -> {
+        KeySpaceBatch.Applied applied = batch.apply(commandOrNull, entry.stamp());
+        observer.commandApplied(commandOrNull, applied.outcome());
         yield applied;
       }
       case Payload.Bootstrap(var membership) -> batch.applyBootstrap(membership, entry.stamp());
@@ -132,11 +170,11 @@ public final class AppliedTree {
     position = at;
   }
 
-  private Command decode(Bytes command) {
+  private static Command decode(Bytes command, long index) {
     try {
       return CommandCodec.decode(command);
     } catch (MalformedData e) {
-      throw new MalformedData("entry " + position.index() + ": " + e.getMessage());
+      throw new MalformedData("entry " + index + ": " + e.getMessage());
     }
   }
 

@@ -1,15 +1,23 @@
 package io.conclave.keyspace;
 
+import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Attached;
 import io.conclave.watch.WatchFeed;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.AbstractMatchingBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -20,9 +28,25 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * the waiting proposers, in this order. A batch with large outcomes or many events is handled in
  * several such parts.
  *
+ * <p>The actor runs on lent threads, which must not block. An entry that compares a value on disk
+ * is therefore applied on the dispatcher for blocking I/O, while later messages are stashed.
+ *
  * <p>It is supervised together with the Raft member: if it fails, both restart from disk.
  */
 public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.Command> {
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+  /** An entry that needs a damaged value is tried this often, so that a repair can finish. */
+  private static final int ATTEMPTS_MAX = 60;
+
+  /** The messages that arrived during a read. The member limits the entries that it sends ahead. */
+  private final Deque<Command> stashed = new ArrayDeque<>();
+
+  /**
+   * The entry that is being applied on another thread, which then owns {@link #applied}; or null.
+   */
+  private Reading readingOrNull;
+
   private final Published<KeySpace> published;
   private final WatchFeed feed;
   private final AppliedTree applied;
@@ -54,6 +78,19 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
 
   /** The reply: {@code tree} contains exactly the entries up to {@code position}. */
   public record Applied(KeySpace tree, LogPosition position) {}
+
+  /**
+   * @param done the number of entries of {@code apply} that are applied
+   * @param failures the number of attempts that have met an unreadable value
+   */
+  private record Reading(Apply apply, int done, int failures) {}
+
+  private record ReadEnded(AppliedTree.Applied partOrNull, Throwable failureOrNull)
+      implements Command {}
+
+  private enum Retry implements Command {
+    NOW
+  }
 
   private KeySpaceActor(
       ActorContext<Command> context,
@@ -95,31 +132,86 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   @Override
   public Behavior<Command> onMessage(Command command) {
     return switch (command) {
-      case Apply apply -> onApply(apply);
+      case ReadEnded ended -> onReadEnded(ended);
+      case Retry.NOW -> stashed.contains(Stop.NOW) ? Behaviors.stopped() : read(readingOrNull);
+      case Command later when readingOrNull != null -> {
+        stashed.add(later);
+        yield this;
+      }
+      case Apply apply -> onApply(apply, 0);
       case Replace replace -> onReplace(replace);
       case Stop.NOW -> Behaviors.stopped();
     };
   }
 
-  private Behavior<Command> onApply(Apply apply) {
+  private Behavior<Command> onApply(Apply apply, int first) {
     List<LogEntry> entries = apply.entries().stream().map(Attached::entry).toList();
-    for (int done = 0; done < entries.size(); ) {
-      AppliedTree.Applied part = applied.apply(entries.subList(done, entries.size()));
-      publish();
-      if (part.omitsEvents()) {
-        feed.breakOff();
-      } else {
-        feed.publish(part.events());
+    for (int done = first; done < entries.size(); ) {
+      AppliedTree.Applied part = applied.applyWithoutReading(entries.subList(done, entries.size()));
+      if (part.outcomes().isEmpty()) {
+        return read(new Reading(apply, done, 0));
       }
-      for (Outcome outcome : part.outcomes()) {
-        Attached<Proposer> attached = apply.entries().get(done++);
-        if (attached.reply().isPresent()) {
-          attached.reply().get().applied(outcome, attached.entry().position());
-        }
-      }
+      done = deliver(part, apply, done);
     }
     apply.replyTo().tell(new Applied(applied.tree(), applied.position()));
     return this;
+  }
+
+  /**
+   * Delivers the results of the entries from {@code first} on, and returns the next entry's place.
+   */
+  private int deliver(AppliedTree.Applied part, Apply apply, int first) {
+    publish();
+    if (part.omitsEvents()) {
+      feed.breakOff();
+    } else {
+      feed.publish(part.events());
+    }
+    int done = first;
+    for (Outcome outcome : part.outcomes()) {
+      Attached<Proposer> attached = apply.entries().get(done++);
+      if (attached.reply().isPresent()) {
+        attached.reply().get().applied(outcome, attached.entry().position());
+      }
+    }
+    return done;
+  }
+
+  private Behavior<Command> read(Reading reading) {
+    readingOrNull = reading;
+    LogEntry entry = reading.apply.entries().get(reading.done).entry();
+    Executor blocking =
+        getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+    getContext()
+        .pipeToSelf(
+            CompletableFuture.supplyAsync(() -> applied.applyReading(entry), blocking),
+            ReadEnded::new);
+    return this;
+  }
+
+  private Behavior<Command> onReadEnded(ReadEnded ended) {
+    Reading reading = readingOrNull;
+    if (ended.failureOrNull != null) {
+      Throwable cause =
+          ended.failureOrNull instanceof CompletionException wrapper
+              ? wrapper.getCause()
+              : ended.failureOrNull;
+      if (!(cause instanceof UnreadableValue) || reading.failures + 1 == ATTEMPTS_MAX) {
+        throw cause instanceof RuntimeException failure
+            ? failure
+            : new IllegalStateException(cause);
+      }
+      readingOrNull = new Reading(reading.apply, reading.done, reading.failures + 1);
+      getContext().scheduleOnce(RETRY_INTERVAL, getContext().getSelf(), Retry.NOW);
+      return this;
+    }
+    readingOrNull = null;
+    Behavior<Command> next =
+        onApply(reading.apply, deliver(ended.partOrNull, reading.apply, reading.done));
+    while (next == this && readingOrNull == null && !stashed.isEmpty()) {
+      next = onMessage(stashed.remove());
+    }
+    return next;
   }
 
   private Behavior<Command> onReplace(Replace replace) {

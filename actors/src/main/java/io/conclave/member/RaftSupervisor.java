@@ -2,6 +2,7 @@ package io.conclave.member;
 
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
+import io.conclave.base.UnreadableValue;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.IdentityRefusal;
 import io.conclave.member.peer.PeerTransport;
@@ -363,6 +364,13 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
                       + ". Use the version of Conclave that wrote it. If you already do, restore"
                       + " the whole data directory, or remove the member from its cluster and add"
                       + " it again with an empty one."));
+      case UnreadableValue value ->
+          Optional.of(
+              new RecoveryOutcome.Refuse(
+                  ExitCode.DAMAGED_DATA,
+                  "The log can't be applied, because a transaction compares a value that is"
+                      + " damaged: "
+                      + value.getMessage()));
       case null, default -> Optional.empty();
     };
   }

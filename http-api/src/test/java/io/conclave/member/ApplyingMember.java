@@ -4,6 +4,7 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
@@ -39,6 +40,7 @@ public final class ApplyingMember {
 
   private final Publications published;
   private final WatchFeed feed;
+  private final ValueKeeper values;
   private final long startMillis = System.currentTimeMillis();
   private final long startNanos = System.nanoTime();
   private long raftIndex = 4;
@@ -51,7 +53,8 @@ public final class ApplyingMember {
   /** The newest; a test may publish an older one. */
   private KeySpace tree;
 
-  private ApplyingMember(Publications published, WatchFeed feed) {
+  private ApplyingMember(Publications published, WatchFeed feed, ValueKeeper values) {
+    this.values = values;
     this.published = published;
     this.feed = feed;
     this.tree = published.tree().get();
@@ -61,13 +64,14 @@ public final class ApplyingMember {
       MemberAccess access,
       Publications published,
       WatchFeed feed,
+      ValueKeeper values,
       String name,
       List<String> peerUrls,
       List<String> clientUrls) {
     return Behaviors.<Turn>setup(
         context -> {
           var session = access.connect(() -> context.getSelf().tell(Turn.REQUESTS));
-          var member = new ApplyingMember(published, feed);
+          var member = new ApplyingMember(published, feed, values);
           var config = context.getSystem().settings().config();
           int version =
               config.hasPath(COMMAND_VERSION)
@@ -168,7 +172,7 @@ public final class ApplyingMember {
   }
 
   private Outcome apply(Function<KeySpaceBatch, KeySpaceBatch.Applied> change) {
-    KeySpaceBatch batch = tree.batch();
+    KeySpaceBatch batch = tree.batch(values);
     KeySpaceBatch.Applied applied = change.apply(batch);
     tree = batch.seal();
     published.tree().set(tree);

@@ -58,6 +58,11 @@ public record KeyEvent(
     return new KeyEvent(action, node.withoutValue(), null, index, refresh, created);
   }
 
+  /** Returns this event with other views of its nodes. */
+  public KeyEvent with(NodeView otherNode, NodeView otherPrevNodeOrNull) {
+    return new KeyEvent(action, otherNode, otherPrevNodeOrNull, index, refresh, created);
+  }
+
   public KeyPath key() {
     return node.key();
   }

@@ -45,7 +45,23 @@ public record NodeView(
         key, hasValue, content, dir, hasExpiration, expiration, ttl, nodes, index, createdIndex);
   }
 
-  NodeView withoutValue() {
+  /** Returns this view with other content and children. */
+  public NodeView with(Value otherContent, List<NodeView> otherNodes) {
+    return new NodeView(
+        key,
+        hasValue,
+        otherContent,
+        dir,
+        hasExpiration,
+        expiration,
+        ttl,
+        otherNodes,
+        modifiedIndex,
+        createdIndex);
+  }
+
+  /** Returns this view without its value and its children. */
+  public NodeView withoutValue() {
     return new NodeView(
         key,
         false,

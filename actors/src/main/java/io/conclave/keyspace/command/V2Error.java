@@ -1,6 +1,7 @@
 package io.conclave.keyspace.command;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import java.util.List;
 import java.util.Objects;
 
@@ -12,7 +13,7 @@ import java.util.Objects;
  *     cause
  * @param index the store index, or 0 if the request never reached the store
  */
-public record V2Error(Code code, List<Bytes> causeParts, long index) {
+public record V2Error(Code code, List<Value> causeParts, long index) {
 
   /** Number, message and HTTP status of each error. */
   public enum Code {
@@ -70,14 +71,14 @@ public record V2Error(Code code, List<Bytes> causeParts, long index) {
     return new V2Error(code, Bytes.utf8(cause), index);
   }
 
-  /** Returns the joined cause, which is a copy unless there is only one part. */
+  /** Returns the joined cause, which may read the disk. */
   public Bytes cause() {
-    return Bytes.join(causeParts);
+    return Bytes.join(causeParts.stream().map(Value::read).toList());
   }
 
   /** Returns the length of the cause, in bytes. */
   public long causeBytes() {
-    return causeParts.stream().mapToLong(Bytes::length).sum();
+    return causeParts.stream().mapToLong(Value::length).sum();
   }
 
   /** Compares the joined causes, regardless of how they are split into parts. */

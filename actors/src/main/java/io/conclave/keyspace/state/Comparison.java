@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.tree.Node;
 import java.util.ArrayList;
@@ -19,11 +20,11 @@ final class Comparison {
    * Returns the cause of error 101 in etcd's wording, or an empty list if the condition holds. The
    * cause is returned in parts so that the values are not copied.
    */
-  static List<Bytes> mismatch(Command.Condition condition, Node file) {
-    List<Bytes> cause = new ArrayList<>();
+  static List<Value> mismatch(Command.Condition condition, Node file, ComparedValues compared) {
+    List<Value> cause = new ArrayList<>();
     if (condition.hasPrevValue()) {
-      Bytes stored = file.value();
-      if (!stored.equals(condition.prevValue())) {
+      Value stored = file.content();
+      if (!compared.isEqual(stored, condition.prevValue())) {
         addDifference(condition.prevValue(), stored, cause);
       }
     }
@@ -39,7 +40,7 @@ final class Comparison {
     return cause;
   }
 
-  private static void addDifference(Bytes given, Bytes stored, List<Bytes> cause) {
+  private static void addDifference(Bytes given, Value stored, List<Value> cause) {
     cause.addAll(List.of(OPEN, given, DIFFERS, stored, CLOSE));
   }
 }

@@ -122,6 +122,20 @@ public final class KeySpaceBatch {
     }
   }
 
+  /**
+   * Prepares to apply {@code command} next, and returns whether that is certain not to read the
+   * disk.
+   */
+  public boolean prepareWithoutReading(Command command) {
+    return writes.compared().takeCached(writes.root(), command);
+  }
+
+  /**
+   * Applies one command. This may block unless {@link #prepareWithoutReading} has returned true.
+   *
+   * @throws io.conclave.base.UnreadableValue if the command compares the order of a damaged value;
+   *     the batch must then be discarded
+   */
   public Applied apply(Command command, Stamp stampOfEntry) {
     begin(stampOfEntry);
     return applied(

@@ -69,6 +69,7 @@ final class KeyWrites {
 
   private int version;
   private boolean omitsEvents;
+  private final ComparedValues compared = new ComparedValues();
 
   KeyWrites(KeySpace before, ValueKeeper values) {
     this.values = values;
@@ -470,5 +471,9 @@ final class KeyWrites {
 
   void count(Counter counter) {
     counts[counter.ordinal()]++;
+  }
+
+  ComparedValues compared() {
+    return compared;
   }
 }

@@ -143,10 +143,10 @@ final class Transaction {
     return any || holds(compare, null);
   }
 
-  private static boolean holds(Compare compare, FileNode fileOrNull) {
+  private boolean holds(Compare compare, FileNode fileOrNull) {
     if (compare.target() == Target.VALUE) {
       return fileOrNull != null
-          && holds(compare.relation(), fileOrNull.value().compareTo(compare.value()));
+          && holds(compare.relation(), writes.compared().order(fileOrNull.content(), compare));
     }
     Revisions revisions = fileOrNull == null ? null : fileOrNull.revisions();
     long number =
@@ -198,11 +198,12 @@ final class Transaction {
             : Optional.empty());
   }
 
-  /** Reads a small range at once, and defers a large one. */
+  /** Reads a small range at once. Defers a large one, and a sort that may read values from disk. */
   private KeyResult read(Range range, Function<KeyResult.Found, KeyResult> result) {
     if (range.keys().isOneKey()
-        || RangeReader.copiedBytes(writes.root(), range.keys(), COPIED_BYTES_MAX)
-            <= COPIED_BYTES_MAX) {
+        || !ComparedValues.sortsLargeValues(writes.root(), range)
+            && RangeReader.copiedBytes(writes.root(), range.keys(), COPIED_BYTES_MAX)
+                <= COPIED_BYTES_MAX) {
       return result.apply(RangeReader.read(writes.root(), range, COPIED_BYTES_MAX));
     }
     Directory root = writes.frozenRoot();

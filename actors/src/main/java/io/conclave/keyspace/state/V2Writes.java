@@ -106,7 +106,7 @@ final class V2Writes {
     if (swap.dir()) {
       return refused(Counter.COMPARE_AND_SWAP_FAIL, Code.NOT_A_DIRECTORY, key.bytes());
     }
-    List<Bytes> mismatch = Comparison.mismatch(swap.condition(), before);
+    List<Value> mismatch = Comparison.mismatch(swap.condition(), before, writes.compared());
     if (!mismatch.isEmpty()) {
       return refused(
           Counter.COMPARE_AND_SWAP_FAIL,
@@ -153,7 +153,7 @@ final class V2Writes {
       Bytes cause = key.isRoot() ? Bytes.EMPTY : key.bytes();
       return refused(Counter.COMPARE_AND_DELETE_SUCCESS, Code.NOT_A_FILE, cause);
     }
-    List<Bytes> mismatch = Comparison.mismatch(delete.condition(), before);
+    List<Value> mismatch = Comparison.mismatch(delete.condition(), before, writes.compared());
     if (!mismatch.isEmpty()) {
       return refused(
           Counter.COMPARE_AND_DELETE_SUCCESS,

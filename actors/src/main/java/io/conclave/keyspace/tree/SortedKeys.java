@@ -1,11 +1,14 @@
 package io.conclave.keyspace.tree;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyOperation.Order;
 import io.conclave.keyspace.command.KeyOperation.Range;
 import io.conclave.keyspace.command.KeyOperation.SortTarget;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.tree.FlatWalk.Location;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -34,7 +37,7 @@ final class SortedKeys implements Iterator<KeyValue> {
   private int remaining;
 
   /**
-   * @param rank the number to sort by, unless the range is sorted by value
+   * @param rank the number to sort by. For a value it is the first bytes, which save most reads
    * @param position in the order of keys
    * @param entry the file as its directory stores it
    */
@@ -56,7 +59,8 @@ final class SortedKeys implements Iterator<KeyValue> {
     this.remaining = size;
     Comparator<Candidate> ascending =
         range.target() == SortTarget.VALUE
-            ? Comparator.comparing(candidate -> candidate.file().value())
+            ? Comparator.comparingLong(Candidate::rank)
+                .thenComparing(each -> each.file().content().readAndCache())
             : Comparator.comparingLong(Candidate::rank);
     this.order =
         (range.order() == Order.DESCEND ? ascending.reversed() : ascending)
@@ -120,10 +124,17 @@ final class SortedKeys implements Iterator<KeyValue> {
 
   private long rank(FileNode file, int position) {
     return switch (range.target()) {
-      case KEY, VALUE -> position;
+      case KEY -> position;
+      case VALUE -> firstBytes(file.value());
       case VERSION -> file.revisions().version();
       case CREATE -> file.revisions().created();
       case MOD -> file.revisions().modified();
     };
+  }
+
+  /** Returns a number that orders values as their first eight bytes do. */
+  private static long firstBytes(Bytes value) {
+    return ByteBuffer.wrap(Arrays.copyOf(value.unsafeArray(), Long.BYTES)).getLong()
+        ^ Long.MIN_VALUE;
   }
 }

@@ -78,17 +78,20 @@ final class RangeWatch {
 
   /**
    * Reads from the history and advances the cursor until there is enough for one response. It never
-   * stops within a revision.
+   * stops within a revision, and it stops before a page that is not in the heap.
    *
    * @param newest the newest revision of the store
    * @param revisionsMax the maximum number of revisions to scan
    * @return the changes that match the watch; may be empty, or a {@link LazyList}
    */
-  List<KeyChange> read(ChangeHistory changes, long newest, int revisionsMax) {
+  List<KeyChange> read(RangeWatches history, long newest, int revisionsMax) {
     List<KeyChange> found = new ArrayList<>();
     long bytes = 0;
     for (int left = revisionsMax; left > 0 && bytes < RESPONSE_BYTES_MAX; left--) {
-      Optional<RevisionChanges> revision = changes.retainedFrom(next);
+      if (!history.hasInHeap(next)) {
+        break;
+      }
+      Optional<RevisionChanges> revision = history.changesFrom(next);
       if (revision.isEmpty()) {
         next = Math.max(next, newest + 1);
         behind = false;

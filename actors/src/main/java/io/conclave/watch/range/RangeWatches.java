@@ -27,6 +27,9 @@ public final class RangeWatches {
    */
   private static final int KEYS_MAX = 1_000;
 
+  /** A page is kept only briefly, because an installed snapshot releases the values in it. */
+  private static final long PAGE_MILLIS = 1_000;
+
   private final Map<Bytes, Set<RangeWatch>> byKey = new HashMap<>();
 
   /** Range watches, by the prefix that all keys of their range share. */
@@ -48,12 +51,44 @@ public final class RangeWatches {
 
   private long clusterTime;
 
+  /** The page that was used last, because it often yields several responses; or null. */
+  private HistoryPage pageOrNull;
+
+  /** The cluster time at which {@link #pageOrNull} is dropped. */
+  private long pageEndMillis;
+
   public boolean isEmpty() {
     return byKey.isEmpty() && byPrefix.isEmpty();
   }
 
   ChangeHistory changes() {
     return changes;
+  }
+
+  /**
+   * Whether {@link #changesFrom} can return the changes from {@code revision} on without the disk.
+   */
+  boolean hasInHeap(long revision) {
+    if (changes.isRecent(revision) || pageOrNull != null && pageOrNull.covers(revision)) {
+      return true;
+    }
+    List<RevisionChanges> cached = changes.cachedOrNull(revision);
+    if (cached != null) {
+      keep(new HistoryPage(revision, cached));
+    }
+    return cached != null;
+  }
+
+  /** Returns the first changes at or after a revision for which {@link #hasInHeap} just held. */
+  Optional<RevisionChanges> changesFrom(long revision) {
+    return pageOrNull != null && pageOrNull.covers(revision)
+        ? Optional.of(pageOrNull.from(revision))
+        : changes.retainedFrom(revision);
+  }
+
+  void keep(HistoryPage page) {
+    pageOrNull = page;
+    pageEndMillis = clusterTime + PAGE_MILLIS;
   }
 
   /** Returns the newest known revision. Watches that are not behind are up to date with it. */
@@ -73,6 +108,9 @@ public final class RangeWatches {
     changes = tree.changes();
     newest = tree.revision();
     clusterTime = tree.stamp().clusterTime();
+    if (clusterTime > pageEndMillis) {
+      pageOrNull = null;
+    }
     List.copyOf(fragmenting).forEach(WatchStream::dropStalledFragments);
     if (isEmpty() || from > newest) {
       return;
@@ -83,6 +121,15 @@ public final class RangeWatches {
       // they are then canceled as compacted
       allFallBehind(from, changes.firstRetained() - 1, woken);
     }
+    if (changes.isRecent(from)) {
+      findAffected(from, woken);
+    } else { // the changes are in a page already, so each watch filters them itself
+      allFallBehind(from, newest, woken);
+    }
+    woken.forEach(WatchStream::wake);
+  }
+
+  private void findAffected(long from, Set<WatchStream> woken) {
     for (Optional<RevisionChanges> next = changes.retainedFrom(from);
         next.isPresent();
         next = changes.retainedFrom(next.get().revision() + 1)) {
@@ -93,7 +140,6 @@ public final class RangeWatches {
         revision.forEachKey(key -> fallBehind(key, revision.revision(), woken));
       }
     }
-    woken.forEach(WatchStream::wake);
   }
 
   private void allFallBehind(long from, long to, Set<WatchStream> woken) {
@@ -150,6 +196,7 @@ public final class RangeWatches {
    */
   public void release() {
     changes = null;
+    pageOrNull = null;
   }
 
   void add(RangeWatch watch) {

@@ -12,7 +12,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.function.Function;
 
 /**
@@ -37,7 +36,7 @@ public final class WatchStream {
   private final Deque<WatchResponse> responses = new ArrayDeque<>();
 
   /** The watches that are behind, in round-robin order. */
-  private final Queue<RangeWatch> behind = new ArrayDeque<>();
+  private final Deque<RangeWatch> behind = new ArrayDeque<>();
 
   /** The remaining fragments of a long response; null if there are none. */
   private Fragments fragmentsOrNull;
@@ -50,6 +49,14 @@ public final class WatchStream {
 
   /** Undoes the last {@link #next}, so that its response is produced again. */
   private Runnable undoNext = () -> {};
+
+  /** Whether the first watch in {@link #behind} waits for a page. The others wait with it. */
+  private boolean awaitsPage;
+
+  private HistoryPage.Request pageRequestOrNull;
+
+  /** The page that was loaded for the next read, or null. */
+  private HistoryPage loadedOrNull;
 
   private long nextId;
   private boolean progressRequested;
@@ -193,7 +200,24 @@ public final class WatchStream {
 
   /** Whether {@link #next} should be called again even though it returned nothing. */
   public boolean isBehind() {
-    return !behind.isEmpty();
+    return !behind.isEmpty() && !awaitsPage;
+  }
+
+  /**
+   * Returns, once, the page that {@link #next} has found missing. The stream sends no changes until
+   * the caller has loaded it and called {@link #pageLoaded}.
+   */
+  public Optional<HistoryPage.Request> takePageRequest() {
+    Optional<HistoryPage.Request> request = Optional.ofNullable(pageRequestOrNull);
+    pageRequestOrNull = null;
+    return request;
+  }
+
+  /** Continues with the page that {@link #takePageRequest} has named. */
+  public void pageLoaded(HistoryPage page) {
+    awaitsPage = false;
+    loadedOrNull = behind.isEmpty() ? null : page;
+    wake();
   }
 
   /** Undoes {@link #next} when its response could not be sent. Call it before any other method. */
@@ -213,8 +237,12 @@ public final class WatchStream {
     if (!responses.isEmpty()) {
       return first(responses);
     }
+    if (loadedOrNull != null) {
+      all.keep(loadedOrNull);
+      loadedOrNull = null;
+    }
     int turns = behind.size();
-    for (int i = 0; i < turns; i++) {
+    for (int i = 0; i < turns && !awaitsPage; i++) {
       Optional<WatchResponse> response = next(behind.remove(), REVISIONS_MAX / turns + 1);
       if (response.isPresent()) {
         return response;
@@ -244,7 +272,13 @@ public final class WatchStream {
       endAsCompacted(spec.id());
       return first(responses);
     }
-    List<KeyChange> found = watch.read(changes, all.newest(), revisionsMax);
+    if (!all.hasInHeap(watch.next())) {
+      behind.addFirst(watch);
+      awaitsPage = true;
+      pageRequestOrNull = new HistoryPage.Request(changes, watch.next());
+      return Optional.empty();
+    }
+    List<KeyChange> found = watch.read(all, all.newest(), revisionsMax);
     if (watch.isBehind()) {
       behind.add(watch);
     }
@@ -336,8 +370,8 @@ public final class WatchStream {
   private static long bytesOf(KeyChange change) {
     return HistoryLimits.EVENT_BYTES
         + 2L * change.key().length()
-        + change.now().map(now -> now.value().length()).orElse(0)
-        + change.previous().map(before -> before.value().length()).orElse(0);
+        + change.now().map(now -> now.content().length()).orElse(0)
+        + change.previous().map(before -> before.content().length()).orElse(0);
   }
 
   /** Removes all watches and pending responses, after the client has disconnected. */
@@ -349,6 +383,7 @@ public final class WatchStream {
     behind.clear();
     responses.clear();
     unsent.clear();
+    loadedOrNull = null;
     setFragments(null);
     undoNext = () -> {};
     bytes = 0;

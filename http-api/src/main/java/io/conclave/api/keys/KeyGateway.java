@@ -13,12 +13,14 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.ResultSize;
 import io.conclave.member.MemberReply;
 import io.conclave.member.MemberView;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -63,6 +65,7 @@ public final class KeyGateway {
   private final ResponseBudget budget;
   private final ReadCounters counters;
   private final Executor largeReads;
+  private final EventValues values;
 
   /**
    * @param budget the budget in which a listing reserves memory while it is built
@@ -81,6 +84,7 @@ public final class KeyGateway {
     this.budget = budget;
     this.counters = counters;
     this.largeReads = largeReads;
+    this.values = new EventValues(budget);
   }
 
   /** Counts the v3 operations that were run on this member without a log entry. */
@@ -100,26 +104,31 @@ public final class KeyGateway {
 
   /**
    * Runs a v1 or v2 read and builds its response: at once, or on another thread if there may be
-   * much to read.
+   * much to read. The result has its values in the heap, unless it is for {@link LongListings}.
    */
   public <A> CompletionStage<A> read(
       KeySpace tree, KeyRequest.Get get, Function<Lookup, A> toResponse) {
     long quick = get.quorum() ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
     long bytes = tree.treeBytes(get.key());
     if (bytes <= ResponseBudget.SMALL_BYTES) {
-      return CompletableFuture.completedFuture(toResponse.apply(lookup(tree, get)));
+      return values.respond(lookup(tree, get), toResponse);
     }
     if (bytes <= quick) {
-      return CompletableFuture.completedFuture(toResponse.apply(read(tree, get)));
+      return values.respond(read(tree, get), toResponse);
     }
     long deadlineNanos = gateways.deadlineNanos();
     return CompletableFuture.supplyAsync(
-        () -> toResponse.apply(System.nanoTime() - deadlineNanos < 0 ? read(tree, get) : tooLate()),
-        largeReads);
+            () ->
+                values.respond(
+                    System.nanoTime() - deadlineNanos < 0 ? read(tree, get) : tooLate(),
+                    toResponse),
+            largeReads)
+        .thenCompose(response -> response);
   }
 
   /**
-   * Runs a v3 read: at once, or on another thread if it has many keys to visit.
+   * Runs a v3 read: at once, or on another thread if it has many keys to visit or compares values
+   * on disk.
    *
    * @param confirmed the cluster has confirmed {@code tree}
    * @param tooLate runs instead if no thread was free until the request timeout
@@ -131,7 +140,8 @@ public final class KeyGateway {
       Supplier<A> read,
       Function<Failure, A> tooLate) {
     long quick = confirmed ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
-    if (ResultSize.scannedBytes(tree, operation, quick) <= quick) {
+    boolean mayBlock = ComparedValues.mayRead(tree, operation);
+    if (!mayBlock && ResultSize.scannedBytes(tree, operation, quick) <= quick) {
       return CompletableFuture.completedFuture(read.get());
     }
     long deadlineNanos = gateways.deadlineNanos();
@@ -140,7 +150,7 @@ public final class KeyGateway {
             System.nanoTime() - deadlineNanos < 0
                 ? read.get()
                 : tooLate.apply(new Failure.NotTaken(false, false)),
-        largeReads);
+        mayBlock ? ValueReads.LONG : largeReads);
   }
 
   /**
@@ -210,9 +220,22 @@ public final class KeyGateway {
   /**
    * Like {@link #write(Command)}, for a client that may disconnect.
    *
+   * <p>A member can't apply a transaction that compares the order of a damaged value. So such
+   * values are read first, and the stage fails with {@link io.conclave.base.UnreadableValue} if one
+   * is damaged.
+   *
    * @param clientHasGone once this is true, a proposal that still waits for a leader is dropped
    */
   public CompletionStage<MemberReply<Outcome>> write(
+      Command command, BooleanSupplier clientHasGone) {
+    return ComparedValues.ordersLargeValues(newest(), command)
+        ? CompletableFuture.runAsync(
+                () -> ComparedValues.readOrdered(newest(), command), ValueReads.LONG)
+            .thenCompose(_ -> propose(command, clientHasGone))
+        : propose(command, clientHasGone);
+  }
+
+  private CompletionStage<MemberReply<Outcome>> propose(
       Command command, BooleanSupplier clientHasGone) {
     Optional<String> refusal =
         gateways.space().refusal(newest(), command, gateways.member().proposalBytes());
@@ -236,9 +259,9 @@ public final class KeyGateway {
             reply -> {
               count(reply, System.nanoTime() - begunNanos);
               if (bytesOf(reply) <= CONFIRMED_QUICK_BYTES_MAX) {
-                result.complete(reply);
+                complete(result, reply);
               } else {
-                Thread.startVirtualThread(() -> result.complete(reply));
+                Thread.startVirtualThread(() -> complete(result, reply));
               }
             })
         .exceptionally(
@@ -249,13 +272,26 @@ public final class KeyGateway {
     return result;
   }
 
+  /** Completes a write, once the values of its v1 or v2 outcome are in the heap. */
+  private void complete(
+      CompletableFuture<MemberReply<Outcome>> result, MemberReply<Outcome> reply) {
+    if (reply instanceof MemberReply.Done(Outcome outcome, LogPosition position)
+        && EventValues.hasStored(outcome)) {
+      values
+          .deliver(outcome, loaded -> result.complete(new MemberReply.Done<>(loaded, position)))
+          .exceptionally(result::completeExceptionally);
+    } else {
+      result.complete(reply);
+    }
+  }
+
   /** Estimates the size of the response to {@code reply}, in bytes. */
   private static long bytesOf(MemberReply<Outcome> reply) {
     return switch (reply) {
       case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->
           HistoryLimits.bytesOf(event);
       case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) ->
-          error.causeParts().stream().mapToLong(Bytes::length).sum();
+          error.causeBytes();
       case MemberReply.Done(Outcome.Operated operated, LogPosition position) ->
           operated.result().bytes() - HistoryLimits.EVENT_BYTES;
       case MemberReply.Done(Outcome.Renewed renewed, LogPosition position) ->

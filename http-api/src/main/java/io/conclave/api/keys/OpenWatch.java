@@ -1,8 +1,11 @@
 package io.conclave.api.keys;
 
 import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.net.http.ValueReads;
 import io.conclave.watch.WatchCursor;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.util.ByteString;
@@ -24,6 +27,12 @@ public final class OpenWatch {
   private final AtomicBoolean evicted = new AtomicBoolean();
   private volatile boolean attached;
   private volatile boolean closed;
+  private volatile Runnable reader = () -> {};
+
+  /** The text of the next event while its values are read from the disk; otherwise null. */
+  private volatile CompletableFuture<Optional<ByteString>> loadingOrNull;
+
+  private volatile Optional<V2Error> failure = Optional.empty();
 
   OpenWatch(WatchCursor cursor, OpenWatches.Writer writer, EventTexts texts, OpenWatches registry) {
     this.cursor = cursor;
@@ -44,6 +53,7 @@ public final class OpenWatch {
    */
   public void attach(Runnable wakeUp) {
     attached = true;
+    reader = wakeUp;
     cursor.attach(wakeUp);
   }
 
@@ -52,12 +62,47 @@ public final class OpenWatch {
    * Returns empty if there is no event now, or if the watch was evicted.
    */
   public Optional<ByteString> poll() {
+    if (loadingOrNull != null) {
+      return loadingOrNull.isDone() ? endLoad() : Optional.empty();
+    }
     releaseText();
     Optional<KeyEvent> event = cursor.next();
     if (event.isEmpty()) {
       return Optional.empty();
     }
-    Optional<EventTexts.Text> text = texts.acquire(event.get(), writer, this);
+    KeyEvent cached = EventValues.withValuesOrNull(event.get(), ValueReads.CACHED);
+    if (cached != null) {
+      return encode(cached);
+    }
+    // The reading thread encodes too, so that only the text is held, which is counted.
+    CompletableFuture<Optional<ByteString>> loading = new CompletableFuture<>();
+    loadingOrNull = loading;
+    loading.whenComplete((_, _) -> reader.run());
+    loading.completeAsync(
+        () -> closed ? Optional.empty() : encode(EventValues.readForWatches(event.get())),
+        ValueReads.SHORT);
+    return Optional.empty();
+  }
+
+  private Optional<ByteString> endLoad() {
+    CompletableFuture<Optional<ByteString>> loaded = loadingOrNull;
+    if (loaded.isCompletedExceptionally()) {
+      failure =
+          Optional.of(
+              V2Error.of(V2Error.Code.RAFT_INTERNAL, loaded.exceptionNow().getMessage(), 0));
+      cancel();
+    }
+    loadingOrNull = null;
+    return closed || failure.isPresent() ? Optional.empty() : loaded.join();
+  }
+
+  /** Returns the error that has ended the watch, if the value of an event could not be read. */
+  public Optional<V2Error> failure() {
+    return failure;
+  }
+
+  private Optional<ByteString> encode(KeyEvent event) {
+    Optional<EventTexts.Text> text = texts.acquire(event, writer, this);
     if (text.isEmpty()) {
       evict();
     } else if (text.get().isLong()) {
@@ -67,7 +112,7 @@ public final class OpenWatch {
       releaseText(); // another thread may have closed the watch before the text was stored
       return Optional.empty();
     }
-    return Optional.of(text.orElseThrow().encode(event.get()));
+    return Optional.of(text.orElseThrow().encode(event));
   }
 
   private void releaseText() {
@@ -89,7 +134,8 @@ public final class OpenWatch {
   /** Ends the watch and releases all its memory. Idempotent. */
   public void close() {
     closed = true;
-    cursor.attach(() -> {});
+    reader = () -> {};
+    cursor.attach(reader);
     release();
   }
 
@@ -114,7 +160,7 @@ public final class OpenWatch {
 
   /** Returns whether the watch has ended and has no unread events. */
   public boolean isFinished() {
-    return cursor.isFinished();
+    return cursor.isFinished() && loadingOrNull == null;
   }
 
   /** Returns whether the watch was created before {@code nanoTime} and still has no connection. */

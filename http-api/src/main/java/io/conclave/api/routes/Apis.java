@@ -18,6 +18,7 @@ import io.conclave.api.auth.TokenOptions;
 import io.conclave.api.auth.Tokens;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
+import io.conclave.api.keys.LongListings;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.v1.MachinesRoute;
 import io.conclave.api.v1.V1Route;
@@ -36,6 +37,7 @@ import io.conclave.api.v3.LockCalls;
 import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.OldTrees;
 import io.conclave.api.v3.ReplyHeader;
+import io.conclave.api.v3.ResponseValues;
 import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.WatchCalls;
 import io.conclave.cluster.StatusBoard;
@@ -125,11 +127,24 @@ public final class Apis {
     var gateway =
         new KeyGateway(gateways, metrics, responseBudget, counters, system.executionContext());
     var limits = KeyLimits.of(settings);
+    this.longResponses =
+        new LongResponses(responseBudget, gateway::newest, gateways.space().limit().heapBytesMax());
+    var listings = new LongListings(responseBudget, longResponses);
     this.keys =
         new KeysRoute(
-            system, limits, gateway, watches, access, headers, bodies, responseBudget, counters);
+            system,
+            limits,
+            gateway,
+            watches,
+            access,
+            headers,
+            bodies,
+            responseBudget,
+            listings,
+            counters);
     this.v1Keys =
-        new V1Route(system, limits, gateway, watches, access, bodies, responseBudget, counters);
+        new V1Route(
+            system, limits, gateway, watches, access, bodies, responseBudget, listings, counters);
     this.machines = new MachinesRoute(gateways);
     this.members = new MembersRoute(gateways, access, headers, bodies);
     this.stats = new StatsRoute(gateways, counters);
@@ -149,8 +164,6 @@ public final class Apis {
     var executor = system.executionContext();
     var v3Access = new V3Access(gateways, access, tokens(settings));
     var keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, oldTrees, header);
-    this.longResponses =
-        new LongResponses(responseBudget, gateway::newest, gateways.space().limit().heapBytesMax());
     this.watchCalls =
         new WatchCalls(
             gateways.published().tree(),
@@ -176,7 +189,8 @@ public final class Apis {
             new ElectionCalls(gateway, limits, watchCalls, v3Access, header),
             new ClusterCalls(gateways, v3Access, header, settings.v3Api().strictRemoval()),
             maintenance,
-            new AuthCalls(gateways, v3Access, header));
+            new AuthCalls(gateways, v3Access, header),
+            new ResponseValues(responseBudget, gateway::newest));
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
     var callCounters = new CallCounters(metrics.grpc, settings.v3Api().extensiveMetrics());

@@ -1,7 +1,9 @@
 package io.conclave.api.v1;
 
+import io.conclave.api.keys.LongListings;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.V2Error;
@@ -11,6 +13,7 @@ import io.conclave.net.http.Responses;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.Iterator;
 import java.util.List;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.util.ByteString;
@@ -44,8 +47,10 @@ final class V1Responses {
       };
 
   private final ResponseBudget budget;
+  private final LongListings listings;
 
-  V1Responses(ResponseBudget budget) {
+  V1Responses(ResponseBudget budget, LongListings listings) {
+    this.listings = listings;
     this.budget = budget;
   }
 
@@ -86,10 +91,20 @@ final class V1Responses {
   /** Builds the response that lists the children of a directory, always as an array. */
   HttpResponse listing(KeyEvent directory) {
     List<NodeView> nodes = directory.node().nodes();
+    if (LongListings.isLong(directory)) {
+      return listings.respond(
+          directory,
+          (json, children) -> write(children.apply(nodes), directory.index(), json),
+          body -> Responses.streamed(HttpResponse.create(), Responses.TEXT, body),
+          why -> error(V2Error.of(V2Error.Code.RAFT_INTERNAL, why, 0)));
+    }
     long bytesMax = 2 + nodes.stream().mapToLong(V1Responses::bytesMax).sum();
     return budget.buildWithinBudget(
         bytesMax,
-        () -> text(write(nodes, directory.index(), (int) bytesMax)),
+        () ->
+            text(
+                write(nodes.iterator(), directory.index(), new JsonBytes((int) bytesMax))
+                    .toByteString()),
         why -> error(V2Error.of(V2Error.Code.RAFT_INTERNAL, why, 0)));
   }
 
@@ -104,7 +119,7 @@ final class V1Responses {
   /** Builds the response for an error that has the same message in v1 and v2. */
   HttpResponse error(V2Error error) {
     V2Error.Code code = error.code();
-    return error(code.httpStatus(), code.number(), code.message(), error.causeParts());
+    return error(code.httpStatus(), code.number(), code.message(), cause(error));
   }
 
   HttpResponse error(Code code, Bytes cause) {
@@ -117,7 +132,7 @@ final class V1Responses {
    * @param error the v2 error, whose cause is {@code [given != actual]} in five parts
    */
   HttpResponse compareFailed(V2Error error) {
-    List<Bytes> parts = error.causeParts();
+    List<Bytes> parts = cause(error);
     List<Bytes> cause = List.of(TEST_AND_SET, parts.get(3), NOT_EQUAL, parts.get(1));
     return error(400, Code.COMPARE_FAILED.number, Code.COMPARE_FAILED.message, cause);
   }
@@ -129,6 +144,10 @@ final class V1Responses {
         bytesMax,
         () -> Responses.of(status, Responses.TEXT, write(number, message, cause, (int) bytesMax)),
         why -> error(status, number, message, List.of()));
+  }
+
+  private static List<Bytes> cause(V2Error error) {
+    return error.causeParts().stream().map(Value::read).toList();
   }
 
   private static HttpResponse text(ByteString body) {
@@ -157,15 +176,15 @@ final class V1Responses {
         + JsonBytes.escapedLength(node.value());
   }
 
-  private static ByteString write(List<NodeView> nodes, long index, int bytesMax) {
-    JsonBytes json = new JsonBytes(bytesMax).raw('[');
-    for (int i = 0; i < nodes.size(); i++) {
-      if (i > 0) {
+  private static JsonBytes write(Iterator<NodeView> nodes, long index, JsonBytes json) {
+    json.raw('[');
+    while (nodes.hasNext()) {
+      write("GET", nodes.next(), Bytes.EMPTY, false, index, json);
+      if (nodes.hasNext()) {
         json.raw(',');
       }
-      write("GET", nodes.get(i), Bytes.EMPTY, false, index, json);
     }
-    return json.raw(']').toByteString();
+    return json.raw(']');
   }
 
   private static ByteString write(KeyEvent event, int bytesMax) {

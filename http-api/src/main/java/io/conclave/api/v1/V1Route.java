@@ -14,6 +14,7 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.keys.KeyRequest;
 import io.conclave.api.keys.KeyRequest.Method;
+import io.conclave.api.keys.LongListings;
 import io.conclave.api.keys.OpenWatch;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.keys.OpenWatches.Opened;
@@ -88,6 +89,7 @@ public final class V1Route implements RequestHandler {
       AccessControl access,
       RequestBodies bodies,
       ResponseBudget budget,
+      LongListings listings,
       ReadCounters counters) {
     this.access = access;
     this.limits = limits;
@@ -95,7 +97,7 @@ public final class V1Route implements RequestHandler {
     this.watches = watches;
     this.bodies = bodies;
     this.counters = counters;
-    this.responses = new V1Responses(budget);
+    this.responses = new V1Responses(budget, listings);
     this.metrics = new MeteredRequests(Metrics.of(system));
     this.system = system;
     this.executor = system.executionContext();
@@ -375,9 +377,11 @@ public final class V1Route implements RequestHandler {
     private void end() {
       watch.close();
       response.complete(
-          stillAllowed.getAsBoolean()
-              ? responses.error(Code.WATCH_ENDED, Bytes.EMPTY)
-              : responses.error(AccessControl.REFUSED));
+          watch.failure().isPresent()
+              ? responses.error(watch.failure().get())
+              : stillAllowed.getAsBoolean()
+                  ? responses.error(Code.WATCH_ENDED, Bytes.EMPTY)
+                  : responses.error(AccessControl.REFUSED));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.conclave.api.v2;
 
 import io.conclave.api.EtcdHeaders;
+import io.conclave.api.keys.LongListings;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.net.http.ResponseBudget;
@@ -15,6 +16,7 @@ import org.apache.pekko.util.ByteString;
 final class KeysResponses {
   private final EtcdHeaders headers;
   private final ResponseBudget budget;
+  private final LongListings listings;
   private final Supplier<LogPosition> raft;
 
   /**
@@ -32,7 +34,12 @@ final class KeysResponses {
   /**
    * @param raft supplies the log position for responses that have none of their own
    */
-  KeysResponses(EtcdHeaders headers, ResponseBudget budget, Supplier<LogPosition> raft) {
+  KeysResponses(
+      EtcdHeaders headers,
+      ResponseBudget budget,
+      LongListings listings,
+      Supplier<LogPosition> raft) {
+    this.listings = listings;
     this.headers = headers;
     this.budget = budget;
     this.raft = raft;
@@ -40,6 +47,13 @@ final class KeysResponses {
 
   /** Builds the response to a successful read. */
   HttpResponse read(KeyEvent event, LogPosition position) {
+    if (LongListings.isLong(event)) {
+      return listings.respond(
+          event,
+          (json, children) -> V2Json.write(event, json, children),
+          body -> Responses.streamed(head(200, event.index(), position), Responses.JSON, body),
+          why -> overBudget(200, event, position, why));
+    }
     return success(200, event, position);
   }
 

@@ -10,6 +10,7 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.keys.KeyRequest;
 import io.conclave.api.keys.KeyRequest.Method;
+import io.conclave.api.keys.LongListings;
 import io.conclave.api.keys.OpenWatch;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.keys.OpenWatches.Opened;
@@ -73,6 +74,7 @@ public final class KeysRoute implements RequestHandler {
       EtcdHeaders headers,
       RequestBodies bodies,
       ResponseBudget budget,
+      LongListings listings,
       ReadCounters counters) {
     this.access = access;
     this.parser = new KeyRequestParser(limits);
@@ -81,7 +83,7 @@ public final class KeysRoute implements RequestHandler {
     this.keys = keys;
     this.watches = watches;
     this.scheduler = system.scheduler();
-    this.responses = new KeysResponses(headers, budget, keys::raft);
+    this.responses = new KeysResponses(headers, budget, listings, keys::raft);
     this.metrics = new MeteredRequests(Metrics.of(system));
   }
 

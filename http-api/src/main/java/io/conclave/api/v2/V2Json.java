@@ -2,13 +2,16 @@ package io.conclave.api.v2;
 
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.net.http.JsonBytes;
 import java.time.LocalDate;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import org.apache.pekko.util.ByteString;
 
 /**
@@ -82,14 +85,15 @@ public final class V2Json {
     json.raw(MESSAGE).raw(error.code().message());
     if (error.causeBytes() > 0) {
       json.raw(CAUSE);
-      error.causeParts().forEach(json::escaped);
+      error.causeParts().forEach(part -> json.escaped(part.read()));
     }
     return json.raw(INDEX).number(error.index()).raw(END).toByteString();
   }
 
   /** Returns an upper bound on the length of {@link #error}. */
   static long bytesMax(V2Error error) {
-    return ERROR_BYTES_MAX + error.causeParts().stream().mapToLong(JsonBytes::escapedLength).sum();
+    return ERROR_BYTES_MAX
+        + error.causeParts().stream().map(Value::read).mapToLong(JsonBytes::escapedLength).sum();
   }
 
   /** Returns a close upper bound on the length of {@link #event}. */
@@ -114,8 +118,8 @@ public final class V2Json {
    * data.
    */
   static boolean isWithin(int bytes, KeyEvent event) {
-    int prevBytes = event.prevNode().map(prev -> prev.value().length()).orElse(0);
-    long plain = 2L * event.key().length() + event.node().value().length() + prevBytes;
+    int prevBytes = event.prevNode().map(prev -> prev.content().length()).orElse(0);
+    long plain = 2L * event.key().length() + event.node().content().length() + prevBytes;
     return event.node().nodes().isEmpty() && 3 * NODE_BYTES_MAX + ESCAPE_BYTES_MAX * plain <= bytes;
   }
 
@@ -123,34 +127,39 @@ public final class V2Json {
    * @param bytesExpected initial size of the buffer, which doubles when it is full
    */
   static ByteString event(KeyEvent event, int bytesExpected) {
-    return write(event, new JsonBytes(bytesExpected)).toByteString();
+    return write(event, new JsonBytes(bytesExpected), List::iterator).toByteString();
   }
 
   private static JsonBytes write(KeyEvent event) {
     int prevBytes = event.prevNode().map(V2Json::bytesExpected).orElse(0);
-    return write(event, new JsonBytes(bytesExpected(event.node()) + prevBytes));
+    return write(event, new JsonBytes(bytesExpected(event.node()) + prevBytes), List::iterator);
   }
 
-  private static JsonBytes write(KeyEvent event, JsonBytes json) {
+  /**
+   * @param children iterates over the children of a directory, with their values in the heap
+   */
+  static JsonBytes write(
+      KeyEvent event, JsonBytes json, Function<List<NodeView>, Iterator<NodeView>> children) {
     json.raw(ACTION).raw(event.action().json()).raw(NODE);
-    node(event.node(), json);
+    node(event.node(), json, children);
     event
         .prevNode()
         .ifPresent(
             prev -> {
               json.raw(PREV_NODE);
-              node(prev, json);
+              node(prev, json, children);
             });
     return json.raw(END);
   }
 
   private static int bytesExpected(NodeView node) {
     int children = node.nodes().size() * NODE_BYTES_EXPECTED;
-    return NODE_BYTES_EXPECTED + node.value().length() + children;
+    return NODE_BYTES_EXPECTED + node.content().length() + children;
   }
 
   /** Writes a node's fields and closing brace. The caller has written the opening brace. */
-  private static void node(NodeView node, JsonBytes json) {
+  private static void node(
+      NodeView node, JsonBytes json, Function<List<NodeView>, Iterator<NodeView>> children) {
     Fields fields = new Fields(json);
     if (!node.key().isRoot()) {
       fields.next(KEY);
@@ -172,7 +181,10 @@ public final class V2Json {
     }
     if (!node.nodes().isEmpty()) {
       fields.next(NODES);
-      nodes(node.nodes(), json);
+      for (Iterator<NodeView> rest = children.apply(node.nodes()); rest.hasNext(); ) {
+        node(rest.next(), json.raw('{'), children);
+        json.raw(rest.hasNext() ? ',' : ']');
+      }
     }
     if (node.modifiedIndex() != 0) {
       fields.next(MODIFIED_INDEX).number(node.modifiedIndex());
@@ -181,17 +193,6 @@ public final class V2Json {
       fields.next(CREATED_INDEX).number(node.createdIndex());
     }
     json.raw('}');
-  }
-
-  private static void nodes(List<NodeView> nodes, JsonBytes json) {
-    for (int i = 0; i < nodes.size(); i++) {
-      if (i > 0) {
-        json.raw(',');
-      }
-      json.raw('{');
-      node(nodes.get(i), json);
-    }
-    json.raw(']');
   }
 
   private static void path(KeyPath key, JsonBytes json) {

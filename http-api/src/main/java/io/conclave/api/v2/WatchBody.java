@@ -13,6 +13,7 @@ import org.apache.pekko.util.ByteString;
 final class WatchBody implements StreamedBody {
   private final OpenWatch watch;
   private volatile boolean hasSentEvent;
+  private volatile boolean hasSentError;
 
   WatchBody(OpenWatch watch) {
     this.watch = watch;
@@ -31,6 +32,10 @@ final class WatchBody implements StreamedBody {
   @Override
   public Optional<ByteBuffer> next() {
     Optional<ByteString> line = watch.poll();
+    if (line.isEmpty() && !hasSentError && watch.failure().isPresent()) {
+      hasSentError = true;
+      return watch.failure().map(error -> V2Json.error(error).asByteBuffer());
+    }
     if (!hasSentEvent && line.isPresent()) {
       hasSentEvent = true;
     }
@@ -43,7 +48,7 @@ final class WatchBody implements StreamedBody {
    */
   @Override
   public State state() {
-    if (watch.isEvicted()) {
+    if (watch.isEvicted() || hasSentError) {
       return State.BROKEN;
     }
     if (!watch.isFinished()) {

@@ -21,7 +21,8 @@ public record EtcdCalls(
     ElectionCalls elections,
     ClusterCalls cluster,
     MaintenanceCalls maintenance,
-    AuthCalls auth)
+    AuthCalls auth,
+    ResponseValues values)
     implements Calls {
   @Override
   public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
@@ -29,10 +30,10 @@ public record EtcdCalls(
       return StreamedCall.failed(Code.UNAVAILABLE, MemberAccess.STARTING);
     }
     return switch (call.service()) {
-      case "Watch" -> watches.open(from, wakeUp);
+      case "Watch" -> values.loaded(watches.open(from, wakeUp), wakeUp);
       case "Lease" -> leases.open(call, from, wakeUp);
       case "Health" -> HealthCalls.watch();
-      case "Election" -> elections.open(call, from, wakeUp);
+      case "Election" -> values.loaded(elections.open(call, from, wakeUp), wakeUp);
       default -> throw new IllegalArgumentException(call.path() + " does not stream");
     };
   }
@@ -47,12 +48,12 @@ public record EtcdCalls(
       return Reply.now(Reply.failed(Code.UNAVAILABLE, MemberAccess.STARTING));
     }
     return switch (call.service()) {
-      case "KV" -> keys.handle(call, request, from);
+      case "KV" -> values.loaded(keys.handle(call, request, from));
       case "Lease" -> leases.handle(call, request, from);
       case "Lock" -> locks.handle(call, request, from);
-      case "Election" -> elections.handle(call, request, from);
+      case "Election" -> values.loaded(elections.handle(call, request, from));
       case "Cluster" -> cluster.handle(call, request, from);
-      case "Maintenance" -> maintenance.handle(call, request, from);
+      case "Maintenance" -> values.loaded(maintenance.handle(call, request, from));
       case "Health" -> Reply.now(HealthCalls.check(request));
       default -> auth.handle(call, request, from);
     };

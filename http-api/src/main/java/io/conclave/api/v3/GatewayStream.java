@@ -96,6 +96,13 @@ final class GatewayStream implements StreamedBody {
 
   @Override
   public Optional<ByteBuffer> next() {
+    Optional<Status> failure =
+        longLine.filter(line -> !line.hasBegun()).flatMap(PiecewiseBody::failure);
+    if (failure.isPresent()) {
+      releaseLine();
+      end = failure;
+      return end.map(GatewayStream::error);
+    }
     if (longLine.isPresent() && longLine.get().state() != State.WHOLE) {
       return stopped ? Optional.empty() : longLine.get().next();
     }
@@ -155,7 +162,8 @@ final class GatewayStream implements StreamedBody {
 
   @Override
   public State state() {
-    if (longLine.isPresent() && (stopped || longLine.get().state() == State.BROKEN)) {
+    if (longLine.isPresent()
+        && (stopped || longLine.get().hasBegun() && longLine.get().state() == State.BROKEN)) {
       return State.BROKEN;
     }
     return stopped || end.isPresent() ? State.WHOLE : State.GOING_ON;

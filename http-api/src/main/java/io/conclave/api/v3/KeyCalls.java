@@ -264,8 +264,7 @@ public final class KeyCalls implements Calls {
               Code.INVALID_ARGUMENT,
               "etcdserver: request is too large: it visits too many keys; compare fewer or narrower"
                   + " ranges, or finish upgrading all members");
-      case COMPACTED ->
-          new Status(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted");
+      case COMPACTED -> Status.COMPACTED;
       case FUTURE_REVISION ->
           new Status(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision");
       case LEASE_NOT_FOUND -> new Status(Code.NOT_FOUND, "etcdserver: requested lease not found");

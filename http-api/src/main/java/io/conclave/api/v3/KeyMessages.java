@@ -36,7 +36,7 @@ final class KeyMessages {
         .set("create_revision", revisions.created())
         .set("mod_revision", revisions.modified())
         .set("version", revisions.version())
-        .set("value", found.value())
+        .set("value", found.content())
         .set("lease", found.lease());
   }
 

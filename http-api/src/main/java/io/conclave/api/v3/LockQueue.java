@@ -4,6 +4,7 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Bounds;
@@ -23,8 +24,10 @@ import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ValueReads;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -75,10 +78,17 @@ final class LockQueue {
     }
     KeyValue found = ((KeyResult.Found) decided.results().getFirst()).keys().getFirst();
     long revision = found.revisions().created();
-    if (!found.value().equals(value)) {
+    if (!hasValue(found.content(), value)) {
       putIf(key, revision, value, lease);
     }
     return new Entry(key, revision, lease);
+  }
+
+  private static boolean hasValue(Value stored, Bytes value) {
+    Bytes cached = stored.cachedOrNull();
+    return cached != null
+        ? cached.equals(value)
+        : CompletableFuture.supplyAsync(() -> stored.equals(value), ValueReads.SHORT).join();
   }
 
   private long grant() throws Refused {

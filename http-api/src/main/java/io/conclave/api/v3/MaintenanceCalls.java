@@ -14,6 +14,7 @@ import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ValueReads;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
 import java.util.List;
@@ -136,13 +137,13 @@ public final class MaintenanceCalls implements Calls {
     if (revision > 0 && !tree.canReadAt(revision)) {
       return Reply.now(KeyCalls.refused(Outcome.Rejected.COMPACTED));
     }
-    // Hashing all keys is slow, so it runs on its own thread.
+    // Hashing reads all values from the disk.
     return CompletableFuture.supplyAsync(
         () ->
             (revision > 0 ? keysAt(tree, revision) : Optional.of(tree))
                 .map(keysThen -> hashed(call, keysThen.keysHash(), tree))
                 .orElse(OldTrees.TOO_LARGE),
-        Thread::startVirtualThread);
+        ValueReads.LONG);
   }
 
   private Optional<KeySpace> keysAt(KeySpace tree, long revision) {

@@ -17,7 +17,9 @@ import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.ByteBudget;
+import io.conclave.watch.range.HistoryPage;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchResponse;
 import io.conclave.watch.range.WatchSpec;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
@@ -330,6 +333,7 @@ public final class WatchCalls {
         watches.cancelIf(this::refusal);
       }
       Optional<WatchResponse> next = watches.next();
+      watches.takePageRequest().ifPresent(this::load);
       if (next.isEmpty() && watches.isBehind()) {
         loop.thread.execute(wakeUp);
       }
@@ -337,6 +341,26 @@ public final class WatchCalls {
         uncountedEvents = changes.changes().size();
       }
       return next;
+    }
+
+    private void load(HistoryPage.Request request) {
+      CompletableFuture.supplyAsync(request::load, ValueReads.SHORT)
+          .whenCompleteAsync(this::pageLoaded, loop.thread);
+    }
+
+    private void pageLoaded(HistoryPage page, Throwable failure) {
+      if (closed) {
+        return;
+      }
+      if (failure == null) {
+        watches.pageLoaded(page);
+      } else {
+        fail(
+            ValueReads.unreadable(failure)
+                .map(value -> Status.of(value, tree.get()))
+                .orElseGet(() -> new Status(Code.INTERNAL, "etcdserver: " + failure)));
+        wakeUp.run();
+      }
     }
 
     private void countEvents() {
@@ -437,15 +461,39 @@ public final class WatchCalls {
       long slot =
           response.id() + response.revision() + response.changes().getFirst().key().hashCode();
       Cached cached = recent[(int) slot & SLOTS - 1];
-      if (cached != null && cached.term == term && cached.response.equals(response)) {
+      if (cached != null && cached.term == term && isSame(cached.response, response)) {
         return cached.message;
       }
       Message message = make.apply(response);
-      if (message.encodedBytes() <= ResponseBudget.SMALL_BYTES) {
-        message.encode();
-        recent[(int) slot & SLOTS - 1] = new Cached(response, term, message);
+      Message whole =
+          message.encodedBytes() <= ResponseBudget.SMALL_BYTES
+              ? message.withValuesOrNull(ValueReads.CACHED)
+              : null;
+      if (whole == null) {
+        return message;
       }
-      return message;
+      whole.encode();
+      recent[(int) slot & SLOTS - 1] = new Cached(response, term, whole);
+      return whole;
+    }
+
+    /** Compares responses without their values, because that could read the disk. */
+    private static boolean isSame(WatchResponse.Changes one, WatchResponse.Changes other) {
+      boolean same =
+          one.id() == other.id()
+              && one.revision() == other.revision()
+              && one.previous() == other.previous()
+              && one.more() == other.more()
+              && one.changes().size() == other.changes().size();
+      for (int i = 0; same && i < one.changes().size(); i++) {
+        KeyChange change = one.changes().get(i);
+        KeyChange twin = other.changes().get(i);
+        same =
+            change.revision() == twin.revision()
+                && change.key().equals(twin.key())
+                && change.now().isPresent() == twin.now().isPresent();
+      }
+      return same;
     }
   }
 }

@@ -20,6 +20,7 @@ import io.netty.util.AsciiString;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -206,8 +207,17 @@ final class GrpcResponseWriter {
               "etcdserver: the request was carried out, but its response exceeds the 2 GiB of a"
                   + " gRPC message; read the keys in pages"));
     }
-    pieces.accept(Bytes.adopt(prefix((int) length)));
-    Protobuf.encode(message, pieceBytes, pieces);
+    // The prefix waits for the first piece, so that a value that fails early yields a status.
+    AtomicBoolean prefixed = new AtomicBoolean();
+    Protobuf.encode(
+        message,
+        pieceBytes,
+        piece -> {
+          if (!prefixed.getAndSet(true)) {
+            pieces.accept(Bytes.adopt(prefix((int) length)));
+          }
+          pieces.accept(piece);
+        });
   }
 
   private static byte[] prefix(int length) {
@@ -315,7 +325,7 @@ final class GrpcResponseWriter {
       return;
     }
     markEnded(status.code());
-    boolean isWithinMessage = bodyOrNull != null && begun;
+    boolean isWithinMessage = bodyOrNull != null && bodyOrNull.hasBegun();
     closeBody();
     if (isWithinMessage) {
       resetStream(); // no status can follow half a message

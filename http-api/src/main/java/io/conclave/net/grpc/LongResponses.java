@@ -1,5 +1,6 @@
 package io.conclave.net.grpc;
 
+import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -80,6 +81,23 @@ public final class LongResponses {
    */
   public Optional<PiecewiseBody> open(
       Message message, Optional<Reservation> reserved, PiecewiseBody.Encoding encoding) {
+    return open(
+        reserved,
+        (pieceBytes, values, pieces) ->
+            encoding.encode(message.loading(values), pieceBytes, pieces));
+  }
+
+  /** Like {@link #open(Message, Optional, PiecewiseBody.Encoding)}, for any content. */
+  public Optional<PiecewiseBody> open(
+      Optional<Reservation> reserved, PiecewiseBody.Content content) {
+    PiecewiseBody.Content checked =
+        (pieceBytes, values, pieces) -> {
+          try {
+            content.write(pieceBytes, values, pieces);
+          } catch (UnreadableValue unreadable) {
+            throw new LongReply.Refused(Status.of(unreadable, newest.get()));
+          }
+        };
     return reserved
         .or(() -> budget.reserve(SEND_BYTES_MIN))
         .map(
@@ -88,8 +106,7 @@ public final class LongResponses {
                   reservation.tryGrow(SEND_BYTES - SEND_BYTES_MIN)
                       ? PIECE_BYTES
                       : SMALL_PIECE_BYTES;
-              var body =
-                  new PiecewiseBody(message, encoding, pieceBytes, reservation, open::remove);
+              var body = new PiecewiseBody(checked, pieceBytes, budget, reservation, open::remove);
               open.put(body, Source.of(newest.get()));
               return body;
             });

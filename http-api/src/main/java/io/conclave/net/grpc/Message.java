@@ -1,9 +1,13 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.collection.LazyList;
 import io.conclave.net.grpc.MessageType.Field;
+import io.conclave.net.http.ReadAhead;
+import io.conclave.net.http.ValueReads;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
@@ -16,14 +20,23 @@ public final class Message {
   private final MessageType type;
 
   /**
-   * The value of each field: a Long, Bytes or Message, or a list of them; null if it is not set.
+   * The value of each field: a Long, Value or Message, or a list of them; null if it is not set.
    */
   private final Object[] values;
 
   /** The encoded size, cached by {@link Protobuf}; -1 until it is computed. */
   long encodedBytes = -1;
 
-  private boolean lazy;
+  private boolean hasLazyList;
+  private boolean hasList;
+
+  /** The length of the values that may be on disk, apart from those in lazy lists. */
+  private long storedBytes;
+
+  /**
+   * The message that this one was copied from by {@link #loading}, and that has its size; or null.
+   */
+  Message originalOrNull;
 
   /** The encoding cached by {@link #encode}, or null. */
   Bytes encoded;
@@ -42,11 +55,118 @@ public final class Message {
   }
 
   /**
-   * Whether it contains a {@link LazyList}. Its size is then unlimited, and measuring or encoding
-   * it must not happen on an event loop: see {@link LongResponses}.
+   * Whether it contains a {@link LazyList} or a value that may be on disk. It must then not be
+   * encoded on an event loop: see {@link LongResponses}.
    */
   public boolean isLazy() {
-    return lazy;
+    return hasLazyList || storedBytes > 0;
+  }
+
+  /** Whether it contains a {@link LazyList}. Then even measuring it may take long. */
+  public boolean hasLazyList() {
+    return hasLazyList;
+  }
+
+  /** Returns the length of the values that may be on disk, apart from those in lazy lists. */
+  public long storedBytes() {
+    return storedBytes;
+  }
+
+  /**
+   * Returns this message with the bytes of its stored values, or null if {@code reads} does not
+   * provide one of them. It must have no lazy list.
+   */
+  public Message withValuesOrNull(ValueReads reads) {
+    if (storedBytes == 0) {
+      return this;
+    }
+    Message copy = new Message(type);
+    copy.hasList = hasList;
+    for (int slot = 0; slot < values.length; slot++) {
+      copy.values[slot] = withValuesOrNull(values[slot], reads);
+      if (copy.values[slot] == null && values[slot] != null) {
+        return null;
+      }
+    }
+    return copy;
+  }
+
+  private Object withValuesOrNull(Object value, ValueReads reads) {
+    return switch (value) {
+      case Bytes bytes -> bytes;
+      case Value stored -> reads.bytesOrNull(bytes("key"), stored);
+      case Message message -> message.withValuesOrNull(reads);
+      case List<?> list -> {
+        List<Object> loaded = new ArrayList<>(list.size());
+        list.forEach(each -> loaded.add(withValuesOrNull(each, reads)));
+        yield loaded.contains(null) ? null : loaded;
+      }
+      case null, default -> value;
+    };
+  }
+
+  /** Returns a copy for an encoder, whose lists load their values as they are iterated. Blocks. */
+  Message loading(ReadAhead ahead) {
+    if (!isLazy()) {
+      return this;
+    }
+    if (!hasList) {
+      return ahead.load(List.of(this), storedBytes, Message::withValuesOrNull).getFirst();
+    }
+    Message copy = new Message(type);
+    copy.originalOrNull = this;
+    for (Field field : type.fields()) {
+      Object value = valueOrNull(field);
+      if (value instanceof Message message) {
+        value = message.loading(ahead);
+      } else if (value instanceof List<?> list && field.kind() == MessageType.Kind.MESSAGE) {
+        value = new LazyList<>(list.size(), () -> loading(messages(field.name()), ahead));
+      }
+      copy.values[field.slot()] = value;
+    }
+    return copy;
+  }
+
+  private static Iterator<Message> loading(List<Message> list, ReadAhead ahead) {
+    Iterator<Message> loaded =
+        ahead.loaded(
+            list.iterator(),
+            each -> each.hasList ? 0 : each.storedBytes,
+            Message::withValuesOrNull);
+    return LazyList.map(loaded, each -> each.loading(ahead));
+  }
+
+  /** Returns a message of the same type whose fields are those of this one, except {@code name}. */
+  public Message without(String name) {
+    Message copy = new Message(type);
+    for (Field field : type.fields()) {
+      if (!field.name().equals(name)) {
+        copy.values[field.slot()] = valueOrNull(field);
+        copy.include(valueOrNull(field));
+      }
+    }
+    return copy;
+  }
+
+  /** Takes account of the lists and stored values in the value of a field. */
+  private void include(Object value) {
+    switch (value) {
+      case Value content -> storedBytes += ValueReads.storedBytes(content);
+      case Message message -> {
+        hasLazyList |= message.hasLazyList;
+        hasList |= message.hasList;
+        storedBytes += message.storedBytes;
+      }
+      case LazyList<?> _ -> {
+        hasLazyList = true;
+        hasList = true;
+      }
+      case List<?> list -> {
+        hasList = true;
+        list.forEach(this::include);
+      }
+      case null, default -> {}
+    }
   }
 
   /** Returns the length of its binary form. The message must not change any more. */
@@ -74,12 +194,18 @@ public final class Message {
     return put(name, bytes);
   }
 
+  /** Sets a value that may be on disk. The message must have a field {@code key}, for errors. */
+  public Message set(String name, Value content) {
+    storedBytes += ValueReads.storedBytes(content);
+    return put(name, content);
+  }
+
   public Message set(String name, String text) {
     return put(name, Bytes.utf8(text));
   }
 
   public Message set(String name, Message message) {
-    lazy |= message.lazy;
+    include(message);
     return put(name, message);
   }
 
@@ -89,12 +215,12 @@ public final class Message {
   }
 
   public Message setAll(String name, List<Message> messages) {
-    lazy |= messages instanceof LazyList || messages.stream().anyMatch(Message::isLazy);
+    include(messages);
     return put(name, messages);
   }
 
   public Message setAllBytes(String name, List<Bytes> all) {
-    lazy |= all instanceof LazyList;
+    include(all);
     return put(name, all);
   }
 

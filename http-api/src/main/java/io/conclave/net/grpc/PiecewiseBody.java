@@ -2,6 +2,8 @@ package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ReadAhead;
+import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.nio.ByteBuffer;
@@ -27,6 +29,7 @@ public final class PiecewiseBody implements StreamedBody {
   private final Reservation reservation;
   private final Consumer<PiecewiseBody> closed;
   private final Thread encoder;
+  private final ReadAhead values;
   private volatile Runnable wakeUp = () -> {};
   private volatile boolean encoded;
   private volatile Optional<Status> failure = Optional.empty();
@@ -42,15 +45,26 @@ public final class PiecewiseBody implements StreamedBody {
     void encode(Message message, int pieceBytes, Consumer<Bytes> pieces) throws LongReply.Refused;
   }
 
+  /** Writes a whole response. */
+  @FunctionalInterface
+  public interface Content {
+    /**
+     * @param values loads the values that are on disk
+     * @param pieces blocks until the connection can take the piece
+     */
+    void write(int pieceBytes, ReadAhead values, Consumer<Bytes> pieces) throws LongReply.Refused;
+  }
+
   PiecewiseBody(
-      Message message,
-      Encoding encoding,
+      Content content,
       int pieceBytes,
+      ResponseBudget budget,
       Reservation reservation,
       Consumer<PiecewiseBody> closed) {
+    this.values = new ReadAhead(budget, this::evict);
     this.reservation = reservation;
     this.closed = closed;
-    this.encoder = Thread.ofVirtual().unstarted(() -> encode(message, encoding, pieceBytes));
+    this.encoder = Thread.ofVirtual().unstarted(() -> encode(content, pieceBytes));
   }
 
   /** Called by the encoder during long work without output. It ends the work of a closed body. */
@@ -61,10 +75,10 @@ public final class PiecewiseBody implements StreamedBody {
     Thread.yield();
   }
 
-  private void encode(Message message, Encoding encoding, int pieceBytes) {
+  private void encode(Content content, int pieceBytes) {
     try {
       yieldToOthers();
-      encoding.encode(message, pieceBytes, this::put);
+      content.write(pieceBytes, values, this::put);
       encoded = true;
       wakeUp.run();
     } catch (CancellationException alreadyClosed) {
@@ -73,6 +87,8 @@ public final class PiecewiseBody implements StreamedBody {
       fail(refused.status());
     } catch (RuntimeException bug) {
       fail(new Status(Code.INTERNAL, "etcdserver: " + bug));
+    } finally {
+      values.release();
     }
   }
 
@@ -95,6 +111,11 @@ public final class PiecewiseBody implements StreamedBody {
   private void fail(Status why) {
     failure = Optional.of(why);
     wakeUp.run();
+  }
+
+  /** Whether the connection has taken a part of the message. */
+  public boolean hasBegun() {
+    return begun;
   }
 
   /** Returns the reason for the failure if the state is {@code BROKEN}. */
@@ -124,6 +145,7 @@ public final class PiecewiseBody implements StreamedBody {
       reservation.awaitReader(FIRST_PROGRESS_BYTES, this::evict);
     }
     reservation.recordProgress(piece.length());
+    values.recordProgress(piece.length());
     return Optional.of(ByteBuffer.wrap(piece.unsafeArray()));
   }
 

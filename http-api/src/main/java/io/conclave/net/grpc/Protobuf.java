@@ -1,6 +1,7 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.net.grpc.MessageType.Field;
 import io.conclave.net.grpc.MessageType.Kind;
 import java.util.Arrays;
@@ -47,6 +48,9 @@ public final class Protobuf {
 
   /** Returns the encoded size. It is needed twice for each message, so it is cached. */
   static long size(Message message) {
+    if (message.originalOrNull != null) {
+      return size(message.originalOrNull);
+    }
     if (message.encodedBytes < 0) {
       long size = 0;
       for (Field field : message.type().fields()) {
@@ -55,7 +59,7 @@ public final class Protobuf {
           int elements = 0;
           for (Object each : list) {
             size += size(field, each, true);
-            if (++elements % ELEMENTS_PER_TURN == 0 && message.isLazy()) {
+            if (++elements % ELEMENTS_PER_TURN == 0 && message.hasLazyList()) {
               PiecewiseBody.yieldToOthers();
             }
           }
@@ -72,8 +76,10 @@ public final class Protobuf {
     int tag = varintSize((long) field.number() << TAG_BITS);
     return switch (value) {
       case Long number -> number == 0 && !evenIfEmpty ? 0 : tag + varintSize(number);
-      case Bytes bytes ->
-          bytes.isEmpty() && !evenIfEmpty ? 0 : tag + varintSize(bytes.length()) + bytes.length();
+      case Value bytes ->
+          bytes.length() == 0 && !evenIfEmpty
+              ? 0
+              : tag + varintSize(bytes.length()) + bytes.length();
       case Message message -> tag + varintSize(size(message)) + size(message);
       default -> throw new IllegalStateException("a field holds " + value.getClass());
     };

@@ -6,6 +6,7 @@ import java.lang.invoke.VarHandle;
 import java.math.BigDecimal;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.apache.pekko.util.ByteString;
 
 /**
@@ -36,8 +37,19 @@ public final class JsonBytes {
   private byte[] buffer;
   private int length;
 
+  /** Receives the content whenever the buffer is full; null if the buffer grows instead. */
+  private final Consumer<Bytes> piecesOrNull;
+
   public JsonBytes(int bytesExpected) {
-    buffer = new byte[bytesExpected];
+    this(bytesExpected, null);
+  }
+
+  /**
+   * Creates a buffer that passes its content on instead of growing. {@link #drain} gets the rest.
+   */
+  public JsonBytes(int pieceBytes, Consumer<Bytes> pieces) {
+    buffer = new byte[pieceBytes];
+    piecesOrNull = pieces;
   }
 
   /** Writes bytes as they are. */
@@ -88,7 +100,7 @@ public final class JsonBytes {
   /** Writes the inside of a string, without the quotes. */
   public JsonBytes escaped(Bytes text) {
     byte[] source = text.unsafeArray();
-    ensure(source.length);
+    ensure(piecesOrNull == null ? source.length : 0);
     int at = 0;
     while (at < source.length) {
       int end = literalEnd(source, at);
@@ -144,9 +156,13 @@ public final class JsonBytes {
   }
 
   private JsonBytes raw(byte[] source, int from, int to) {
-    ensure(to - from);
-    System.arraycopy(source, from, buffer, length, to - from);
-    length += to - from;
+    for (int at = from; at < to; ) {
+      int count = piecesOrNull == null ? to - at : Math.min(to - at, buffer.length);
+      ensure(count);
+      System.arraycopy(source, at, buffer, length, count);
+      length += count;
+      at += count;
+    }
     return this;
   }
 
@@ -231,7 +247,12 @@ public final class JsonBytes {
   }
 
   private void ensure(int more) {
-    if (buffer.length - length < more) {
+    if (buffer.length - length >= more) {
+      return;
+    }
+    if (piecesOrNull != null) {
+      piecesOrNull.accept(drain());
+    } else {
       buffer = Arrays.copyOf(buffer, Math.max(buffer.length * 2, length + more));
     }
   }

@@ -10,6 +10,7 @@ import io.conclave.keyspace.KeySpaceSettings;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.SpaceAlarm;
 import io.conclave.keyspace.ValueStore;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.ApplyingMember;
 import io.conclave.member.MemberAccess;
@@ -58,7 +59,8 @@ public final class TestServer implements AutoCloseable {
   private final HttpServer peer;
   private final HttpServer monitoring;
 
-  private TestServer(String overrides, int clientPort, int peerPort, LongSupplier nanoTime) {
+  private TestServer(
+      String overrides, int clientPort, int peerPort, LongSupplier nanoTime, ValueKeeper values) {
     this.nanoTime = nanoTime;
     var config =
         ConfigFactory.parseString(overrides).withFallback(ConfigFactory.load("test-server"));
@@ -114,6 +116,7 @@ public final class TestServer implements AutoCloseable {
             access,
             published,
             new WatchFeed(hub, eventLog),
+            values,
             "golden",
             List.of("http://127.0.0.1:" + peer.addresses().getFirst().getPort()),
             List.of(url())));
@@ -139,13 +142,19 @@ public final class TestServer implements AutoCloseable {
    *     idle
    */
   public static TestServer start(String overrides, LongSupplier nanoTime) {
-    return new TestServer(overrides, 0, 0, nanoTime);
+    return new TestServer(overrides, 0, 0, nanoTime, ValueKeeper.IN_HEAP);
+  }
+
+  /** Starts a server that hands its large values to {@code values}. */
+  public static TestServer startWith(ValueKeeper values, String overrides) {
+    return new TestServer(overrides, 0, 0, System::nanoTime, values);
   }
 
   /** Serves on the port that is given, and on the next one for peers, until it is killed. */
   public static void main(String[] args) {
     int port = Integer.parseInt(args[0]);
-    new TestServer(args.length > 1 ? args[1] : "", port, port + 1, System::nanoTime);
+    new TestServer(
+        args.length > 1 ? args[1] : "", port, port + 1, System::nanoTime, ValueKeeper.IN_HEAP);
   }
 
   public int clientPort() {

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 /** Long responses that keep overwritten values alive are evicted before these fill the heap. */
 final class OldTreeEvictionTest {
   private static final int BUDGET_KEYS = 100;
+
+  /** Larger values are on disk, and take no heap. */
   private static final int VALUE_BYTES = 1_000;
 
   private KeySpace tree = empty();

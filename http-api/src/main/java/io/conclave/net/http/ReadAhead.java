@@ -1,0 +1,154 @@
+package io.conclave.net.http;
+
+import io.conclave.net.wire.TransferBudget.Reservation;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.ToLongFunction;
+
+/**
+ * Loads the values of one long response in batches, as its encoder reaches them. The current batch
+ * is counted in the budget for responses, so a stalled client holds one batch at most and can be
+ * evicted. The loading methods block; they throw {@link CancellationException} if the thread is
+ * interrupted or the response is evicted.
+ */
+public final class ReadAhead {
+  /** A batch ends when it reaches this size. It amortizes the switch to a reading thread. */
+  private static final long BATCH_BYTES = 128 << 10;
+
+  private static final long BUDGET_WAIT_SECONDS = 30;
+
+  private final ResponseBudget budget;
+  private final Runnable evict;
+  private volatile Reservation batchOrNull;
+
+  /**
+   * @param evict ends the response, when it has stalled or finds no memory
+   */
+  public ReadAhead(ResponseBudget budget, Runnable evict) {
+    this.budget = budget;
+    this.evict = evict;
+  }
+
+  /**
+   * Returns the elements with their values loaded.
+   *
+   * @param storedBytes the bytes to load for an element; at 0, it is returned as it is
+   * @param withValuesOrNull copies an element with its values, or returns null if one is missing
+   */
+  public <T> Iterator<T> loaded(
+      Iterator<T> elements,
+      ToLongFunction<T> storedBytes,
+      BiFunction<T, ValueReads, T> withValuesOrNull) {
+    return new Iterator<>() {
+      private final Queue<T> ready = new ArrayDeque<>();
+
+      @Override
+      public boolean hasNext() {
+        return !ready.isEmpty() || elements.hasNext();
+      }
+
+      @Override
+      public T next() {
+        if (ready.isEmpty()) {
+          T first = elements.next();
+          if (storedBytes.applyAsLong(first) == 0) {
+            return first;
+          }
+          loadBatch(first);
+        }
+        return ready.remove();
+      }
+
+      /** An element without stored values ends the batch, because it may load batches itself. */
+      private void loadBatch(T first) {
+        List<T> batch = new ArrayList<>(List.of(first));
+        long bytes = storedBytes.applyAsLong(first);
+        T plainOrNull = null;
+        while (plainOrNull == null && bytes < BATCH_BYTES && elements.hasNext()) {
+          T next = elements.next();
+          long more = storedBytes.applyAsLong(next);
+          if (more == 0) {
+            plainOrNull = next;
+          } else {
+            batch.add(next);
+            bytes += more;
+          }
+        }
+        ready.addAll(load(batch, bytes, withValuesOrNull));
+        if (plainOrNull != null) {
+          ready.add(plainOrNull);
+        }
+      }
+    };
+  }
+
+  /** Loads elements that have {@code bytes} of values. The previous batch must have been sent. */
+  public <T> List<T> load(
+      List<T> batch, long bytes, BiFunction<T, ValueReads, T> withValuesOrNull) {
+    reserve(bytes);
+    var loaded =
+        CompletableFuture.supplyAsync(
+            () ->
+                batch.stream()
+                    .map(each -> withValuesOrNull.apply(each, ValueReads.UNCACHED))
+                    .toList(),
+            ValueReads.SHORT);
+    try {
+      List<T> result = loaded.get();
+      batchOrNull.awaitReader(evict);
+      return result;
+    } catch (InterruptedException closed) {
+      loaded.cancel(false);
+      throw new CancellationException();
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof RuntimeException cause
+          ? cause
+          : new IllegalStateException(failed);
+    }
+  }
+
+  private void reserve(long bytes) {
+    release();
+    long counted = bytes;
+    while (!budget.canEverFit(2 * counted)) {
+      counted /=
+          2; // a value that is too large for the budget is still sent, to few clients at once
+    }
+    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(BUDGET_WAIT_SECONDS);
+    while ((batchOrNull = budget.reserve(counted).orElse(null)) == null) {
+      CompletableFuture<Void> available = budget.whenAvailable(counted);
+      try {
+        available.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (InterruptedException | ExecutionException | TimeoutException ended) {
+        available.cancel(false);
+        evict.run();
+        throw new CancellationException();
+      }
+    }
+  }
+
+  /** Records that the connection has taken a piece of the response. */
+  public void recordProgress(int pieceBytes) {
+    Reservation batch = batchOrNull;
+    if (batch != null) {
+      batch.recordProgress(pieceBytes);
+    }
+  }
+
+  /** Releases the memory of the current batch. */
+  public void release() {
+    Reservation batch = batchOrNull;
+    if (batch != null) {
+      batch.release();
+    }
+  }
+}

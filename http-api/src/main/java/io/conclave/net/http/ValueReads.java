@@ -1,0 +1,77 @@
+package io.conclave.net.http;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import io.conclave.base.Value;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The ways in which a response gets the bytes of a {@link Value}, and the threads that may block on
+ * the disk for that. These are platform threads: a virtual thread that reads a file occupies one of
+ * the few carriers.
+ */
+public enum ValueReads {
+  /** Takes only bytes that are in the heap. It never blocks. */
+  CACHED,
+
+  /** Reads past the cache, for scans. */
+  UNCACHED,
+
+  /** Reads through the cache, for values that other clients are likely to need soon. */
+  SHARED;
+
+  /** Runs reads of a few megabytes at most. */
+  public static final Executor SHORT = threads("value-read-", 8);
+
+  /** Runs work that may read all values of the store, so that it does not delay short reads. */
+  public static final Executor LONG = threads("value-scan-", 4);
+
+  /** The threads end when idle. Each queued task belongs to a request, and those are limited. */
+  private static Executor threads(String name, int count) {
+    var pool =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            30,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name(name, 1).factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  /**
+   * Returns the bytes of a key's value. Only {@link #CACHED} returns null.
+   *
+   * @throws UnreadableValue with the key in its message
+   */
+  public Bytes bytesOrNull(Bytes key, Value value) {
+    try {
+      return switch (this) {
+        case CACHED -> value.cachedOrNull();
+        case UNCACHED -> value.read();
+        case SHARED -> value.readAndCache();
+      };
+    } catch (UnreadableValue unreadable) {
+      throw unreadable.ofKey(key);
+    }
+  }
+
+  /**
+   * Returns the length of a value that may be on disk, and 0 for one that is always in the heap.
+   */
+  public static int storedBytes(Value value) {
+    return value instanceof Bytes ? 0 : value.length();
+  }
+
+  /** Returns the unreadable value that made a future fail, if that is the cause. */
+  public static Optional<UnreadableValue> unreadable(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof UnreadableValue value ? Optional.of(value) : Optional.empty();
+  }
+}

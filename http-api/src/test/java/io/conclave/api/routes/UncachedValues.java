@@ -1,0 +1,75 @@
+package io.conclave.api.routes;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import io.conclave.base.Value;
+import io.conclave.keyspace.key.ValueKeeper;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Keeps values that are never cached, and records the reads on threads that must not block. */
+final class UncachedValues implements ValueKeeper {
+  final Queue<Throwable> forbiddenReads = new ConcurrentLinkedQueue<>();
+  final AtomicInteger reads = new AtomicInteger();
+
+  /** The values with these bytes are damaged. */
+  final Set<Bytes> damaged = ConcurrentHashMap.newKeySet();
+
+  /** Whether all values have been released. */
+  volatile boolean released;
+
+  @Override
+  public Value keep(Bytes bytes) {
+    return new Uncached(bytes);
+  }
+
+  private final class Uncached implements Value {
+    private final Bytes bytes;
+
+    private Uncached(Bytes bytes) {
+      this.bytes = bytes;
+    }
+
+    @Override
+    public int length() {
+      return bytes.length();
+    }
+
+    @Override
+    public Bytes cachedOrNull() {
+      return null;
+    }
+
+    @Override
+    public Bytes read() {
+      Thread thread = Thread.currentThread();
+      if (!thread.isVirtual() && !thread.getName().startsWith("value-")) {
+        forbiddenReads.add(new AssertionError("a value was read on " + thread));
+      }
+      reads.incrementAndGet();
+      if (released) {
+        throw new UnreadableValue(UnreadableValue.Reason.RELEASED, "file 7 is deleted");
+      }
+      if (damaged.contains(bytes)) {
+        throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "file 7 is damaged");
+      }
+      return bytes;
+    }
+
+    /** As on disk, the comparison with an operand never fails. */
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Bytes operand
+          ? bytes.equals(operand)
+          : other instanceof Value value && read().equals(value.read());
+    }
+
+    @Override
+    public int hashCode() {
+      return read().hashCode();
+    }
+  }
+}
