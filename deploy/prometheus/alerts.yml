@@ -93,6 +93,28 @@ groups:
           severity: warning
         annotations:
           summary: "the keys take more than 80 % of their memory limit on {{ $labels.instance }}"
+      - alert: ConclaveQuotaNearlyFull
+        # The quota is -1 if there is none.
+        expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8 and on (job, instance) conclave_build_info
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the keys take {{ $value | humanizePercentage }} of the quota on {{ $labels.instance }}: delete some, or raise --quota-backend-bytes"
+      - alert: ConclaveNoSpace
+        expr: etcd_store_no_space > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes, because its quota, heap or disk is full"
+      - alert: ConclaveDamagedValues
+        expr: etcd_store_damaged_values > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} values are damaged on the disk of {{ $labels.instance }} and are not repaired"
       - alert: ConclaveSlowWatchers
         expr: increase(etcd_watch_slow_consumers_total[15m]) > 0
         labels:

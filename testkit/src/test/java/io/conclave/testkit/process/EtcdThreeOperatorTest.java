@@ -166,10 +166,9 @@ class EtcdThreeOperatorTest {
 
   @Test
   void theAlarmLastsWhileWritesAreRefused() throws Exception {
-    var small = LaunchCommand.member(List.of("-Dconclave.keyspace.tree-bytes-max=1MiB"));
-    try (var cluster = ProcessCluster.prepare(small, 1, home)) {
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
       URI probes = FreePorts.take().clientUrl();
-      cluster.form("--listen-metrics-urls=" + probes);
+      cluster.form("--listen-metrics-urls=" + probes, "--quota-backend-bytes=1048576");
       MemberProcess member = cluster.member(1);
       assertEquals("", etcdctl(member, "alarm", "list"));
       int keys = 0;
@@ -181,6 +180,7 @@ class EtcdThreeOperatorTest {
       assertHas("database space exceeded", etcdctl(member, "put", "/full/last", "v"));
       assertHas("alarm:NOSPACE", etcdctl(member, "alarm", "list"));
       assertHas("alarm:NOSPACE", etcdctl(member, "endpoint", "status"));
+      assertHas("--quota-backend-bytes", etcdctl(member, "endpoint", "status"));
       assertHas("ALARM NOSPACE", get(probes, "/health"));
       assertHas("\"true\"", get(probes, "/health?exclude=NOSPACE&serializable=true"));
       assertHas("there is still no space", etcdctl(member, "alarm", "disarm"));

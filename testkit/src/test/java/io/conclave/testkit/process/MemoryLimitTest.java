@@ -31,7 +31,8 @@ class MemoryLimitTest {
   private static final int MEDIUM_KEYS_MAX = 3_000;
   private static final int SLOW_READERS = 40;
   private static final int WRITERS = 6;
-  private static final String NO_ROOM = "out of memory for keys: ";
+  private static final String NO_ROOM = "database space exceeded: ";
+  private static final List<String> QUOTA = List.of("--quota-backend-bytes=" + (200 << 20));
 
   @TempDir private Path home;
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -40,7 +41,7 @@ class MemoryLimitTest {
 
   private void start(String heap) throws Exception {
     member = MemberProcess.prepare(LaunchCommand.member(List.of(heap)), "one", home);
-    member.start(List.of());
+    member.start(QUOTA);
     member.awaitReady();
     keys = Keys.of(member);
   }
@@ -179,7 +180,7 @@ class MemoryLimitTest {
 
   private void restart() throws Exception {
     member.kill();
-    member.start(List.of());
+    member.start(QUOTA);
     member.awaitReady();
   }
 
