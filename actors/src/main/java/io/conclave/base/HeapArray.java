@@ -12,11 +12,21 @@ public final class HeapArray {
 
   private HeapArray() {}
 
+  /** Returns the size of an array of {@code length} bytes, without the rest of its last region. */
+  public static long objectBytesOf(long length) {
+    return HEADER_BYTES + length + 7 & -8L;
+  }
+
   /** Returns the bytes of heap that an array of {@code length} bytes occupies. */
   public static long bytesOf(long length) {
-    long object = HEADER_BYTES + length + 7 & -8L;
-    return object < REGION_BYTES / 2
-        ? object
-        : Math.ceilDiv(object, REGION_BYTES) * (long) REGION_BYTES;
+    long object = objectBytesOf(length);
+    return occupiesRegions(length)
+        ? Math.ceilDiv(object, REGION_BYTES) * (long) REGION_BYTES
+        : object;
+  }
+
+  /** Whether an array of {@code length} bytes occupies whole regions. */
+  public static boolean occupiesRegions(long length) {
+    return objectBytesOf(length) >= REGION_BYTES / 2;
   }
 }

@@ -8,6 +8,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ final class TreeLimitTest {
   private static final KeyPath LARGE = KeyPath.of("/large");
 
   private final KeySpace full =
-      KeySpace.initial(1).apply(set("/large", (9 << 20) - 1_000), Stamp.ZERO).after();
+      KeySpace.initial(1).apply(set("/large", (9 << 20) + 1_000), Stamp.ZERO).after();
 
   private static Command.Set set(String key, int bytes) {
     Bytes value = Bytes.adopt(new byte[bytes]);
@@ -35,19 +36,29 @@ final class TreeLimitTest {
     assertTrue(
         cause.startsWith(
             "out of memory for keys: they use 9 MiB, the limit is 10 MiB, and this write would add"
-                + " 209"),
+                + " 1048"),
         cause);
     assertTrue(
         cause.endsWith("delete keys, or raise -Xmx in deploy/jvm.options or JAVA_OPTS"), cause);
   }
 
-  /** An array of half a heap region or more occupies whole regions. */
+  /** They are on disk, where nothing rounds them up to heap regions. */
   @Test
-  void largeValuesCountAsTheyAreKept() {
+  void largeValuesCountWithTheirLength() {
     KeySpace one = KeySpace.initial(1).apply(set("/a", 530_000), Stamp.ZERO).after();
     KeySpace two = one.apply(set("/b", 530_000), Stamp.ZERO).after();
-    long added = two.treeBytes() - one.treeBytes();
-    assertTrue(added >= 1 << 20 && added < 1_100_000, "" + added);
+    assertEquals(530_000, two.treeBytes() - one.treeBytes(), 200);
+    assertEquals(0, two.treeHeapBytes() - one.treeHeapBytes(), 200);
+  }
+
+  /** Otherwise the histories of old and new members would differ during an upgrade. */
+  @Test
+  void theHistoryOfEarlierReleasesStillRoundsRemovedValuesUp() {
+    StoreRig store = new StoreRig(KeySpaceBatch.VALUE_FILES_VERSION - 1);
+    store.apply(set("/dir/sub/a", 530_000));
+    long before = store.tree.changes().bytes();
+    store.apply(new Command.Delete(KeyPath.of("/dir"), true, true));
+    assertEquals(1 << 20, store.tree.changes().bytes() - before, 1000);
   }
 
   @Test

@@ -24,7 +24,8 @@ final class BoundedHistory extends ChangeHistory {
    */
   private record Extent(long oldest, long bytes, long first, long compacted) {
     private Extent without(RevisionChanges dropped) {
-      return new Extent(oldest + 1, bytes - dropped.bytes(), dropped.revision() + 1, compacted);
+      return new Extent(
+          oldest + 1, bytes - dropped.boundedBytes(), dropped.revision() + 1, compacted);
     }
   }
 
@@ -50,7 +51,7 @@ final class BoundedHistory extends ChangeHistory {
         BoundedLog.startingAfter(
             0,
             new HistoryLimits(Integer.MAX_VALUE, limits.bytesMax()),
-            changes -> Math.min(changes.bytes(), weightMax)),
+            changes -> Math.min(changes.boundedBytes(), weightMax)),
         new Extent(1, 0, first, compacted),
         new Retention(first, 0, 0, 0));
   }
@@ -137,12 +138,13 @@ final class BoundedHistory extends ChangeHistory {
   @Override
   public ChangeHistory append(RevisionChanges next, ValueKeeper values) {
     Extent kept = extent;
-    while (kept.oldest <= log.newest() && kept.bytes + next.bytes() > log.limits().bytesMax()) {
+    long nextBytes = next.boundedBytes();
+    while (kept.oldest <= log.newest() && kept.bytes + nextBytes > log.limits().bytesMax()) {
       kept = kept.without(log.at(kept.oldest));
     }
     return with(
         log.append(next),
-        new Extent(kept.oldest, kept.bytes + next.bytes(), kept.first, kept.compacted));
+        new Extent(kept.oldest, kept.bytes + nextBytes, kept.first, kept.compacted));
   }
 
   @Override

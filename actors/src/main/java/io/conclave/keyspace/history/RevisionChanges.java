@@ -217,6 +217,18 @@ public final class RevisionChanges {
     return bytes;
   }
 
+  /**
+   * Like {@link #bytes}, as a {@link BoundedHistory} counts it. That must stay as in earlier
+   * releases, which rounded the values of a bulk removal up to heap regions.
+   */
+  long boundedBytes() {
+    long padding = 0;
+    for (Part part : parts) {
+      padding += part instanceof Removed(Directory root) ? root.regionPaddingBytes() : 0;
+    }
+    return bytes + padding;
+  }
+
   /** Passes the changes of {@code keys} to {@code action}, in the order in which they were made. */
   public void forEach(KeyRange keys, Consumer<KeyChange> action) {
     iterator(keys, true, true, true).forEachRemaining(action);

@@ -46,11 +46,14 @@ public final class HeapBytes {
     return HeapArray.bytesOf(packedLength) + MAP_ENTRY_BYTES;
   }
 
-  /** Returns the size that a value adds to its file. A shared value is counted in full. */
+  /**
+   * Returns the size that a value adds to its file. A shared value is counted in full, but without
+   * rounding up to heap regions, because it is kept on disk.
+   */
   public static long ofValue(int length) {
     return length < HeapBytes.SHARED_VALUE_BYTES_MIN
         ? length
-        : SHARED_BYTES + HeapArray.bytesOf(length);
+        : SHARED_BYTES + HeapArray.objectBytesOf(length);
   }
 
   /** Returns the size of a directory without its children. */

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.tree;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.HeapArray;
 import io.conclave.base.Value;
 import io.conclave.collection.OrderedMap;
 import io.conclave.keyspace.key.Deadline;
@@ -383,6 +384,28 @@ public final class Directory extends Node {
   @Override
   public long largeValueBytes() {
     return childrenLargeBytes + largeBytesOf(ownOrNull);
+  }
+
+  /**
+   * Returns what the values in this subtree would waste in the heap, where a very large array
+   * occupies whole regions. It visits the directories that can hold such a value.
+   */
+  public long regionPaddingBytes() {
+    long padding = ownOrNull == null ? 0 : paddingOf(ownOrNull);
+    for (Iterator<Node> all = children(); all.hasNext(); ) {
+      padding += paddingOf(all.next());
+    }
+    return padding;
+  }
+
+  private static long paddingOf(Node node) {
+    long length = node.largeValueBytes();
+    if (!HeapArray.occupiesRegions(length)) {
+      return 0;
+    }
+    return node instanceof Directory directory
+        ? directory.regionPaddingBytes()
+        : HeapArray.bytesOf(length) - HeapArray.objectBytesOf(length);
   }
 
   @Override
