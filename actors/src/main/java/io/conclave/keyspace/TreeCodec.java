@@ -130,16 +130,29 @@ public final class TreeCodec {
    *     Reader} needs the same values in the same order
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks, Consumer<Value> large) {
-    if (tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION) {
+    if (separatesValues(tree)) {
       write(tree, new Blocks(chunks, new ValueWriter.Numbering(large)), VERSION);
     } else {
       write(tree, chunks);
     }
   }
 
+  /** Passes each large value of {@code tree} and its histories on once, without reading it. */
+  public static void forEachLarge(KeySpace tree, Consumer<Value> large) {
+    write(tree, new Blocks(_ -> {}, new ValueWriter.Numbering(large)), VERSION);
+  }
+
+  /** Whether {@link #write(KeySpace, Consumer, Consumer)} passes the large values on separately. */
+  public static boolean separatesValues(KeySpace tree) {
+    return tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION;
+  }
+
   private static void write(KeySpace tree, Blocks blocks, int version) {
     blocks.records.writeByte(HEADER).writeByte(version);
     StoredParts.write(blocks.records, tree.storedHeader());
+    if (version > INLINE_VERSION) {
+      blocks.close(); // an older program must see the version before the first large value
+    }
     if (tree.auth().hasBegun()) {
       blocks.records.writeByte(AUTH);
       AuthCodec.write(blocks.records, tree.auth());

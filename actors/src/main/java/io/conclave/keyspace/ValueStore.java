@@ -2,6 +2,7 @@ package io.conclave.keyspace;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
+import java.util.List;
 
 /** Where a member keeps its large values. Thread-safe. */
 @FunctionalInterface
@@ -16,6 +17,20 @@ public interface ValueStore {
    *     later one can show that the value is no longer needed
    */
   Value keep(Bytes bytes, long logIndex);
+
+  /** Returns the values that were found damaged and are not repaired yet. Never blocks. */
+  default List<DiskValue> damaged() {
+    return List.of();
+  }
+
+  /**
+   * Whether a snapshot would help to return disk space or to record a repair. Never blocks.
+   *
+   * @param liveBytes an estimate of the size of all values that are still needed
+   */
+  default boolean wantsSnapshot(long liveBytes) {
+    return false;
+  }
 
   /** Returns the current figures of the store. Never blocks. */
   default Usage usage() {

@@ -1,6 +1,7 @@
 package io.conclave.keyspace;
 
 import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.key.HeapBytes;
 import java.util.function.Consumer;
@@ -38,7 +39,7 @@ interface ValueWriter {
 
     @Override
     public void write(BinaryWriter out, Value value) {
-      if (value.length() < FIRST_REFERENCE) {
+      if (value instanceof Bytes && value.length() < FIRST_REFERENCE) {
         INLINE.write(out, value);
       } else {
         out.writeVarint((long) FIRST_REFERENCE + numberOf(value));

@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.READ;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.AppliedTree;
-import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.raft.codec.EntryCodec;
@@ -29,6 +28,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
  * A backup of the whole key space, with users, roles, TTLs and indexes, from which a cluster can be
@@ -61,9 +61,9 @@ public record Backup(
    * @throws IOException with a message that describes what is wrong with the file
    */
   public static Backup read(Path file) throws IOException {
-    var reader = new TreeCodec.Reader();
     try {
-      SnapshotFile read = SnapshotReader.read(file, reader::accept);
+      var reader = new InPlaceLoader(file);
+      SnapshotFile read = SnapshotReader.read(file, reader);
       LogPosition position = read.meta().position();
       String mark = "%016x%08x".formatted(position.index(), read.offer().crc32c());
       HardState end = read.owner().hardState();
@@ -104,7 +104,7 @@ public record Backup(
         new SnapshotMeta(
             position, tree.membership(), BootstrapEntry.hash(tree.membership()), tree.stamp());
     var owner = new SnapshotOwner(0, state, true);
-    return new SnapshotHandle(meta, owner, pieces -> TreeCodec.write(tree, pieces));
+    return new SnapshotHandle(meta, owner, SnapshotHandle.Tree.of(tree));
   }
 
   private static SnapshotWriter.SpaceCheck spaceCheck(Path directory, DiskReserve reserve) {
@@ -117,21 +117,23 @@ public record Backup(
 
   private static void write(SnapshotHandle handle, Path target) throws IOException {
     Path directory = target.toAbsolutePath().getParent();
-    SnapshotWriter.save(target, handle, spaceCheck(directory, DiskReserve.of(directory, 0)));
+    SnapshotWriter.save(
+        target, handle, spaceCheck(directory, DiskReserve.of(directory, 0)), Optional.empty());
   }
 
   /**
    * Writes the tree of a running member to a temporary backup in its data directory. The file is
    * read back and verified, but not synced.
    *
-   * @param directory the member's data directory
-   * @param reserveBytes the space that must stay free on that disk
    * @return the file, open for reading; it is already unlinked, and disappears when it is closed
    */
   public static FileChannel ofRunning(
-      KeySpace tree, LogPosition position, Path directory, long reserveBytes) throws IOException {
+      KeySpace tree, LogPosition position, ClassicActorSystemProvider member) throws IOException {
+    PersistenceSettings settings = PersistenceSettings.of(member);
+    Path directory = settings.directory();
     Path file = directory.resolve(UNSENT);
-    DiskReserve reserve = DiskReserve.of(directory, reserveBytes);
+    DiskReserve reserve = DiskReserve.of(directory, settings.diskReserveBytes());
+    Runnable hold = ValueWorker.logOf(member).hold();
     try {
       SnapshotHandle handle = handle(tree, position, HardState.INITIAL);
       SnapshotWriter.write(file, handle, spaceCheck(directory, reserve), false);
@@ -140,6 +142,8 @@ public record Backup(
     } catch (IOException failed) {
       Files.deleteIfExists(file);
       throw failed;
+    } finally {
+      hold.run();
     }
   }
 
@@ -225,9 +229,9 @@ public record Backup(
     long cut = 0;
     Path snapshots = member.resolve("snapshots");
     for (SnapshotName name : SnapshotDirectory.names(snapshots).reversed()) {
-      var reader = new TreeCodec.Reader();
+      var reader = new InPlaceLoader(name.in(snapshots));
       try {
-        SnapshotFile newest = SnapshotReader.read(name.in(snapshots), reader::accept);
+        SnapshotFile newest = SnapshotReader.read(name.in(snapshots), reader);
         tree = reader.finish();
         cut = newest.owner().cut();
         loaded = Optional.of(newest.meta());
@@ -251,7 +255,10 @@ public record Backup(
     JournalFileCheck.checkAgainstWitness(files, witnessNote);
     RecoveredState state = all.recovered(0);
     if (!state.snapshot().equals(loaded)) {
-      tree = TransferredSnapshots.read(snapshots, state.snapshot().orElseThrow()).tree();
+      Path received = TransferredSnapshots.find(snapshots, state.snapshot().orElseThrow());
+      var reader = new InPlaceLoader(received);
+      SnapshotReader.readTransferablePart(received, reader);
+      tree = reader.finish();
     }
     LogPosition covered = state.snapshot().map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
     var applied = new AppliedTree(tree, covered);

@@ -2,6 +2,8 @@ package io.conclave.persistence;
 
 import static io.conclave.base.Require.require;
 
+import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.metrics.Metrics;
 import io.conclave.persistence.SnapshotDirectory.Loaded;
 import io.prometheus.metrics.model.snapshots.Unit;
@@ -35,7 +37,8 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
         new SnapshotDirectory(
             settings.snapshotDirectory(),
             settings.maxSnapshots(),
-            DiskReserve.of(settings.directory(), settings.diskReserveBytes()));
+            DiskReserve.of(settings.directory(), settings.diskReserveBytes()),
+            ValueWorker.logOf(context().system()));
   }
 
   @Override
@@ -65,7 +68,9 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
               cut,
               metadata.sequenceNr());
           long begunNanos = System.nanoTime();
-          directory.save(new SnapshotHandle(handle.meta(), handle.owner(), timed(handle.tree())));
+          directory.save(
+              new SnapshotHandle(
+                  handle.meta(), handle.owner(), timed(handle.tree()), handle.epoch()));
           metrics.snapshots.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
           return null;
         });
@@ -77,10 +82,23 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
       long begunNanos = System.nanoTime();
       var file = new LongAdder();
       tree.writeTo(
-          piece -> {
-            long atNanos = System.nanoTime();
-            pieces.accept(piece);
-            file.add(System.nanoTime() - atNanos);
+          new SnapshotHandle.Pieces() {
+            @Override
+            public void accept(Bytes piece) {
+              long atNanos = System.nanoTime();
+              pieces.accept(piece);
+              file.add(System.nanoTime() - atNanos);
+            }
+
+            @Override
+            public void large(Value value) {
+              pieces.large(value);
+            }
+
+            @Override
+            public void copied(Value value) {
+              pieces.copied(value);
+            }
           });
       metrics.snapshotMarshalling.observe(
           Unit.nanosToSeconds(System.nanoTime() - begunNanos - file.sum()));

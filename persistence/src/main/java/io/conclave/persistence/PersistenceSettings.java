@@ -25,8 +25,11 @@ public record PersistenceSettings(
     String engine,
     int segmentBytes,
     long diskReserveBytes,
-    int maxSnapshots)
+    int maxSnapshots,
+    Values values)
     implements Extension {
+  /** The settings of the value files; see {@code reference.conf}. */
+  public record Values(long fileBytes, long cacheBytes, long rewriteBytesPerSecond) {}
 
   /** Persistence id of the only persistent actor that the journal serves. */
   static final String PERSISTENCE_ID = "raft";
@@ -65,7 +68,11 @@ public record PersistenceSettings(
             engine,
             (int) reader.bytes("segment-size", 64 * KIBIBYTE, 256 * MEBIBYTE),
             reader.bytes("disk-reserve", 0, Long.MAX_VALUE),
-            reader.integer("max-snapshots", 0, 1_000_000));
+            reader.integer("max-snapshots", 0, 1_000_000),
+            new Values(
+                reader.bytes("values.file-size", 64 * KIBIBYTE, 1L << 30),
+                reader.bytes("values.cache-size", 0, 1L << 40),
+                reader.bytes("values.rewrite-rate", 64 * KIBIBYTE, 1L << 40)));
     reader.finish();
     return settings;
   }

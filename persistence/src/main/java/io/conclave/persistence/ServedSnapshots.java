@@ -1,13 +1,10 @@
 package io.conclave.persistence;
 
-import static java.nio.file.StandardOpenOption.READ;
-
 import io.conclave.base.Bytes;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -31,82 +28,73 @@ final class ServedSnapshots {
   static final long IDLE_SECONDS = 30;
 
   private final Path directory;
+  private final ValueLog values;
   private final Map<LogPosition, Open> open = new HashMap<>();
 
+  /** Held while a snapshot is verified, which must not delay the chunks of other transfers. */
+  private final Object opening = new Object();
+
   private static final class Open {
-    private final SnapshotFile file;
-    private final FileChannel channel;
+    private final SnapshotExport export;
     private long usedNanos = System.nanoTime();
 
-    private Open(SnapshotFile file, FileChannel channel) {
-      this.file = file;
-      this.channel = channel;
+    private Open(SnapshotExport export) {
+      this.export = export;
     }
   }
 
-  ServedSnapshots(Path directory) {
+  ServedSnapshots(Path directory, ValueLog values) {
     this.directory = directory;
+    this.values = values;
   }
 
   /**
    * Returns the offer for the snapshot at {@code position}, or empty if there is no such file.
    *
-   * @throws IOException if the file is damaged or unreadable
+   * @throws IOException if the file or one of its values is damaged or unreadable
    */
-  synchronized Optional<SnapshotOffer> offer(LogPosition position) throws IOException {
-    return opened(position).map(found -> found.file.offer());
+  Optional<SnapshotOffer> offer(LogPosition position) throws IOException {
+    return opened(position).map(SnapshotExport::offer);
   }
 
-  synchronized Optional<Bytes> read(LogPosition position, long offset, int length)
-      throws IOException {
-    Optional<Open> found =
-        opened(position).filter(held -> offset >= 0 && offset < held.file.offer().sizeBytes());
-    return found.isEmpty() ? Optional.empty() : Optional.of(read(found.get(), offset, length));
-  }
-
-  private static Bytes read(Open held, long offset, int length) throws IOException {
-    int bytes = (int) Math.min(length, held.file.offer().sizeBytes() - offset);
-    ByteBuffer buffer = ByteBuffer.allocate(bytes);
-    while (buffer.hasRemaining()) {
-      long at = SnapshotFile.BEGIN + offset + buffer.position();
-      if (held.channel.read(buffer, at) < 0) {
-        throw new DamagedData(
-            "Snapshot " + held.file.path() + " was truncated while it was being sent.");
-      }
+  Optional<Bytes> read(LogPosition position, long offset, int length) throws IOException {
+    Optional<SnapshotExport> found =
+        opened(position).filter(export -> offset >= 0 && offset < export.offer().sizeBytes());
+    synchronized (this) {
+      return found.isEmpty() ? Optional.empty() : Optional.of(found.get().read(offset, length));
     }
-    return Bytes.adopt(buffer.array());
   }
 
-  private Optional<Open> opened(LogPosition position) throws IOException {
-    Open held = open.get(position);
-    if (held == null) {
+  private synchronized Optional<SnapshotExport> ifOpen(LogPosition position) {
+    Optional<Open> held = Optional.ofNullable(open.get(position));
+    held.ifPresent(found -> found.usedNanos = System.nanoTime());
+    return held.map(found -> found.export);
+  }
+
+  private Optional<SnapshotExport> opened(LogPosition position) throws IOException {
+    Optional<SnapshotExport> held = ifOpen(position);
+    if (held.isPresent()) {
+      return held;
+    }
+    synchronized (opening) {
       for (SnapshotName name : SnapshotDirectory.names(directory)) {
-        if (name.position().equals(position)) {
-          return open(name);
+        if (name.position().equals(position) && ifOpen(position).isEmpty()) {
+          open(name);
         }
       }
-      return Optional.empty();
+      return ifOpen(position);
     }
-    held.usedNanos = System.nanoTime();
-    return Optional.of(held);
   }
 
-  private Optional<Open> open(SnapshotName name) throws IOException {
-    Path path = name.in(directory);
-    FileChannel channel;
+  private void open(SnapshotName name) throws IOException {
     try {
-      channel = FileChannel.open(path, READ);
-    } catch (NoSuchFileException deletedMeanwhile) {
-      return Optional.empty();
-    }
-    try {
-      Open opened = new Open(SnapshotReader.verify(path), channel);
-      open.put(name.position(), opened);
+      Open opened = new Open(SnapshotExport.open(name.in(directory), values));
+      synchronized (this) {
+        open.put(name.position(), opened);
+      }
       closeLater(name.position());
-      return Optional.of(opened);
-    } catch (IOException unreadable) {
-      channel.close();
-      throw unreadable;
+    } catch (NoSuchFileException deletedMeanwhile) {
+      // The leader offers a newer snapshot instead.
     }
   }
 
@@ -123,10 +111,10 @@ final class ServedSnapshots {
     }
     open.remove(position);
     try {
-      held.channel.close();
+      held.export.close();
     } catch (IOException failed) {
       LOG.atWarn()
-          .addKeyValue("file", held.file.path())
+          .addKeyValue("snapshot", position)
           .setCause(failed)
           .log("could not close the file of a sent snapshot");
     }

@@ -1,17 +1,20 @@
 package io.conclave.persistence;
 
-import io.conclave.base.Bytes;
-import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.values.SnapshotSave;
+import io.conclave.persistence.values.ValueLog;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,8 +41,10 @@ final class SnapshotDirectory {
   private final int kept;
   private final DiskReserve reserve;
 
-  /** Names of the files that this process has read and verified. */
-  private final Set<SnapshotName> verified = ConcurrentHashMap.newKeySet();
+  private final ValueLog values;
+
+  /** The files that this process has read and verified. */
+  private final Map<SnapshotName, SnapshotFile> verified = new ConcurrentHashMap<>();
 
   /** A loaded snapshot, from which recovery starts. */
   record Loaded(SnapshotFile file, KeySpace tree) {}
@@ -48,7 +53,8 @@ final class SnapshotDirectory {
    * @param maxSnapshots the number of files to keep while there is space; 0 keeps all
    * @param reserve the reserve of the disk that holds {@code directory}
    */
-  SnapshotDirectory(Path directory, int maxSnapshots, DiskReserve reserve) {
+  SnapshotDirectory(Path directory, int maxSnapshots, DiskReserve reserve, ValueLog values) {
+    this.values = values;
     this.directory = directory;
     this.reserve = reserve;
     this.kept = maxSnapshots == 0 ? Integer.MAX_VALUE : Math.max(KEPT_MIN, maxSnapshots);
@@ -70,10 +76,14 @@ final class SnapshotDirectory {
         continue;
       }
       try {
-        var tree = new TreeCodec.Reader();
-        SnapshotFile file = read(name.in(directory), name, tree::accept);
-        verified.add(name);
-        return Optional.of(new Loaded(file, tree.finish()));
+        if (name.installed() && !values.deadFiles().isEmpty()) {
+          reclaim(); // the copies that an earlier start has made of its values
+        }
+        var loaded = TreeLoader.load(values, parts -> read(name, parts));
+        values.copiedInSnapshots(loaded.file().values().containedBytes());
+        return Optional.of(new Loaded(loaded.file(), loaded.tree()));
+      } catch (NoSpace full) {
+        throw full;
       } catch (IOException e) {
         if (name.installed() && !(e instanceof DamagedData)) {
           throw new IOException("Snapshot " + name + " can't be read: " + e, e);
@@ -103,12 +113,21 @@ final class SnapshotDirectory {
   void save(SnapshotHandle handle) throws IOException {
     DurableFiles.createDirectories(directory);
     SnapshotName name = SnapshotName.of(handle.meta(), handle.owner());
-    SnapshotWriter.save(
-        name.in(directory),
-        handle,
-        bytes -> requireSpace(bytes + MARGIN_BYTES + reserve.reserveBytes()));
-    verified.add(name);
-    dropOld();
+    SnapshotSave ofValues = values.beginSave(handle.meta().position().index(), handle.epoch());
+    SnapshotFile file =
+        SnapshotWriter.save(
+            name.in(directory),
+            handle,
+            bytes -> requireSpace(bytes + MARGIN_BYTES + reserve.reserveBytes()),
+            Optional.of(ofValues));
+    verified.put(name, file);
+    ofValues.saved();
+    try {
+      dropOld();
+      reclaim();
+    } catch (IOException e) {
+      LOG.atWarn().setCause(e).log("old snapshots or value files could not be deleted");
+    }
   }
 
   /** Ensures that {@code bytes} fit on the disk, deleting older snapshots if necessary. */
@@ -140,19 +159,60 @@ final class SnapshotDirectory {
     for (SnapshotName name : names(directory).reversed()) {
       if (good.size() == keep) {
         delete(name);
-      } else if (keep > 1 && verified.contains(name) || isValid(name)) {
+      } else if (keep > 1 && verified.containsKey(name) || isValid(name)) {
         good.add(name);
       }
     }
     if (!good.isEmpty()) {
       TransferredSnapshots.deleteUpTo(good.getFirst().position().index(), directory);
     }
+    reclaim();
+  }
+
+  /**
+   * Deletes the dead value files that no recovery needs, and before them the older snapshots that
+   * refer to them. It also deletes older snapshots that contain a copy of the values.
+   */
+  private void reclaim() throws IOException {
+    Set<Long> dead = new HashSet<>(values.deadFiles());
+    long copiedBytes = 0;
+    int recoverable = 0;
+    for (SnapshotName name : names(directory).reversed()) {
+      Optional<SnapshotFile.LargeValues> large = largeValuesOf(name);
+      if (large.isPresent() && recoverable < KEPT_MIN) {
+        dead.removeAll(large.get().files());
+        copiedBytes += large.get().containedBytes();
+        recoverable = name.installed() ? KEPT_MIN : recoverable + 1;
+      } else if (large.isPresent()
+          && (large.get().containedBytes() > MARGIN_BYTES
+              || !Collections.disjoint(large.get().files(), dead))) {
+        delete(name);
+      }
+    }
+    values.copiedInSnapshots(copiedBytes);
+    if (recoverable > 0 && !dead.isEmpty()) {
+      DurableFiles.forceDirectory(directory);
+      values.delete(dead);
+    }
+  }
+
+  /**
+   * Returns empty for a snapshot that is damaged or gone.
+   *
+   * @throws IOException if it can't be read now, so that it may refer to any value file
+   */
+  private Optional<SnapshotFile.LargeValues> largeValuesOf(SnapshotName name) throws IOException {
+    try {
+      SnapshotFile known = verified.get(name);
+      return Optional.of((known != null ? known : read(name, piece -> {})).values());
+    } catch (DamagedData | NoSuchFileException useless) {
+      return Optional.empty();
+    }
   }
 
   private boolean isValid(SnapshotName name) {
     try {
-      read(name.in(directory), name, piece -> {});
-      verified.add(name);
+      read(name, piece -> {});
       return true;
     } catch (IOException unreadable) {
       return false; // the file is kept, as at startup
@@ -174,30 +234,28 @@ final class SnapshotDirectory {
     }
   }
 
-  private static SnapshotFile read(Path path, SnapshotName name, Consumer<Bytes> tree)
-      throws IOException {
+  private SnapshotFile read(SnapshotName name, SnapshotReader.Parts tree) throws IOException {
+    verified.remove(name);
+    Path path = name.in(directory);
     SnapshotFile file = SnapshotReader.read(path, tree);
     SnapshotName inside = SnapshotName.of(file.meta(), file.owner());
     if (!inside.equals(name)) {
       throw new DamagedData("Snapshot " + path + " is a copy of " + inside + ".");
     }
+    verified.put(name, file);
     return file;
   }
 
   /** Deletes the files beyond the number to keep, once two of the kept ones have been verified. */
-  private void dropOld() {
-    try {
-      List<SnapshotName> newestFirst = names(directory).reversed();
-      if (newestFirst.stream().limit(kept).filter(verified::contains).count() < KEPT_MIN) {
-        return;
-      }
-      for (SnapshotName old : newestFirst.stream().skip(kept).toList()) {
-        delete(old);
-      }
-      DurableFiles.forceDirectory(directory);
-    } catch (IOException e) {
-      LOG.atWarn().setCause(e).log("old snapshots could not be deleted");
+  private void dropOld() throws IOException {
+    List<SnapshotName> newestFirst = names(directory).reversed();
+    if (newestFirst.stream().limit(kept).filter(verified::containsKey).count() < KEPT_MIN) {
+      return;
     }
+    for (SnapshotName old : newestFirst.stream().skip(kept).toList()) {
+      delete(old);
+    }
+    DurableFiles.forceDirectory(directory);
   }
 
   /** Returns the names of the finished snapshot files, oldest first. */

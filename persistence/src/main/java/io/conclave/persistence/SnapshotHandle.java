@@ -1,19 +1,48 @@
 package io.conclave.persistence;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
+import io.conclave.keyspace.TreeCodec;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.function.Consumer;
 
 /**
  * A snapshot to be saved, as the journal actor passes it to the snapshot store. It refers to an
  * immutable tree instead of holding its encoded bytes.
+ *
+ * @param epoch the {@link ValueLog#epoch} in which a member took the tree
  */
-record SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree) {
+record SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree, long epoch) {
+  SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree) {
+    this(meta, owner, tree, 0);
+  }
 
   /** Encodes the tree when the store is ready for it, on a thread that may block. */
   @FunctionalInterface
   interface Tree {
     /** Passes the encoded tree to {@code pieces}, in pieces of any length, or until that throws. */
-    void writeTo(Consumer<Bytes> pieces);
+    void writeTo(Pieces pieces);
+
+    static Tree of(KeySpace tree) {
+      return pieces -> {
+        TreeCodec.write(tree, pieces, pieces::large);
+        if (!TreeCodec.separatesValues(tree)) {
+          TreeCodec.forEachLarge(tree, pieces::copied);
+        }
+      };
+    }
+  }
+
+  /** Receives an encoded tree. */
+  interface Pieces extends Consumer<Bytes> {
+    /** Receives a large value that the next pieces refer to. */
+    void large(Value value);
+
+    /**
+     * Receives a large value that is inside the pieces, and that the tree in the heap still needs.
+     */
+    void copied(Value value);
   }
 }

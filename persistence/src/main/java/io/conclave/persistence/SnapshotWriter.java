@@ -3,19 +3,35 @@ package io.conclave.persistence;
 import static io.conclave.base.Require.require;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import io.conclave.base.Value;
+import io.conclave.persistence.values.Handle;
+import io.conclave.persistence.values.SnapshotSave;
 import io.conclave.raft.codec.EntryCodec;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /** Writes one snapshot file from front to back, holding one block of the tree in memory. */
-final class SnapshotWriter {
+final class SnapshotWriter implements SnapshotHandle.Pieces {
+  /**
+   * One piece of handles stands for about this many bytes of values, which an export holds at once.
+   */
+  private static final int HANDLED_BYTES_MAX = 1 << 20;
+
+  private static final int BUFFER_BYTES = 128 << 10;
+
   /**
    * Checks for disk space before each piece of the tree is written. An exception aborts the save.
    */
@@ -24,12 +40,22 @@ final class SnapshotWriter {
   }
 
   private final FileChannel channel;
+  private final OutputStream out;
   private final SpaceCheck spaceCheck;
+
+  /** Empty for a self-contained file. */
+  private final Optional<SnapshotSave> values;
+
   private final CRC32C transferred = new CRC32C();
   private long ordinal;
   private long treeBytes;
+  private BinaryWriter handles = new BinaryWriter(0);
+  private long handledBytes;
 
-  private SnapshotWriter(FileChannel channel, SpaceCheck spaceCheck) {
+  private SnapshotWriter(
+      FileChannel channel, SpaceCheck spaceCheck, Optional<SnapshotSave> values) {
+    this.out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
+    this.values = values;
     this.channel = channel;
     this.spaceCheck = spaceCheck;
   }
@@ -38,8 +64,12 @@ final class SnapshotWriter {
    * Writes {@code handle} to a temporary file, syncs and verifies it, and renames it to {@code
    * target}. If the temporary file is deleted meanwhile, the save fails at the next piece, which
    * releases the tree.
+   *
+   * @param values the value files that the snapshot may refer to; empty for a self-contained one
    */
-  static void save(Path target, SnapshotHandle handle, SpaceCheck spaceCheck) throws IOException {
+  static SnapshotFile save(
+      Path target, SnapshotHandle handle, SpaceCheck spaceCheck, Optional<SnapshotSave> values)
+      throws IOException {
     Path temporary = target.resolveSibling(target.getFileName() + SnapshotName.TEMPORARY);
     SpaceCheck checkNotDeleted =
         bytes -> {
@@ -49,39 +79,54 @@ final class SnapshotWriter {
           spaceCheck.require(bytes);
         };
     try {
-      write(temporary, handle, checkNotDeleted, true);
-      SnapshotReader.verify(temporary);
+      write(temporary, handle, checkNotDeleted, true, values);
+      if (values.isPresent()) {
+        values.get().sync();
+      }
+      SnapshotFile read = SnapshotReader.verify(temporary);
       DurableFiles.replace(temporary, target);
+      return new SnapshotFile(target, read.offer(), read.owner(), read.values());
     } finally {
       Files.deleteIfExists(temporary);
     }
   }
 
   /**
-   * Writes {@code handle} to {@code file}.
+   * Writes {@code handle} to {@code file}, with all its values.
    *
    * @param durable whether to sync; false for a file that is useless after a crash, because syncing
    *     it would delay the journal's own syncs
    */
   static void write(Path file, SnapshotHandle handle, SpaceCheck spaceCheck, boolean durable)
       throws IOException {
+    write(file, handle, spaceCheck, durable, Optional.empty());
+  }
+
+  private static void write(
+      Path file,
+      SnapshotHandle handle,
+      SpaceCheck spaceCheck,
+      boolean durable,
+      Optional<SnapshotSave> values)
+      throws IOException {
     try (FileChannel channel = DurableFiles.rewrite(file)) {
-      new SnapshotWriter(channel, spaceCheck).write(handle);
+      new SnapshotWriter(channel, spaceCheck, values).write(handle);
       if (durable) {
         channel.force(true);
       }
     } catch (UncheckedIOException e) {
       throw e.getCause();
+    } catch (UnreadableValue unreadable) {
+      throw new IOException(unreadable.getMessage(), unreadable);
     }
   }
 
   private void write(SnapshotHandle handle) throws IOException {
     DurableFiles.writeFully(channel, SnapshotFile.magic());
     piece(SnapshotFile.META, EntryCodec.encode(handle.meta()).asBuffer());
-    handle.tree().writeTo(this::add);
-    piece(
-        SnapshotFile.TREE_END,
-        ByteBuffer.allocate(2 * Long.BYTES).putLong(ordinal).putLong(treeBytes).flip());
+    handle.tree().writeTo(this);
+    piece(SnapshotFile.TREE_END, SnapshotFile.treeEnd(ordinal, treeBytes));
+    out.flush();
     long length = channel.position() - SnapshotFile.BEGIN;
     end(length, (int) transferred.getValue(), handle.owner());
   }
@@ -94,7 +139,7 @@ final class SnapshotWriter {
     long end = SnapshotFile.BEGIN + sent.offer().sizeBytes();
     try (FileChannel channel = FileChannel.open(sent.path(), WRITE)) {
       channel.truncate(end).position(end);
-      var writer = new SnapshotWriter(channel, bytes -> {});
+      var writer = new SnapshotWriter(channel, bytes -> {}, Optional.empty());
       writer.ordinal = sent.pieces();
       writer.end(sent.offer().sizeBytes(), sent.offer().crc32c(), owner);
       channel.force(true);
@@ -110,6 +155,7 @@ final class SnapshotWriter {
             .putLong(length)
             .putInt(crc)
             .flip());
+    out.flush();
   }
 
   private static ByteBuffer owner(SnapshotOwner owner) {
@@ -121,14 +167,48 @@ final class SnapshotWriter {
   }
 
   /** Writes a block of the tree or a long value. Only a long value can need several pieces. */
-  private void add(Bytes part) {
+  @Override
+  public void accept(Bytes part) {
+    endHandles();
     treeBytes += part.length();
+    for (int from = 0; from < part.length(); from += SnapshotFile.CONTENT_BYTES_MAX) {
+      int to = Math.min(part.length(), from + SnapshotFile.CONTENT_BYTES_MAX);
+      checkedPiece(SnapshotFile.TREE, part.slice(from, to));
+    }
+  }
+
+  @Override
+  public void large(Value value) {
+    Optional<Handle> handle = values.flatMap(save -> save.add(value));
+    if (handle.isEmpty()) {
+      endHandles();
+      checkedPiece(SnapshotFile.VALUE, value.read());
+      return;
+    }
+    handle.get().writeTo(handles);
+    handledBytes += value.length();
+    if (handledBytes >= HANDLED_BYTES_MAX) {
+      endHandles();
+    }
+  }
+
+  @Override
+  public void copied(Value value) {
+    values.ifPresent(save -> save.add(value));
+  }
+
+  private void endHandles() {
+    if (handledBytes > 0) {
+      checkedPiece(SnapshotFile.HANDLES, handles.finish());
+      handles = new BinaryWriter(0);
+      handledBytes = 0;
+    }
+  }
+
+  private void checkedPiece(byte kind, Bytes content) {
     try {
-      for (int from = 0; from < part.length(); from += SnapshotFile.CONTENT_BYTES_MAX) {
-        int to = Math.min(part.length(), from + SnapshotFile.CONTENT_BYTES_MAX);
-        spaceCheck.require(to - from);
-        piece(SnapshotFile.TREE, part.slice(from, to).asBuffer());
-      }
+      spaceCheck.require(content.length());
+      piece(kind, content.asBuffer());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -136,18 +216,16 @@ final class SnapshotWriter {
 
   private void piece(byte kind, ByteBuffer content) throws IOException {
     require(
-        content.remaining() <= SnapshotFile.CONTENT_BYTES_MAX,
+        content.remaining() <= SnapshotFile.contentBytesMax(kind),
         "a snapshot piece of %d bytes is too large",
         content.remaining());
-    ByteBuffer header =
-        ByteBuffer.allocate(SnapshotFile.HEADER_BYTES)
-            .put(kind)
-            .putInt(content.remaining())
-            .putInt(SnapshotFile.crc(ordinal++, kind, content))
-            .flip();
-    transferred.update(header.duplicate());
-    transferred.update(content.duplicate());
-    DurableFiles.writeFully(channel, header);
-    DurableFiles.writeFully(channel, content);
+    append(SnapshotFile.header(ordinal++, kind, content));
+    append(content);
+  }
+
+  private void append(ByteBuffer bytes) throws IOException {
+    byte[] array = Bytes.copyOf(bytes).unsafeArray();
+    transferred.update(array);
+    out.write(array);
   }
 }

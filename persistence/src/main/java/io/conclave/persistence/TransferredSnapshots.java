@@ -4,10 +4,10 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
-import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
+import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.SnapshotMeta;
 import java.io.IOException;
@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,7 @@ final class TransferredSnapshots implements SnapshotFiles {
 
   private final Path directory;
   private final DiskReserve reserve;
+  private final ValueLog values;
   private final ServedSnapshots served;
 
   /**
@@ -48,10 +50,11 @@ final class TransferredSnapshots implements SnapshotFiles {
     }
   }
 
-  TransferredSnapshots(Path directory, DiskReserve reserve) {
+  TransferredSnapshots(Path directory, DiskReserve reserve, ValueLog values) {
+    this.values = values;
     this.directory = directory;
     this.reserve = reserve;
-    this.served = new ServedSnapshots(directory);
+    this.served = new ServedSnapshots(directory, values);
   }
 
   @Override
@@ -128,7 +131,8 @@ final class TransferredSnapshots implements SnapshotFiles {
    */
   private void requireSpace(long bytes) throws IOException {
     try {
-      new SnapshotDirectory(directory, 0, reserve).requireSpace(bytes + reserve.reserveBytes());
+      new SnapshotDirectory(directory, 0, reserve, values)
+          .requireSpace(bytes + reserve.reserveBytes());
     } catch (NoSpace full) {
       throw new IOException(
           "no space for a snapshot from another member, which needs " + bytes + " more bytes",
@@ -172,11 +176,15 @@ final class TransferredSnapshots implements SnapshotFiles {
     adopt(completed.get(), owner);
   }
 
-  /** Makes {@code named} a regular snapshot. Recovery passes the result of {@link #read}. */
+  /**
+   * Makes {@code named} a regular snapshot. Recovery passes the result of {@link
+   * #read(SnapshotMeta)}.
+   */
   void adopt(ReceivedSnapshot named, SnapshotOwner owner) throws IOException {
     SnapshotWriter.finish(named.sent(), owner);
     SnapshotName name = SnapshotName.of(named.sent().offer().meta(), owner);
     DurableFiles.replace(named.sent().path(), name.in(directory));
+    values.copiedInSnapshots(named.sent().values().containedBytes());
   }
 
   /**
@@ -185,34 +193,42 @@ final class TransferredSnapshots implements SnapshotFiles {
    *
    * @throws DamagedData if it is missing or damaged, because no other snapshot can replace it
    */
-  static ReceivedSnapshot read(Path directory, SnapshotMeta meta) throws IOException {
+  ReceivedSnapshot read(SnapshotMeta meta) throws IOException {
+    return load(find(directory, meta), _ -> true);
+  }
+
+  /** Returns the file that {@link #read(SnapshotMeta)} reads. */
+  static Path find(Path directory, SnapshotMeta meta) throws IOException {
     for (Path file : DurableFiles.list(directory)) {
       String name = file.getFileName().toString();
       if (name.startsWith(namePrefix(meta.position())) && name.endsWith(SUFFIX)) {
-        return read(file);
+        return file;
       }
     }
     throw new DamagedData(
         "The snapshot at " + meta.position() + " that came from another member is missing.");
   }
 
-  private static ReceivedSnapshot read(Path file) throws IOException {
-    var tree = new TreeCodec.Reader();
-    SnapshotReader.TransferablePart sent = SnapshotReader.readTransferablePart(file, tree::accept);
-    return new ReceivedSnapshot(tree.finish(), sent);
+  private ReceivedSnapshot load(Path file, Predicate<SnapshotOffer> isExpected) throws IOException {
+    var loaded =
+        TreeLoader.load(
+            values,
+            parts -> {
+              var sent = SnapshotReader.readTransferablePart(file, parts);
+              if (!isExpected.test(sent.offer()) || !sent.values().files().isEmpty()) {
+                throw new DamagedData("The received file does not match the offer.");
+              }
+              return sent;
+            });
+    return new ReceivedSnapshot(loaded.tree(), loaded.file());
   }
 
   /**
    * Reads and verifies a finished download. Returns empty if it is damaged or not the offered one.
    */
-  private static Optional<ReceivedSnapshot> check(SnapshotOffer offer, Path path)
-      throws IOException {
+  private Optional<ReceivedSnapshot> check(SnapshotOffer offer, Path path) throws IOException {
     try {
-      ReceivedSnapshot read = read(path);
-      if (!read.sent().offer().equals(offer)) {
-        throw new DamagedData("The received file does not match the offer.");
-      }
-      return Optional.of(read);
+      return Optional.of(load(path, offer::equals));
     } catch (DamagedData | MalformedData unusable) {
       LOG.atWarn()
           .addKeyValue("snapshot", offer.meta().position())

@@ -43,7 +43,11 @@ final class ChunkedSnapshotStoreTest {
   }
 
   private SnapshotDirectory reopened(int maxSnapshots) {
-    return new SnapshotDirectory(files, maxSnapshots, new DiskReserve(List.of(disk), RESERVE));
+    return new SnapshotDirectory(
+        files,
+        maxSnapshots,
+        new DiskReserve(List.of(disk), RESERVE),
+        SnapshotFixture.values(files));
   }
 
   private void save(long index) throws IOException {

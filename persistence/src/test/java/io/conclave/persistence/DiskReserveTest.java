@@ -128,6 +128,12 @@ final class DiskReserveTest {
 
   private PersistenceSettings settings(long diskReserveBytes, Path journal) {
     return new PersistenceSettings(
-        directory, journal, "native", JournalFixture.SEGMENT_BYTES, diskReserveBytes, 5);
+        directory,
+        journal,
+        "native",
+        JournalFixture.SEGMENT_BYTES,
+        diskReserveBytes,
+        5,
+        JournalFixture.VALUES);
   }
 }

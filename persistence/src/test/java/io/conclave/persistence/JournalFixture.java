@@ -14,6 +14,9 @@ import scala.concurrent.ExecutionContext;
 
 /** Small journals for tests: events whose bytes follow from their sequence number. */
 final class JournalFixture {
+  static final PersistenceSettings.Values VALUES =
+      new PersistenceSettings.Values(32 << 20, 16 << 20, 32 << 20);
+
   static final int SEGMENT_BYTES = 64 << 10;
 
   private JournalFixture() {}
@@ -24,7 +27,7 @@ final class JournalFixture {
 
   static PersistenceSettings settings(Path directory, String engine, int segmentBytes) {
     return new PersistenceSettings(
-        directory, directory.resolve("journal"), engine, segmentBytes, 0, 5);
+        directory, directory.resolve("journal"), engine, segmentBytes, 0, 5, VALUES);
   }
 
   static SegmentedLog open(PersistenceSettings settings) throws IOException {

@@ -68,7 +68,7 @@ abstract class JournalRig {
     settings = chosen;
     system = PersistenceKit.system(settings);
     member = probe(Journal.Reply.class);
-    JournalFactory factory = RaftJournal.factory(settings);
+    JournalFactory factory = RaftJournal.factory(system);
     snapshots = factory.snapshots();
     Props props = factory.create(member.ref(), (code, reason) -> exits.add(new Exit(code, reason)));
     journal = system.actorOf(props, "journal");
@@ -159,13 +159,14 @@ abstract class JournalRig {
     Path other = directory.resolve("other");
     DiskReserve reserve = DiskReserve.of(directory, 0);
     KeySpace tree = tree(position.index());
-    new SnapshotDirectory(other, 2, reserve)
+    new SnapshotDirectory(other, 2, reserve, SnapshotFixture.values(other))
         .save(
             new SnapshotHandle(
                 meta(position),
                 SnapshotFixture.owner(3, false),
                 pieces -> TreeCodec.write(tree, pieces)));
-    TransferredSnapshots sender = new TransferredSnapshots(other, reserve);
+    TransferredSnapshots sender =
+        new TransferredSnapshots(other, reserve, SnapshotFixture.values(other));
     SnapshotOffer offer = sender.offer(meta(position)).orElseThrow();
     Incoming file = snapshots.open(offer);
     file.append(sender.read(position, 0, (int) offer.sizeBytes()).orElseThrow());

@@ -19,7 +19,13 @@ final class PersistenceSettingsTest {
   void defaultsAreThoseOfTheReference() {
     assertEquals(
         new PersistenceSettings(
-            Path.of("data"), Path.of("data", "journal"), "auto", 16 << 20, 64 << 20, 5),
+            Path.of("data"),
+            Path.of("data", "journal"),
+            "auto",
+            16 << 20,
+            64 << 20,
+            5,
+            JournalFixture.VALUES),
         PersistenceSettings.from(with("conclave.persistence.directory = data")));
   }
 

@@ -86,7 +86,8 @@ final class RaftJournalExitTest extends JournalRig {
             usual.engine(),
             usual.segmentBytes(),
             Long.MAX_VALUE,
-            usual.maxSnapshots()));
+            usual.maxSnapshots(),
+            usual.values()));
     Exit exit = exit();
     assertEquals(ExitCode.START_REFUSED, exit.code());
     assertTrue(exit.reason().contains("No space"), exit.reason());

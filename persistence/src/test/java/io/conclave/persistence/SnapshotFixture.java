@@ -1,6 +1,8 @@
 package io.conclave.persistence;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
+import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -9,6 +11,7 @@ import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -47,7 +50,23 @@ final class SnapshotFixture {
 
   static Bytes tree(SnapshotHandle handle) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    handle.tree().writeTo(piece -> out.writeBytes(piece.unsafeArray()));
+    handle
+        .tree()
+        .writeTo(
+            new SnapshotHandle.Pieces() {
+              @Override
+              public void accept(Bytes piece) {
+                out.writeBytes(piece.unsafeArray());
+              }
+
+              @Override
+              public void large(Value value) {
+                accept(value.read());
+              }
+
+              @Override
+              public void copied(Value value) {}
+            });
     return Bytes.adopt(out.toByteArray());
   }
 
@@ -55,5 +74,20 @@ final class SnapshotFixture {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     SnapshotReader.read(file, piece -> out.writeBytes(piece.unsafeArray()));
     return Bytes.adopt(out.toByteArray());
+  }
+
+  /** Returns the value files that belong to a directory of snapshots. */
+  static ValueLog values(Path snapshots) {
+    try {
+      return new ValueLog(
+          new ValueDirectory(
+              snapshots.resolveSibling(snapshots.getFileName() + "-values"),
+              new DiskReserve(List.of(), 0)),
+          new ValueLog.Options(64 << 10, 0, 0),
+          System::nanoTime,
+          () -> {});
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

@@ -40,8 +40,12 @@ final class TransferredSnapshotsTest {
 
   @BeforeEach
   void open() throws IOException {
-    sender = new TransferredSnapshots(sending, DiskReserve.of(sending, 0));
-    receiver = new TransferredSnapshots(receiving, DiskReserve.of(receiving, 0));
+    sender =
+        new TransferredSnapshots(
+            sending, DiskReserve.of(sending, 0), SnapshotFixture.values(sending));
+    receiver =
+        new TransferredSnapshots(
+            receiving, DiskReserve.of(receiving, 0), SnapshotFixture.values(receiving));
   }
 
   @Test
@@ -63,7 +67,9 @@ final class TransferredSnapshotsTest {
     Incoming first = receiver.open(offer);
     first.append(chunk(0));
     first.close();
-    Incoming second = new TransferredSnapshots(receiving, reserve(0)).open(offer);
+    Incoming second =
+        new TransferredSnapshots(receiving, reserve(0), SnapshotFixture.values(receiving))
+            .open(offer);
     assertEquals(CHUNK, second.length());
     second.close();
     assertTrue(transfer(offer));
@@ -106,7 +112,10 @@ final class TransferredSnapshotsTest {
     receiver.adopt(owner);
     receiver.discard(META);
     SnapshotFile file =
-        new SnapshotDirectory(receiving, 5, reserve(0)).load(Long.MAX_VALUE).orElseThrow().file();
+        new SnapshotDirectory(receiving, 5, reserve(0), SnapshotFixture.values(receiving))
+            .load(Long.MAX_VALUE)
+            .orElseThrow()
+            .file();
     assertEquals(owner, file.owner());
     assertEquals(Optional.of(offer), receiver.offer(META));
     assertFalse(receiver.wants(offer));
@@ -175,7 +184,8 @@ final class TransferredSnapshotsTest {
   void withoutSpaceNothingIsFetched() throws IOException {
     save(12, 40);
     SnapshotOffer offer = sender.offer(META).orElseThrow();
-    var full = new TransferredSnapshots(receiving, reserve(1L << 60));
+    var full =
+        new TransferredSnapshots(receiving, reserve(1L << 60), SnapshotFixture.values(receiving));
     IOException refused = assertThrows(IOException.class, () -> full.open(offer));
     assertTrue(refused.getMessage().startsWith("no space"), refused.getMessage());
   }
@@ -184,10 +194,12 @@ final class TransferredSnapshotsTest {
   void needlessSnapshotsMakeRoomForOneFromAnotherMember() throws IOException {
     save(12, 40);
     for (long index = 1; index <= 5; index++) {
-      new SnapshotDirectory(receiving, 5, reserve(0)).save(handle(index, index));
+      new SnapshotDirectory(receiving, 5, reserve(0), SnapshotFixture.values(receiving))
+          .save(handle(index, index));
     }
     SnapshotOffer offer = sender.offer(META).orElseThrow();
-    var full = new TransferredSnapshots(receiving, reserve(1L << 60));
+    var full =
+        new TransferredSnapshots(receiving, reserve(1L << 60), SnapshotFixture.values(receiving));
     assertThrows(IOException.class, () -> full.open(offer));
     assertEquals(1, SnapshotDirectory.names(receiving).size());
   }
@@ -197,7 +209,8 @@ final class TransferredSnapshotsTest {
   }
 
   private void save(long index, long cut) throws IOException {
-    new SnapshotDirectory(sending, 5, DiskReserve.of(sending, 0)).save(handle(index, cut));
+    new SnapshotDirectory(sending, 5, DiskReserve.of(sending, 0), SnapshotFixture.values(sending))
+        .save(handle(index, cut));
   }
 
   private SnapshotHandle handle(long index, long cut) {

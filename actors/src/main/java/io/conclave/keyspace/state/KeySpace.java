@@ -297,6 +297,11 @@ public final class KeySpace {
     return root.largeValueBytes();
   }
 
+  /** Estimates the bytes that keys and history need in a member's value files, in constant time. */
+  public long storedBytes() {
+    return largeValueBytes() + changes.storedBytes();
+  }
+
   /**
    * Returns the size of {@code key} and its subtree, as in {@link #treeBytes}; 0 if it does not
    * exist. The subtree is not visited, so this is a cheap test of whether a read could take long.

@@ -1,0 +1,80 @@
+package io.conclave.persistence;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.TreeCodec;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.values.Handle;
+import io.conclave.persistence.values.SnapshotLoad;
+import io.conclave.persistence.values.ValueLog;
+import io.conclave.raft.core.SnapshotMeta;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/**
+ * Builds the tree of a snapshot file for a running member. Handles are looked up in its value
+ * files, and the values that the snapshot contains are copied there.
+ */
+final class TreeLoader implements SnapshotReader.Parts {
+  private final ValueLog values;
+  private SnapshotLoad copies;
+  private TreeCodec.Reader reader;
+
+  /** Reads a file into the given parts, and throws if the file is not the expected one. */
+  interface Source<T> {
+    T readInto(SnapshotReader.Parts parts) throws IOException;
+  }
+
+  /** A tree with the description of its file. */
+  record Result<T>(T file, KeySpace tree) {}
+
+  private TreeLoader(ValueLog values) {
+    this.values = values;
+  }
+
+  /**
+   * Loads a tree. A failure leaves no value file behind.
+   *
+   * @throws NoSpace if the values fit neither the disk nor the heap
+   */
+  static <T> Result<T> load(ValueLog values, Source<T> source) throws IOException {
+    TreeLoader loader = new TreeLoader(values);
+    boolean loaded = false;
+    try {
+      T file = source.readInto(loader);
+      KeySpace tree = loader.reader.finish();
+      loader.copies.finish();
+      loaded = true;
+      return new Result<>(file, tree);
+    } catch (UncheckedIOException unwritten) {
+      throw new NoSpace(
+          "The values of a snapshot can't be copied into value files, which needs as much free disk"
+              + " space as the snapshot takes: "
+              + unwritten.getCause().getMessage());
+    } finally {
+      if (!loaded && loader.copies != null) {
+        loader.copies.abandon();
+      }
+    }
+  }
+
+  @Override
+  public void meta(SnapshotMeta meta) {
+    copies = values.beginLoad(meta.position().index(), Runtime.getRuntime().maxMemory() / 3);
+    reader = new TreeCodec.Reader(copies);
+  }
+
+  @Override
+  public void tree(Bytes piece) {
+    reader.accept(piece);
+  }
+
+  @Override
+  public void value(Bytes bytes, long offset) {
+    reader.acceptLarge(bytes);
+  }
+
+  @Override
+  public void handle(Handle handle) throws IOException {
+    reader.acceptLarge(values.resolve(handle));
+  }
+}

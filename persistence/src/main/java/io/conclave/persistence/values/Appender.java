@@ -1,0 +1,85 @@
+package io.conclave.persistence.values;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.ValueStore;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Appends values to one file after another. It syncs every few megabytes, because one large sync
+ * would delay those of the journal. Not thread-safe.
+ */
+final class Appender {
+  /** Callers append about this much at a time. */
+  static final int BATCH_BYTES = 256 << 10;
+
+  private static final long UNSYNCED_BYTES_MAX = 4 << 20;
+
+  private final ValueFileSet files;
+  private final long fileBytes;
+  private ValueFile currentOrNull;
+  private long unsyncedBytes;
+
+  /**
+   * A value to append.
+   *
+   * @param logIndex see {@link ValueStore#keep}
+   */
+  record Item(StoredValue value, Bytes bytes, long logIndex) {}
+
+  /**
+   * @param fileBytes the size at which a file is complete
+   */
+  Appender(ValueFileSet files, long fileBytes) {
+    this.files = files;
+    this.fileBytes = fileBytes;
+  }
+
+  /**
+   * Appends the values and moves them to their new place; after a failure, none of them has moved.
+   *
+   * @param spareBytesMin the {@linkplain ValueDisk#spareBytes space} that must be left afterwards
+   * @return the file that now holds them
+   */
+  ValueFile append(List<Item> batch, long spareBytesMin) throws IOException {
+    syncIfDue();
+    Bytes joined = Bytes.join(batch.stream().map(Item::bytes).toList());
+    files.requireSpace(joined.length() + spareBytesMin);
+    if (currentOrNull == null) {
+      currentOrNull = files.create();
+    }
+    long offset = currentOrNull.size();
+    currentOrNull.append(
+        joined.asBuffer(), batch.stream().mapToLong(Item::logIndex).max().orElse(0));
+    unsyncedBytes += joined.length();
+    for (Item item : batch) {
+      item.value.moveTo(currentOrNull, offset, Handle.checksumOf(item.bytes));
+      offset += item.bytes.length();
+    }
+    return currentOrNull;
+  }
+
+  private void syncIfDue() throws IOException {
+    completeFrom(fileBytes);
+    if (unsyncedBytes >= UNSYNCED_BYTES_MAX) {
+      sync();
+    }
+  }
+
+  /** Makes all appended bytes durable. */
+  void sync() throws IOException {
+    if (unsyncedBytes > 0) {
+      files.sync(currentOrNull);
+      unsyncedBytes = 0;
+    }
+  }
+
+  /** Completes the current file if it has at least {@code bytes}. */
+  void completeFrom(long bytes) throws IOException {
+    if (currentOrNull != null && currentOrNull.size() >= bytes) {
+      sync();
+      currentOrNull.complete();
+      currentOrNull = null;
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package io.conclave.persistence.values;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Learns from each snapshot which value files are still needed, which of them should be rewritten,
+ * and whether another snapshot would return enough space to be worth its cost. It does no I/O, so
+ * its lock is never held for long.
+ */
+final class Liveness {
+  /** A file is rewritten if less of it is live. Each byte is then copied 0.67 times on average. */
+  private static final int LIVE_PERCENT_MIN = 40;
+
+  /** Every start leaves short files behind. Above this number they are merged. */
+  private static final int SHORT_FILES_MAX = 16;
+
+  private final long fileBytes;
+
+  /** The files in which no value of this process's trees is live. */
+  private final Set<ValueFile> dead = new HashSet<>();
+
+  private Deque<Move> moves = new ArrayDeque<>();
+
+  /** The size of the files that were rewritten since the newest snapshot began. */
+  private long emptiedBytes;
+
+  /** The dead bytes that snapshots have already seen; another one would not free them. */
+  private long knownWaste;
+
+  private long newestWaste;
+  private boolean repaired;
+
+  /** Counts the starts of the actors. A snapshot of an earlier start has seen other handles. */
+  private long epoch;
+
+  /**
+   * A live value of a file that is being rewritten.
+   *
+   * @param isLast whether no live value is left in the file after this one
+   */
+  record Move(StoredValue value, ValueFile from, boolean isLast) {}
+
+  /**
+   * @param found the files of earlier processes, which are dead until a loaded snapshot refers to
+   *     them
+   */
+  Liveness(long fileBytes, Collection<ValueFile> found) {
+    this.fileBytes = fileBytes;
+    dead.addAll(found);
+  }
+
+  synchronized void referred(ValueFile file) {
+    dead.remove(file);
+  }
+
+  synchronized long epoch() {
+    return epoch;
+  }
+
+  synchronized void restart() {
+    epoch++;
+    forgetMoves();
+  }
+
+  synchronized void forgetMoves() {
+    moves = new ArrayDeque<>();
+  }
+
+  synchronized void snapshotBegins() {
+    emptiedBytes = 0;
+    knownWaste = newestWaste;
+    repaired = false;
+  }
+
+  /**
+   * Records a snapshot that is durable.
+   *
+   * @param judged the files of which the snapshot has seen every live value
+   * @param live the values of the snapshot, by the file that held them when it was written
+   * @return false if the snapshot belongs to an earlier epoch, and so proves nothing
+   */
+  boolean snapshotSaved(
+      long ofEpoch, List<ValueFile> judged, Map<ValueFile, List<StoredValue>> live) {
+    Deque<Move> planned = plan(judged.stream().filter(live::containsKey).toList(), live);
+    synchronized (this) {
+      if (ofEpoch != epoch) {
+        return false;
+      }
+      dead.addAll(judged);
+      dead.removeAll(live.keySet());
+      moves = planned;
+      return true;
+    }
+  }
+
+  private Deque<Move> plan(List<ValueFile> inUse, Map<ValueFile, List<StoredValue>> live) {
+    boolean merges = inUse.stream().filter(this::isShort).count() > SHORT_FILES_MAX;
+    Map<ValueFile, Long> percent = new HashMap<>();
+    for (ValueFile file : inUse) {
+      long bytes = live.get(file).stream().mapToLong(StoredValue::length).sum();
+      percent.put(file, 100 * bytes / Math.max(1, file.size()));
+    }
+    Deque<Move> planned = new ArrayDeque<>();
+    inUse.stream()
+        .filter(file -> percent.get(file) < LIVE_PERCENT_MIN || merges && isShort(file))
+        .sorted(Comparator.comparing(percent::get))
+        .forEach(
+            file -> {
+              for (Iterator<StoredValue> rest = live.get(file).iterator(); rest.hasNext(); ) {
+                planned.add(new Move(rest.next(), file, !rest.hasNext()));
+              }
+            });
+    return planned;
+  }
+
+  private boolean isShort(ValueFile file) {
+    return file.size() < fileBytes / 8;
+  }
+
+  /** Removes and returns the next moves, which have about {@code bytes} together. */
+  synchronized List<Move> nextMoves(long bytes) {
+    List<Move> next = new ArrayList<>();
+    for (long left = bytes; left > 0 && !moves.isEmpty(); left -= next.getLast().value.length()) {
+      next.add(moves.remove());
+    }
+    return next;
+  }
+
+  synchronized void emptied(ValueFile file) {
+    emptiedBytes += file.size();
+  }
+
+  synchronized void repaired() {
+    repaired = true;
+  }
+
+  synchronized List<ValueFile> dead() {
+    return dead.stream().sorted(Comparator.comparingLong(ValueFile::number)).toList();
+  }
+
+  synchronized boolean remove(ValueFile file) {
+    return dead.remove(file);
+  }
+
+  /**
+   * Whether a snapshot is worth taking without new writes: a tenth of the files has died since the
+   * last one, or only older snapshots still keep that much.
+   *
+   * @param copiedBytes the size of self-contained snapshots whose values are also in the files
+   */
+  synchronized boolean wantsSnapshot(long diskBytes, long liveBytes, long copiedBytes) {
+    newestWaste = Math.max(0, diskBytes - liveBytes);
+    knownWaste = Math.min(knownWaste, newestWaste);
+    long worthwhile = Math.max(fileBytes / 4, diskBytes / 10);
+    long waiting = emptiedBytes + copiedBytes + dead.stream().mapToLong(ValueFile::size).sum();
+    return repaired
+        || moves.isEmpty() && (newestWaste - knownWaste >= worthwhile || waiting >= worthwhile);
+  }
+}

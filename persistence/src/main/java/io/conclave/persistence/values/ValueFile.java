@@ -1,0 +1,124 @@
+package io.conclave.persistence.values;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** One value file of a {@link ValueLog}, which may also be missing or already deleted. */
+final class ValueFile {
+  private final ValueLog log;
+  private final long number;
+
+  /** Null if the file is missing. */
+  private final ValueDisk.File openOrNull;
+
+  private volatile long size;
+  private volatile long lastIndex;
+  private volatile boolean complete;
+  private volatile boolean released;
+
+  private ValueFile(ValueLog log, long number, ValueDisk.File openOrNull) {
+    this.log = log;
+    this.number = number;
+    this.openOrNull = openOrNull;
+  }
+
+  /** Returns a new file, to which values are appended. */
+  static ValueFile created(ValueLog log, long number, ValueDisk.File open) {
+    return new ValueFile(log, number, open);
+  }
+
+  /** Returns a file of an earlier process; null stands for one that is missing. */
+  static ValueFile found(ValueLog log, long number, ValueDisk.File openOrNull) throws IOException {
+    ValueFile file = new ValueFile(log, number, openOrNull);
+    file.size = openOrNull == null ? 0 : openOrNull.size();
+    file.complete = true;
+    return file;
+  }
+
+  ValueLog log() {
+    return log;
+  }
+
+  long number() {
+    return number;
+  }
+
+  long size() {
+    return size;
+  }
+
+  /** The highest index of a log entry that added one of the values; 0 in a file that was found. */
+  long lastIndex() {
+    return lastIndex;
+  }
+
+  /** Whether the file is synced, and no value will be added to it. */
+  boolean isComplete() {
+    return complete;
+  }
+
+  void complete() {
+    complete = true;
+  }
+
+  /** Appends {@code bytes}. After a failure, the next call overwrites what this one has left. */
+  void append(ByteBuffer bytes, long logIndex) throws IOException {
+    long end = size + bytes.remaining();
+    openOrNull.write(bytes, size);
+    lastIndex = Math.max(lastIndex, logIndex);
+    size = end;
+  }
+
+  void sync() throws IOException {
+    openOrNull.sync();
+  }
+
+  /** Closes the file. Its values can no longer be read. */
+  void release() throws IOException {
+    released = true;
+    if (openOrNull != null) {
+      openOrNull.close();
+    }
+  }
+
+  /**
+   * Reads a value and verifies it.
+   *
+   * @throws UnreadableValue if it is damaged, or the file was released
+   */
+  Bytes read(long offset, int length, long checksum) {
+    if (openOrNull == null) {
+      throw unreadable("is missing");
+    }
+    byte[] array = new byte[length];
+    try {
+      if (!openOrNull.read(array, offset)) {
+        throw unreadable("is truncated before offset " + (offset + length));
+      }
+    } catch (IOException failed) {
+      throw unreadable("can't be read at offset " + offset + " (" + failed + ")");
+    }
+    Bytes bytes = Bytes.adopt(array);
+    if (Handle.checksumOf(bytes) != checksum) {
+      throw unreadable("has a wrong checksum at offset " + offset);
+    }
+    return bytes;
+  }
+
+  private UnreadableValue unreadable(String finding) {
+    return released
+        ? new UnreadableValue(
+            UnreadableValue.Reason.RELEASED,
+            "the value was compacted while the request was running; repeat the request")
+        : new UnreadableValue(
+            UnreadableValue.Reason.DAMAGED,
+            "value file %s %s; a member of a cluster repairs this by itself, otherwise write or delete the key, or restore a backup"
+                .formatted(name(), finding));
+  }
+
+  String name() {
+    return log.disk().name(number);
+  }
+}

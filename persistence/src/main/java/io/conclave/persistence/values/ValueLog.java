@@ -1,0 +1,340 @@
+package io.conclave.persistence.values;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import io.conclave.base.Value;
+import io.conclave.keyspace.DiskValue;
+import io.conclave.keyspace.ValueStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The large values of one member, in append-only files. The key space queues values with {@link
+ * #keep}. A background thread calls {@link #writeQueued}, {@link #rewrite} and {@link
+ * #closeDeleted}. The snapshot store uses {@link #beginSave} and {@link #beginLoad}, and deletes
+ * the {@link #deadFiles} that no kept snapshot refers to. Thread-safe.
+ *
+ * @see "docs/adr/0015-value-files.md: Rules for crash safety"
+ */
+public final class ValueLog implements ValueStore {
+  private final ValueDisk disk;
+  private final Options options;
+  private final Runnable onQueued;
+  private final ValueFileSet files;
+  private final ValueCache cache;
+  private final Liveness liveness;
+  private final Queue<Appender.Item> queued = new ConcurrentLinkedQueue<>();
+  private final Set<StoredValue> damaged =
+      Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+
+  /** Guards both appenders, and is held during their I/O. */
+  private final Object writing = new Object();
+
+  private final Appender fresh;
+
+  /** Values that survived a rewrite tend to live long, so they get files of their own. */
+  private final Appender survivors;
+
+  private volatile boolean hasDamage;
+  private volatile boolean wantedSnapshot;
+  private volatile long copiedBytes;
+
+  /**
+   * The sizes, in bytes.
+   *
+   * @param fileBytes the size at which a file is complete
+   * @param cacheBytes the limit on the values that stay in the heap after they were written or read
+   * @param reserveBytes the journal's disk reserve. Values of accepted writes may use half of it,
+   *     and rewriting leaves as much again
+   */
+  public record Options(long fileBytes, long cacheBytes, long reserveBytes) {}
+
+  /**
+   * Opens the existing files, and changes nothing.
+   *
+   * @param onQueued is run when there is work for {@link #writeQueued}; it must not block
+   */
+  public ValueLog(ValueDisk disk, Options options, LongSupplier nanos, Runnable onQueued)
+      throws IOException {
+    this.disk = disk;
+    this.options = options;
+    this.onQueued = onQueued;
+    this.cache = new ValueCache(options.cacheBytes);
+    this.files = new ValueFileSet(this, disk, nanos);
+    this.liveness = new Liveness(options.fileBytes, files.all());
+    this.fresh = new Appender(files, options.fileBytes);
+    this.survivors = new Appender(files, options.fileBytes);
+  }
+
+  /** Opens files from which values are only read. */
+  public static ValueLog forReading(ValueDisk disk) throws IOException {
+    return new ValueLog(disk, new Options(Long.MAX_VALUE, 0, 0), () -> 0, () -> {});
+  }
+
+  @Override
+  public Value keep(Bytes bytes, long logIndex) {
+    StoredValue value = new StoredValue(bytes);
+    queue(new Appender.Item(value, bytes, logIndex));
+    return value;
+  }
+
+  void queue(Appender.Item item) {
+    queued.add(item);
+    onQueued.run();
+  }
+
+  /** Appends the values that are queued now. After a failure they stay queued, and in the heap. */
+  public void writeQueued() throws IOException {
+    for (int left = queued.size(); left > 0; ) {
+      int written = writeBatch();
+      left = written == 0 ? 0 : left - written;
+    }
+  }
+
+  private int writeBatch() throws IOException {
+    synchronized (writing) {
+      List<Appender.Item> batch = new ArrayList<>();
+      long bytes = 0;
+      for (var rest = queued.iterator(); rest.hasNext() && bytes < batchBytes(); ) {
+        batch.add(rest.next());
+        bytes += batch.getLast().bytes().length();
+      }
+      if (!batch.isEmpty()) {
+        fresh.append(batch, -options.reserveBytes / 2);
+      }
+      for (Appender.Item item : batch) {
+        queued.remove();
+        cache.add(item.value(), item.bytes());
+        if (hasDamage && damaged.remove(item.value())) {
+          liveness.repaired();
+        }
+      }
+      return batch.size();
+    }
+  }
+
+  long batchBytes() {
+    return Math.min(Appender.BATCH_BYTES, options.fileBytes / 4);
+  }
+
+  /**
+   * Copies the next live values out of files that are mostly dead. After a failure the rest is left
+   * to the plan of the next snapshot.
+   *
+   * @return the number of bytes that were read; 0 if there is nothing to rewrite
+   */
+  public long rewrite() throws IOException {
+    List<Liveness.Move> moves = liveness.nextMoves(batchBytes());
+    List<Appender.Item> batch = new ArrayList<>();
+    for (Liveness.Move move : moves) {
+      try {
+        if (move.value().fileOrNull() == move.from()) {
+          batch.add(new Appender.Item(move.value(), move.value().read(), move.from().lastIndex()));
+        }
+      } catch (UnreadableValue unreadable) {
+        // The value stays where it is, and keeps its file, until it is repaired or compacted.
+      }
+    }
+    try {
+      if (!batch.isEmpty()) {
+        synchronized (writing) {
+          survivors.append(batch, options.reserveBytes);
+        }
+      }
+    } catch (IOException failed) {
+      liveness.forgetMoves();
+      throw failed;
+    }
+    moves.stream()
+        .filter(move -> move.isLast() && damagedIn(move.from()).isEmpty())
+        .forEach(move -> liveness.emptied(move.from()));
+    return moves.stream().mapToLong(move -> move.value().length()).sum();
+  }
+
+  /**
+   * Prepares a snapshot: writes all values that it can contain.
+   *
+   * @param logIndex the index of the last entry that the snapshot covers
+   * @param epoch the {@link #epoch} in which the tree was taken
+   */
+  public SnapshotSave beginSave(long logIndex, long epoch) throws IOException {
+    writeQueued();
+    synchronized (writing) {
+      long completeFrom = wantedSnapshot ? 0 : options.fileBytes / 2;
+      wantedSnapshot = false;
+      fresh.completeFrom(completeFrom);
+      survivors.completeFrom(completeFrom);
+      liveness.snapshotBegins();
+      List<ValueFile> judged =
+          files.all().stream()
+              .filter(file -> file.isComplete() && file.lastIndex() <= logIndex)
+              .toList();
+      return new SnapshotSave(this, judged, epoch);
+    }
+  }
+
+  /** Makes every value durable at the place that it has now. */
+  void sync() throws IOException {
+    synchronized (writing) {
+      fresh.sync();
+      survivors.sync();
+    }
+    files.requireNoSyncFailure();
+  }
+
+  void saved(long epoch, List<ValueFile> judged, Map<ValueFile, List<StoredValue>> live) {
+    if (!liveness.snapshotSaved(epoch, judged, live)) {
+      return;
+    }
+    for (ValueFile file : hasDamage ? judged : List.<ValueFile>of()) {
+      Set<StoredValue> unneeded = Collections.newSetFromMap(new IdentityHashMap<>());
+      unneeded.addAll(damagedIn(file));
+      live.getOrDefault(file, List.of()).forEach(unneeded::remove);
+      unneeded.forEach(damaged::remove);
+    }
+  }
+
+  /** Forgets the trees of this process, because the member starts again from its disk. */
+  public void restart() {
+    liveness.restart();
+    damaged.clear();
+  }
+
+  /** Returns a number that changes with each {@link #restart}. */
+  public long epoch() {
+    return liveness.epoch();
+  }
+
+  /**
+   * Prepares reading a snapshot.
+   *
+   * @param logIndex the index of the last entry that the snapshot covers
+   * @param unwrittenBytesMax the limit on the values that stay in the heap if they can't be written
+   */
+  public SnapshotLoad beginLoad(long logIndex, long unwrittenBytesMax) {
+    return new SnapshotLoad(
+        this, new Appender(files, options.fileBytes), logIndex, unwrittenBytesMax);
+  }
+
+  /** Returns the value that a snapshot refers to, without reading it. */
+  public Value resolve(Handle handle) throws IOException {
+    ValueFile file = files.referred(handle.file());
+    liveness.referred(file);
+    StoredValue value = new StoredValue(file, handle);
+    if (handle.offset() + handle.length() > file.size()) {
+      foundDamaged(value);
+    }
+    return value;
+  }
+
+  /**
+   * Reads the bytes that a snapshot refers to.
+   *
+   * @throws UnreadableValue if they are damaged or no longer kept
+   */
+  public Bytes read(Handle handle) throws IOException {
+    return files.referred(handle.file()).read(handle.offset(), handle.length(), handle.checksum());
+  }
+
+  /** Returns the numbers of the files that the member needs only if a snapshot refers to them. */
+  public List<Long> deadFiles() {
+    return liveness.dead().stream().map(ValueFile::number).toList();
+  }
+
+  /** Deletes those of the {@link #deadFiles} that have these numbers. */
+  public void delete(Set<Long> numbers) throws IOException {
+    for (ValueFile file : liveness.dead()) {
+      if (numbers.contains(file.number())) {
+        files.delete(file);
+        liveness.remove(file);
+      }
+    }
+  }
+
+  /** Keeps all values that can be read now readable, until the result is run. */
+  public Runnable hold() {
+    return files.hold();
+  }
+
+  /** Returns the space of deleted files that no reader needs any more. */
+  public void closeDeleted() throws IOException {
+    files.closeDeleted();
+  }
+
+  public void close() throws IOException {
+    files.closeAll();
+  }
+
+  /** Returns the first failed sync. The process must end then; the journal still has the values. */
+  public Optional<IOException> syncFailure() {
+    return files.syncFailure();
+  }
+
+  /** Reports the size of the values in kept snapshots that are self-contained. */
+  public void copiedInSnapshots(long bytes) {
+    copiedBytes = bytes;
+  }
+
+  @Override
+  public boolean wantsSnapshot(long liveBytes) {
+    boolean wants = liveness.wantsSnapshot(files.bytes(), liveBytes, copiedBytes);
+    wantedSnapshot = wants;
+    return wants;
+  }
+
+  @Override
+  public Usage usage() {
+    return new Usage(files.bytes(), damaged.size());
+  }
+
+  @Override
+  public List<DiskValue> damaged() {
+    return List.of(damaged.toArray(new DiskValue[0]));
+  }
+
+  private List<StoredValue> damagedIn(ValueFile file) {
+    return Stream.of(damaged.toArray(new StoredValue[0]))
+        .filter(value -> value.fileOrNull() == file)
+        .toList();
+  }
+
+  void foundDamaged(StoredValue value) {
+    hasDamage = true;
+    damaged.add(value);
+  }
+
+  /** Ends the damage of a value whose read had failed only temporarily. */
+  void readable(StoredValue value) {
+    if (hasDamage) {
+      damaged.remove(value);
+    }
+  }
+
+  void rewriteDamaged(StoredValue value, Bytes bytes) {
+    foundDamaged(value);
+    value.cache(bytes);
+    queue(new Appender.Item(value, bytes, value.fileOrNull().lastIndex()));
+  }
+
+  ValueDisk disk() {
+    return disk;
+  }
+
+  ValueCache cache() {
+    return cache;
+  }
+
+  ValueFileSet files() {
+    return files;
+  }
+}

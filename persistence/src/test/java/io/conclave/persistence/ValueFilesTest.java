@@ -1,0 +1,356 @@
+package io.conclave.persistence;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import io.conclave.base.Value;
+import io.conclave.keyspace.DiskValue;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.member.peer.SnapshotFiles.Incoming;
+import io.conclave.persistence.values.ValueLog;
+import io.conclave.raft.core.SnapshotMeta;
+import io.conclave.raft.core.Stamp;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Value files together with the real snapshot files that refer to them. */
+final class ValueFilesTest {
+  private static final int FILE_BYTES = 64 << 10;
+  private static final int VALUE_BYTES = 2000;
+
+  @TempDir Path directory;
+  private final Random random = new Random(1);
+  private long nanos;
+  private Member member;
+
+  /** The files and the tree of one process. Its history is compacted after each write. */
+  private final class Member {
+    private final Path snapshots;
+    private final ValueLog values;
+    private final SnapshotDirectory saved;
+    private final TransferredSnapshots transferred;
+    private KeySpace tree;
+    private long index;
+
+    private Member(String name) throws IOException {
+      snapshots = directory.resolve(name).resolve("snapshots");
+      DiskReserve reserve = DiskReserve.of(directory, 0);
+      values =
+          new ValueLog(
+              ValueDirectory.beside(snapshots, reserve),
+              new ValueLog.Options(FILE_BYTES, 0, 0),
+              () -> nanos,
+              () -> {});
+      saved = new SnapshotDirectory(snapshots, 5, reserve, values);
+      transferred = new TransferredSnapshots(snapshots, reserve, values);
+      Optional<SnapshotDirectory.Loaded> loaded = saved.load(Long.MAX_VALUE);
+      tree =
+          loaded
+              .map(SnapshotDirectory.Loaded::tree)
+              .orElse(KeySpace.initial(1))
+              .withHistory(new HistoryLimits(1, 0));
+      index = loaded.map(found -> found.file().meta().position().index()).orElse(0L);
+    }
+
+    private Member upgraded() {
+      apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+      return this;
+    }
+
+    private void apply(Command command) {
+      index++;
+      KeySpaceBatch batch = tree.batch(bytes -> values.keep(bytes, index));
+      batch.apply(command, Stamp.ZERO);
+      batch.apply(new Command.Compact(batch.index()), Stamp.ZERO);
+      tree = batch.seal();
+    }
+
+    private Bytes put(int key, int length) throws IOException {
+      byte[] value = new byte[length];
+      random.nextBytes(value);
+      apply(
+          new Command.Operate(
+              new KeyOperation.Put(
+                  Bytes.utf8("/k" + key), Bytes.adopt(value), false, false, false)));
+      values.writeQueued();
+      return Bytes.adopt(value);
+    }
+
+    private void fill(int keys) throws IOException {
+      for (int key = 0; key < keys; key++) {
+        put(key, VALUE_BYTES);
+      }
+    }
+
+    private Value value(int key) {
+      var range = KeyOperation.Range.of(KeyRange.of(Bytes.utf8("/k" + key)));
+      var found = (KeyResult.Found) ((Outcome.Operated) tree.read(range)).result();
+      return found.keys().getFirst().content();
+    }
+
+    private SnapshotHandle nextSnapshot() {
+      apply(new Command.Sync());
+      return new SnapshotHandle(
+          SnapshotFixture.meta(index),
+          SnapshotFixture.owner(index, false),
+          SnapshotHandle.Tree.of(tree),
+          values.epoch());
+    }
+
+    private SnapshotMeta save() throws IOException {
+      SnapshotHandle handle = nextSnapshot();
+      saved.save(handle);
+      return handle.meta();
+    }
+
+    /** Does what the background thread and the member's loop do while nobody writes. */
+    private void settle() throws IOException {
+      for (int snapshots = 0; values.wantsSnapshot(tree.storedBytes()); snapshots++) {
+        assertTrue(snapshots < 6, "the member keeps taking snapshots");
+        save();
+        while (values.rewrite() > 0) {
+          assertTrue(values.usage().diskBytes() > 0);
+        }
+      }
+    }
+
+    private List<Path> valueFiles() throws IOException {
+      return DurableFiles.list(snapshots.resolveSibling("values"));
+    }
+
+    private Path newestSnapshot() throws IOException {
+      return SnapshotDirectory.names(snapshots).getLast().in(snapshots);
+    }
+  }
+
+  @BeforeEach
+  void start() throws IOException {
+    member = new Member("a");
+  }
+
+  private static void flipByte(Path file, int offset) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[offset] ^= 1;
+    Files.write(file, bytes);
+  }
+
+  @Test
+  void aSnapshotHoldsHandlesAndOpensAgain() throws IOException {
+    member.upgraded().fill(200);
+    member.save();
+
+    assertNull(member.value(0).cachedOrNull());
+    assertTrue(Files.size(member.newestSnapshot()) < 200 * VALUE_BYTES / 8);
+    assertEquals(member.tree, new Member("a").tree);
+  }
+
+  @Test
+  void spaceComesBackWithoutFurtherWrites() throws IOException {
+    member.upgraded().fill(500);
+    member.save();
+    for (int key = 0; key < 500; key++) {
+      if (key % 10 != 0) {
+        member.put(key, 1);
+      }
+    }
+    int hash = member.tree.keysHash();
+
+    member.settle();
+
+    assertTrue(
+        member.values.usage().diskBytes() < 50 * VALUE_BYTES * 2, member.values.usage()::toString);
+    assertEquals(hash, new Member("a").tree.keysHash());
+  }
+
+  @Test
+  void theOlderSnapshotKeepsItsFiles() throws IOException {
+    member.upgraded().fill(200);
+    member.save();
+    int olderHash = member.tree.keysHash();
+    member.fill(200);
+    member.save();
+    flipByte(member.newestSnapshot(), 100);
+
+    assertEquals(olderHash, new Member("a").tree.keysHash());
+  }
+
+  @Test
+  void snapshotsOfAMixedClusterKeepTheFilesOfTheTree() throws IOException {
+    member.apply(new Command.RaiseVersion(KeySpaceBatch.LEASE_VERSION));
+    member.fill(200);
+    int hash = member.tree.keysHash();
+    for (int i = 0; i < 3; i++) {
+      member.save();
+    }
+    assertEquals(Set.of(), SnapshotReader.verify(member.newestSnapshot()).values().files());
+
+    member.upgraded().save();
+
+    assertEquals(hash, new Member("a").tree.keysHash());
+  }
+
+  @Test
+  void aSaveFromBeforeARestartOfTheActorsDeletesNothing() throws IOException {
+    member.upgraded().fill(200);
+    member.save();
+    member.fill(200);
+    SnapshotHandle stale = member.nextSnapshot();
+    member.values.restart();
+
+    member.saved.save(stale);
+
+    assertEquals(List.of(), member.values.deadFiles());
+  }
+
+  @Test
+  void anOldTreeIsReadableForAWhileAndDuringAHold() throws IOException {
+    member.upgraded().fill(200);
+    Value old = member.value(0);
+    Bytes bytes = old.read();
+    member.fill(200);
+    member.settle();
+    assertFalse(Files.exists(Path.of(((DiskValue) old).file())));
+    member.values.closeDeleted();
+    Runnable hold = member.values.hold();
+    nanos += Duration.ofHours(1).toNanos();
+    member.values.closeDeleted();
+    assertEquals(bytes, old.read());
+
+    hold.run();
+    member.values.closeDeleted();
+
+    assertEquals(
+        UnreadableValue.Reason.RELEASED, assertThrows(UnreadableValue.class, old::read).reason());
+    assertEquals(List.of(), member.values.damaged());
+  }
+
+  @Test
+  void aDamagedValueIsNeverServedAndCanBeRepaired() throws IOException {
+    Bytes first = member.upgraded().put(0, VALUE_BYTES);
+    Bytes second = member.put(1, VALUE_BYTES);
+    member.save();
+    Path file = member.valueFiles().getFirst();
+    flipByte(file, 7);
+
+    UnreadableValue refused = assertThrows(UnreadableValue.class, member.value(0)::read);
+    assertTrue(refused.getMessage().contains(file.toString()), refused.getMessage());
+    assertEquals(second, member.value(1).read());
+    DiskValue damaged = member.values.damaged().getFirst();
+    assertFalse(damaged.repair(second));
+    assertTrue(damaged.repair(first));
+    member.values.writeQueued();
+    member.settle();
+
+    assertEquals(0, member.values.usage().damagedValues());
+    assertEquals(first, new Member("a").value(0).read());
+  }
+
+  @Test
+  void aComparisonWithADamagedValueHasTheSameResultAsElsewhere() throws IOException {
+    Bytes first = member.upgraded().put(0, VALUE_BYTES);
+    Bytes second = member.put(1, VALUE_BYTES);
+    flipByte(member.valueFiles().getFirst(), 7);
+
+    assertFalse(second.equals(member.value(0)));
+    assertTrue(first.equals(member.value(0)));
+  }
+
+  @Test
+  void missingAndTruncatedFilesAreFoundAtTheStart() throws IOException {
+    member.upgraded().fill(200);
+    member.save();
+    List<Path> files = member.valueFiles();
+    Files.delete(files.getLast());
+    Files.write(files.getFirst(), new byte[0]);
+
+    Member restarted = new Member("a");
+
+    assertEquals(
+        Set.of(files.getFirst().toString(), files.getLast().toString()),
+        restarted.values.damaged().stream().map(DiskValue::file).collect(Collectors.toSet()));
+    restarted.put(0, VALUE_BYTES);
+    assertFalse(Files.exists(files.getLast()), "the number of a missing file is not used again");
+    assertThrows(IOException.class, () -> Backup.read(member.newestSnapshot()));
+  }
+
+  @Test
+  void aTransferIsSelfContainedAndResumable() throws IOException {
+    member.upgraded().fill(1200);
+    member.put(1200, 3 << 20);
+    SnapshotMeta meta = member.save();
+    int hash = member.tree.keysHash();
+    SnapshotOffer offer = member.transferred.offer(meta).orElseThrow();
+    fetch(new Member("b"), offer, offer.sizeBytes() / 3).close();
+    member.fill(1200);
+    member.settle();
+
+    Member follower = new Member("b");
+    assertTrue(fetch(follower, offer, offer.sizeBytes()).finish());
+    assertEquals(hash, follower.transferred.receivedTree(meta).keysHash());
+    follower.transferred.adopt(SnapshotFixture.owner(1, true));
+
+    Member restarted = new Member("b");
+    assertEquals(hash, restarted.tree.keysHash());
+    assertTrue(restarted.values.usage().diskBytes() < offer.sizeBytes(), "there is one copy");
+  }
+
+  private Incoming fetch(Member follower, SnapshotOffer offer, long until) throws IOException {
+    Incoming incoming = follower.transferred.open(offer);
+    while (incoming.length() < until) {
+      incoming.append(
+          member
+              .transferred
+              .read(offer.meta().position(), incoming.length(), 100_000)
+              .orElseThrow());
+    }
+    return incoming;
+  }
+
+  @Test
+  void aFailedDownloadLeavesNoValueFile() throws IOException {
+    member.upgraded().fill(200);
+    SnapshotOffer offer = member.transferred.offer(member.save()).orElseThrow();
+    Member follower = new Member("b");
+    var other = new SnapshotOffer(offer.meta(), offer.sizeBytes(), offer.crc32c() + 1);
+
+    assertFalse(fetch(follower, other, offer.sizeBytes()).finish());
+
+    assertEquals(List.of(), follower.valueFiles());
+  }
+
+  @Test
+  void aBackupNeedsNoValueFile() throws IOException {
+    member.upgraded().fill(200);
+    member.save();
+    int hash = member.tree.keysHash();
+    Path backup = directory.resolve("backup");
+
+    Backup.read(member.newestSnapshot()).write(backup);
+    DurableFiles.deleteTree(directory.resolve("a"));
+
+    assertEquals(hash, Backup.read(backup).tree().keysHash());
+  }
+}
