@@ -266,6 +266,11 @@ final class RaftMember implements MemberPort {
   }
 
   @Override
+  public boolean wantsSnapshot(KeySpace tree) {
+    return environment.journals().values().wantsSnapshot(tree.storedBytes());
+  }
+
+  @Override
   public void noteCommit(long commit) {
     environment.journal().tell(new Journal.Note(commit));
   }

@@ -417,12 +417,25 @@ public final class MemberLoop {
   private void onHeartbeatInterval() {
     requests.retry();
     updatePeers();
+    if (snapshots.isWanted(applied.tree())) {
+      takeWantedSnapshot();
+    }
     if (leads()) {
       core.peers().forEach(this::recordDurableIndex);
       applied.tree().members().stream()
           .filter(each -> inForce.isLearner(each.id()) && !each.clientUrls().isEmpty())
           .map(ClusterMember::id)
           .forEach(each -> step(new Input.MemberPublished(each)));
+    }
+  }
+
+  /** Each snapshot needs a position of its own, so an idle member first proposes an entry. */
+  private void takeWantedSnapshot() {
+    if (applied.position().index() > core.snapshotIndex()) {
+      step(new Input.SnapshotWanted());
+    } else {
+      own.anyEntry(applied, clock.nanos())
+          .ifPresent(proposal -> requests.propose(proposal, applied.tree()));
     }
   }
 

@@ -35,6 +35,13 @@ public interface MemberPort {
   void save(Snapshot snapshot);
 
   /**
+   * Whether the value files need another snapshot, to return disk space or to record a repair.
+   *
+   * @param tree the newest applied tree
+   */
+  boolean wantsSnapshot(KeySpace tree);
+
+  /**
    * A snapshot to save.
    *
    * @param tree the tree as of {@code meta.position()}

@@ -2,6 +2,7 @@ package io.conclave.member.loop;
 
 import static io.conclave.base.Require.require;
 
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
@@ -17,10 +18,22 @@ import java.util.Set;
  * offers saved snapshots to followers that are far behind.
  */
 final class MemberSnapshots {
+  /**
+   * A snapshot that is not due follows the last one after this many heartbeat intervals at the
+   * earliest.
+   */
+  private static final int CHECK_INTERVALS = 30;
+
   private final MemberPort port;
   private final RaftCore core;
   private final PeerDirectory directory;
   private Optional<SnapshotMeta> saving = Optional.empty();
+
+  /** Whether the snapshot that a follower needs could not be read, so that a new one may help. */
+  private boolean unreadable;
+
+  /** The heartbeat intervals until {@link #isWanted} asks again. */
+  private int intervalsUntilCheck = CHECK_INTERVALS;
 
   /** Followers for which a snapshot file is being looked up and checked, which may take long. */
   private final Set<MemberId> finding = new HashSet<>();
@@ -55,7 +68,18 @@ final class MemberSnapshots {
   SnapshotMeta ended() {
     SnapshotMeta done = saving.orElseThrow();
     saving = Optional.empty();
+    unreadable = false;
+    intervalsUntilCheck = CHECK_INTERVALS;
     return done;
+  }
+
+  /** Whether to take a snapshot although none is due. Call it once in each heartbeat interval. */
+  boolean isWanted(KeySpace tree) {
+    if (saving.isPresent() || --intervalsUntilCheck > 0) {
+      return false;
+    }
+    intervalsUntilCheck = CHECK_INTERVALS;
+    return port.wantsSnapshot(tree) || unreadable;
   }
 
   /** Starts to offer a snapshot, unless the follower is fetching or its lookup is still running. */
@@ -67,6 +91,7 @@ final class MemberSnapshots {
 
   void found(Optional<SnapshotOffer> offer, MemberId to) {
     finding.remove(to);
+    unreadable = offer.isEmpty();
     offer.ifPresent(
         found ->
             directory.peer(to).ifPresent(peer -> peer.send(PeerLane.SNAPSHOT_RECEIVER, found)));

@@ -94,7 +94,14 @@ final class OwnProposals {
    * Returns a Sync proposal if the tree needs one and none is pending. Call it only on the leader.
    */
   Optional<Request.Propose> sync(MemberLoop.Applied now, long clusterTime, long nowNanos) {
-    if (sync.isUnderWay(now) || !now.tree().wantsSync(clusterTime)) {
+    return now.tree().wantsSync(clusterTime) ? anyEntry(now, nowNanos) : Optional.empty();
+  }
+
+  /**
+   * Returns a Sync proposal unless one is pending. It is harmless at any time, and on any member.
+   */
+  Optional<Request.Propose> anyEntry(MemberLoop.Applied now, long nowNanos) {
+    if (sync.isUnderWay(now)) {
       return Optional.empty();
     }
     sync = new Pending();

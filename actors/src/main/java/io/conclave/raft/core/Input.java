@@ -40,6 +40,12 @@ public sealed interface Input {
   /** The snapshot requested by {@link Effect.TakeSnapshot} is durable and verified. */
   record SnapshotSaved(SnapshotMeta meta, long sizeBytes) implements Input {}
 
+  /**
+   * The member wants a snapshot although none is due. The core requests one unless it is taking
+   * one, is waiting to retry one, or has applied no entry since the last one.
+   */
+  record SnapshotWanted() implements Input {}
+
   /** The requested snapshot could not be saved. The core requests another one later. */
   record SnapshotFailed() implements Input {}
 

@@ -64,6 +64,7 @@ public final class RaftCore {
       case Input.Persisted() -> onPersisted();
       case Input.Applied(long index) -> onApplied(index);
       case Input.SnapshotSaved(SnapshotMeta meta, long size) -> member.snapshots.saved(meta, size);
+      case Input.SnapshotWanted() -> member.snapshots.takeIfPossible();
       case Input.SnapshotFailed() -> {
         member.snapshots.failed();
         member.rules().snapshotFailed();
@@ -78,6 +79,11 @@ public final class RaftCore {
       case Input.DiskSpace(boolean enough) -> onDiskSpace(enough);
     }
     reportChanges();
+  }
+
+  /** Returns the index of the newest snapshot, or 0 if there is none. */
+  public long snapshotIndex() {
+    return member.snapshots.covered();
   }
 
   /**

@@ -107,8 +107,8 @@ public record RaftOptions(
    * When to save a snapshot, and how much of the log stays in memory afterwards.
    *
    * @param snapshotEntries number of applied entries between two snapshots
-   * @param growthBytesMax a snapshot also waits until the log has grown by the last snapshot's
-   *     size, or by this many bytes if that is less
+   * @param growthBytesMax a snapshot also waits until the log has grown by the last snapshot's size
+   *     (three times that of a large one), or by this many bytes if that is less
    * @param catchUpEntries number of entries before a snapshot that are retained for slow followers
    * @param catchUpBytesMax limit on the heap size of those entries; at most a quarter of {@code
    *     logBytesMax} is used

@@ -17,6 +17,9 @@ final class Snapshots {
   /** Delay before a failed snapshot is retried, in election timeouts. */
   private static final int RETRY_ELECTION_TIMEOUTS = 5;
 
+  /** The cost of writing a snapshot of this size does not matter. */
+  private static final long SMALL_BYTES = 1 << 20;
+
   private final MemberState member;
   private Optional<SnapshotMeta> newest;
   private long newestBytes;
@@ -59,7 +62,13 @@ final class Snapshots {
 
   /** Requests a snapshot if enough was applied since the last one. */
   void takeIfDue() {
-    if (isDue() && !taking) {
+    if (isDue()) {
+      takeIfPossible();
+    }
+  }
+
+  void takeIfPossible() {
+    if (!taking && ticksUntilRetry == 0 && member.log.applied() > covered()) {
       taking = true;
       member.emit(new Effect.TakeSnapshot());
     }
@@ -75,12 +84,18 @@ final class Snapshots {
     long since = member.log.applied() - covered();
     boolean byEntries =
         since >= options.snapshotEntries()
-            && bytesSince >= Math.min(newestBytes, options.growthBytesMax());
+            && bytesSince >= Math.min(growthNeeded(), options.growthBytesMax());
     boolean byMemory = heapBytesSince >= options.logBytesMax() / 2 || isOverLimit();
-    return ticksUntilRetry == 0 && (byEntries || since > 0 && byMemory);
+    return byEntries || byMemory;
   }
 
-  private long covered() {
+  /** Keeps the writing of large snapshots to a third of the bytes that the log takes. */
+  private long growthNeeded() {
+    return newestBytes + 2 * Math.max(0, newestBytes - SMALL_BYTES);
+  }
+
+  /** Returns the index of the newest snapshot, or 0. */
+  long covered() {
     return newest.map(meta -> meta.position().index()).orElse(0L);
   }
 

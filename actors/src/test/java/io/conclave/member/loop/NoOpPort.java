@@ -42,6 +42,11 @@ class NoOpPort implements MemberPort {
   public void findSnapshot(SnapshotMeta saved, MemberId to) {}
 
   @Override
+  public boolean wantsSnapshot(KeySpace tree) {
+    return false;
+  }
+
+  @Override
   public void noteCommit(long commit) {}
 
   @Override

@@ -310,6 +310,11 @@ final class SimMember implements MemberPort {
   }
 
   @Override
+  public boolean wantsSnapshot(KeySpace tree) {
+    return false;
+  }
+
+  @Override
   public void noteCommit(long commit) {
     journal.note(commit);
   }
