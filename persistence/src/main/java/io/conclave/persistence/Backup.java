@@ -1,7 +1,5 @@
 package io.conclave.persistence;
 
-import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
-import static java.nio.file.StandardOpenOption.READ;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
@@ -20,7 +18,6 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -28,7 +25,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
  * A backup of the whole key space, with users, roles, TTLs and indexes, from which a cluster can be
@@ -46,9 +42,6 @@ public record Backup(
     KeySpace tree, LogPosition position, String mark, Optional<Long> endedCluster) {
   /** File name of a backup that is stored as a data directory, relative to {@code member}. */
   public static final String FILE = "backup.snapshot";
-
-  /** Temporary name of a backup for a client. The name is removed before the first byte is sent. */
-  private static final String UNSENT = "backup.sending";
 
   /**
    * Maximum number of attempts to read the files of a running member, which may change meanwhile.
@@ -99,7 +92,7 @@ public record Backup(
    * @param state the hard state to store with the tree. In a backup, {@link HardState#INITIAL}
    *     marks a copy; versions that know no other value treat every backup as a copy
    */
-  private static SnapshotHandle handle(KeySpace tree, LogPosition position, HardState state) {
+  static SnapshotHandle handle(KeySpace tree, LogPosition position, HardState state) {
     var meta =
         new SnapshotMeta(
             position, tree.membership(), BootstrapEntry.hash(tree.membership()), tree.stamp());
@@ -107,7 +100,7 @@ public record Backup(
     return new SnapshotHandle(meta, owner, SnapshotHandle.Tree.of(tree));
   }
 
-  private static SnapshotWriter.SpaceCheck spaceCheck(Path directory, DiskReserve reserve) {
+  static SnapshotWriter.SpaceCheck spaceCheck(Path directory, DiskReserve reserve) {
     return bytes -> {
       if (!reserve.fits(bytes + SnapshotDirectory.MARGIN_BYTES + reserve.reserveBytes())) {
         throw new NoSpace("no space in " + directory);
@@ -119,39 +112,6 @@ public record Backup(
     Path directory = target.toAbsolutePath().getParent();
     SnapshotWriter.save(
         target, handle, spaceCheck(directory, DiskReserve.of(directory, 0)), Optional.empty());
-  }
-
-  /**
-   * Writes the tree of a running member to a temporary backup in its data directory. The file is
-   * read back and verified, but not synced.
-   *
-   * @return the file, open for reading; it is already unlinked, and disappears when it is closed
-   */
-  public static FileChannel ofRunning(
-      KeySpace tree, LogPosition position, ClassicActorSystemProvider member) throws IOException {
-    PersistenceSettings settings = PersistenceSettings.of(member);
-    Path directory = settings.directory();
-    Path file = directory.resolve(UNSENT);
-    DiskReserve reserve = DiskReserve.of(directory, settings.diskReserveBytes());
-    Runnable hold = ValueWorker.logOf(member).hold();
-    try {
-      SnapshotHandle handle = handle(tree, position, HardState.INITIAL);
-      SnapshotWriter.write(file, handle, spaceCheck(directory, reserve), false);
-      SnapshotReader.verify(file);
-      return FileChannel.open(file, READ, DELETE_ON_CLOSE);
-    } catch (IOException failed) {
-      Files.deleteIfExists(file);
-      throw failed;
-    } finally {
-      hold.run();
-    }
-  }
-
-  /**
-   * Deletes the temporary file of a process that ended while making a backup. Called at startup.
-   */
-  static void deleteUnsent(Path directory) {
-    directory.resolve(UNSENT).toFile().delete();
   }
 
   /**
