@@ -130,7 +130,8 @@ final class PagedHistoryTest {
   }
 
   private static List<KeyValue> read(KeySpace from, KeyRange range) {
-    return ((KeyResult.Found) ((Outcome.Operated) from.read(Range.of(range))).result()).keys();
+    var found = (KeyResult.Found) ((Outcome.Operated) from.read(Range.of(range))).result();
+    return List.copyOf(found.keys());
   }
 
   private List<KeyValue> readAt(long revision, KeyRange range) {
