@@ -115,7 +115,8 @@ public record RaftSettings(
             reader.bytes("snapshot.growth-max", 0, 1L << 40),
             reader.integer("snapshot.catch-up-entries", 0, ENTRIES_MAX),
             reader.bytes("snapshot.catch-up-bytes-max", 0, BYTES_MAX),
-            reader.bytesOrShare("log-bytes-max", LOG_BYTES_MIN, BYTES_MAX));
+            reader.bytesOrShare("log-bytes-max", LOG_BYTES_MIN, BYTES_MAX),
+            reader.bytesOrShare("snapshot.lagging-bytes-max", 0, 1L << 40));
     boolean strict = reader.flag("strict-reconfig-check");
     int standbysMax = reader.integer("max-learners", 0, Membership.MEMBERS_MAX);
     MemberAccess.Limits pending =

@@ -300,6 +300,7 @@ public final class MemberLoop {
 
   /** Reports that {@link MemberPort#save} has succeeded. */
   public void snapshotSaved(long sizeBytes) {
+    step(new Input.StoreSize(sizeBytes + applied.tree().storedBytes()));
     step(new Input.SnapshotSaved(snapshots.ended(), sizeBytes));
   }
 

@@ -40,6 +40,9 @@ public sealed interface Input {
   /** The snapshot requested by {@link Effect.TakeSnapshot} is durable and verified. */
   record SnapshotSaved(SnapshotMeta meta, long sizeBytes) implements Input {}
 
+  /** Reports about how many bytes a snapshot has when it is sent to another member. */
+  record StoreSize(long bytes) implements Input {}
+
   /**
    * The member wants a snapshot although none is due. The core requests one unless it is taking
    * one, is waiting to retry one, or has applied no entry since the last one.

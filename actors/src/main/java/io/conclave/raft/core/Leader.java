@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /**
  * The leader role: appends proposals, replicates them and advances the commit index (§5.3, §5.4.2).
@@ -331,6 +332,11 @@ final class Leader extends RoleRules {
   @Override
   long firstNeeded() {
     return replication.firstNeeded();
+  }
+
+  @Override
+  LongStream firstLacking() {
+    return replication.firstLacking();
   }
 
   /** Starts a heartbeat round if one is needed, then sends each peer the entries that it lacks. */

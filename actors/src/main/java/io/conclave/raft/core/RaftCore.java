@@ -64,6 +64,7 @@ public final class RaftCore {
       case Input.Persisted() -> onPersisted();
       case Input.Applied(long index) -> onApplied(index);
       case Input.SnapshotSaved(SnapshotMeta meta, long size) -> member.snapshots.saved(meta, size);
+      case Input.StoreSize(long bytes) -> member.snapshots.storeSize(bytes);
       case Input.SnapshotWanted() -> member.snapshots.takeIfPossible();
       case Input.SnapshotFailed() -> {
         member.snapshots.failed();

@@ -113,13 +113,16 @@ public record RaftOptions(
    * @param catchUpBytesMax limit on the heap size of those entries; at most a quarter of {@code
    *     logBytesMax} is used
    * @param logBytesMax limit on the heap size of the log; a snapshot is due at half of it
+   * @param laggingBytesMax limit on the heap size of further entries that the leader of a large
+   *     store retains for a follower that lacks them; they do not count toward {@code logBytesMax}
    */
   public record Compaction(
       int snapshotEntries,
       long growthBytesMax,
       int catchUpEntries,
       long catchUpBytesMax,
-      long logBytesMax) {
+      long logBytesMax,
+      long laggingBytesMax) {
     public static final Compaction DEFAULT =
         new Compaction(10_000, 64L << 20, 5000, 16L << 20, 96L << 20);
 
@@ -128,6 +131,16 @@ public record RaftOptions(
       require(snapshotEntries >= 1 && growthBytesMax >= 0, "invalid snapshot thresholds");
       require(
           catchUpEntries >= 0 && catchUpBytesMax >= 0, "the catch-up limits must not be negative");
+    }
+
+    /** Retains no further entries in a large store. */
+    public Compaction(
+        int snapshotEntries,
+        long growthBytesMax,
+        int catchUpEntries,
+        long catchUpBytesMax,
+        long logBytesMax) {
+      this(snapshotEntries, growthBytesMax, catchUpEntries, catchUpBytesMax, logBytesMax, 0);
     }
   }
 }

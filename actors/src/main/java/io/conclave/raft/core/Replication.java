@@ -9,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 
 /**
  * The leader's side of log replication (§5.3): keeps the {@link Progress} of each peer, and sends
@@ -253,6 +254,13 @@ final class Replication {
       }
     }
     return needed;
+  }
+
+  /** See {@link RoleRules#firstLacking}. */
+  LongStream firstLacking() {
+    return peers.values().stream()
+        .mapToLong(
+            peer -> peer.state() == Progress.State.REPLICATE ? peer.match() + 1 : peer.next());
   }
 
   /**

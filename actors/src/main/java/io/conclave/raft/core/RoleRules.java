@@ -1,6 +1,7 @@
 package io.conclave.raft.core;
 
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * The behaviour of one Raft role. {@link RaftCore} handles terms first, so the messages that reach
@@ -41,6 +42,11 @@ abstract sealed class RoleRules permits Follower, Candidate, Leader {
   /** Lowest index that a peer still needs from the log. */
   long firstNeeded() {
     return Long.MAX_VALUE;
+  }
+
+  /** For each peer, the first index that it lacks, or will lack after its snapshot transfer. */
+  LongStream firstLacking() {
+    return LongStream.empty();
   }
 
   /** The replication progress of each peer, ordered by id; empty except for a leader. */

@@ -9,9 +9,8 @@ import java.util.Optional;
  * Decides when to take a snapshot and how far to compact the log, and installs snapshots received
  * from other members.
  *
- * <p>The entries that a follower needs next are retained while a snapshot is transferred to it, but
- * not while it installs the snapshot. With a large tree and many writes it may therefore need
- * another one.
+ * <p>The entries that a follower needs after a snapshot are retained while it is transferred and
+ * installed, up to a limit. If more is written meanwhile, the follower needs another snapshot.
  */
 final class Snapshots {
   /** Delay before a failed snapshot is retried, in election timeouts. */
@@ -20,9 +19,17 @@ final class Snapshots {
   /** The cost of writing a snapshot of this size does not matter. */
   private static final long SMALL_BYTES = 1 << 20;
 
+  /** A smaller store is sent within a second or so, and needs no long log for its followers. */
+  private static final long LARGE_STORE_BYTES = 64 << 20;
+
   private final MemberState member;
   private Optional<SnapshotMeta> newest;
   private long newestBytes;
+  private long storeBytes;
+
+  /** The heap size of the entries that only {@link #firstKeptForLagging} retains. */
+  private long laggingBytes;
+
   private long bytesSince;
   private long heapBytesSince;
   private long bootstrapHash;
@@ -100,7 +107,7 @@ final class Snapshots {
   }
 
   private boolean isOverLimit() {
-    return member.log.heapBytes() >= member.options.compaction().logBytesMax();
+    return member.log.heapBytes() - laggingBytes >= member.options.compaction().logBytesMax();
   }
 
   /**
@@ -124,7 +131,11 @@ final class Snapshots {
     if (!isOverLimit()) {
       return false;
     }
-    compactTo(Math.min(covered(), member.log.applied()));
+    // The snapshot that is due frees memory too, and spares a lagging follower a long transfer.
+    if (laggingBytes == 0 || member.log.applied() <= covered()) {
+      compactTo(Math.min(covered(), member.log.applied()));
+      laggingBytes = 0;
+    }
     takeIfDue();
     return isOverLimit();
   }
@@ -189,9 +200,32 @@ final class Snapshots {
       heapBytesSince = member.log.heapBytes(index + 1, member.log.applying());
       long wanted = index - member.options.compaction().catchUpEntries() + 1;
       long first = firstKept(index, Math.min(wanted, member.rules().firstNeeded()));
-      compactTo(Math.min(first - 1, member.log.applied()));
+      long lagging = firstKeptForLagging(first);
+      laggingBytes = member.log.heapBytes(lagging, first - 1);
+      compactTo(Math.min(lagging - 1, member.log.applied()));
     }
     takeIfDue(); // more entries may have been applied meanwhile
+  }
+
+  void storeSize(long bytes) {
+    storeBytes = bytes;
+  }
+
+  /**
+   * Returns the lowest index, at most {@code first}, that a peer lacks and the limit allows to
+   * retain.
+   */
+  private long firstKeptForLagging(long first) {
+    long bytesMax = Math.min(member.options.compaction().laggingBytesMax(), storeBytes / 2);
+    return storeBytes < LARGE_STORE_BYTES
+        ? first
+        : member
+            .rules()
+            .firstLacking()
+            .filter(index -> index >= member.log.firstIndex() && index < first)
+            .filter(index -> member.log.heapBytes(index, first - 1) <= bytesMax)
+            .min()
+            .orElse(first);
   }
 
   private void compactTo(long index) {
@@ -238,6 +272,7 @@ final class Snapshots {
     newestBytes = sizeBytes;
     bytesSince = 0;
     heapBytesSince = 0;
+    laggingBytes = 0;
     acknowledge(position.index());
   }
 
