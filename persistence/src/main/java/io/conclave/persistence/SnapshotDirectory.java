@@ -1,6 +1,9 @@
 package io.conclave.persistence;
 
+import static io.conclave.persistence.values.Reclamation.KEPT_MIN;
+
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.values.Reclamation;
 import io.conclave.persistence.values.SnapshotSave;
 import io.conclave.persistence.values.ValueLog;
 import java.io.IOException;
@@ -8,12 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,9 +27,6 @@ import org.slf4j.LoggerFactory;
  */
 final class SnapshotDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotDirectory.class);
-
-  /** Minimum number of snapshots to keep, so that there is a fallback if the newest is damaged. */
-  private static final int KEPT_MIN = 2;
 
   /**
    * Space that a save leaves free in addition to the reserve, for a segment that the journal fills
@@ -174,25 +171,24 @@ final class SnapshotDirectory {
    * refer to them. It also deletes older snapshots that contain a copy of the values.
    */
   private void reclaim() throws IOException {
-    Set<Long> dead = new HashSet<>(values.deadFiles());
-    long copiedBytes = 0;
-    int recoverable = 0;
+    List<Long> dead = values.deadFiles();
+    List<Reclamation.Snapshot<SnapshotName>> valid = new ArrayList<>();
     for (SnapshotName name : names(directory).reversed()) {
-      Optional<SnapshotFile.LargeValues> large = largeValuesOf(name);
-      if (large.isPresent() && recoverable < KEPT_MIN) {
-        dead.removeAll(large.get().files());
-        copiedBytes += large.get().containedBytes();
-        recoverable = name.installed() ? KEPT_MIN : recoverable + 1;
-      } else if (large.isPresent()
-          && (large.get().containedBytes() > MARGIN_BYTES
-              || !Collections.disjoint(large.get().files(), dead))) {
-        delete(name);
-      }
+      largeValuesOf(name)
+          .map(
+              its ->
+                  new Reclamation.Snapshot<>(
+                      name, name.installed(), its.files(), its.containedBytes()))
+          .ifPresent(valid::add);
     }
-    values.copiedInSnapshots(copiedBytes);
-    if (recoverable > 0 && !dead.isEmpty()) {
+    Reclamation<SnapshotName> unneeded = Reclamation.of(dead, valid, MARGIN_BYTES);
+    for (SnapshotName name : unneeded.snapshots()) {
+      delete(name);
+    }
+    values.copiedInSnapshots(unneeded.copiedBytes());
+    if (!unneeded.files().isEmpty()) {
       DurableFiles.forceDirectory(directory);
-      values.delete(dead);
+      values.delete(unneeded.files());
     }
   }
 
