@@ -91,6 +91,7 @@ final class ReleasedDataTest {
     return RunningMember.start(
         List.of(
             "--name=released",
+            "--snapshot-count=2", // so that the second start reads a snapshot of this version
             "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=" + ports.clientUrl(),
             "--advertise-client-urls=" + ports.clientUrl(),
