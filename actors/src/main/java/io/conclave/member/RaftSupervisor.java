@@ -370,7 +370,10 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
                   ExitCode.DAMAGED_DATA,
                   "The log can't be applied, because a transaction compares a value that is"
                       + " damaged: "
-                      + value.getMessage()));
+                      + value.getMessage()
+                      + ". This member can't take writes before it has applied that transaction:"
+                      + " restore a backup, or remove the member from its cluster and add it again"
+                      + " with an empty data directory."));
       case null, default -> Optional.empty();
     };
   }
