@@ -47,7 +47,7 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
     if (revisions > 0) {
       return new Retention.Revisions(revisions);
     }
-    return period.isZero() ? Retention.UNLIMITED : new Retention.Periodic(period);
+    return period.isZero() ? Retention.UNLIMITED : new Retention.Periodic(period.toMillis());
   }
 
   /** Returns the limits on the keys. */

@@ -1,7 +1,6 @@
 package io.conclave.keyspace;
 
 import io.conclave.keyspace.state.KeySpace;
-import java.time.Duration;
 
 /**
  * The history that the operator wants to keep, with the timing of etcd's automatic compaction. The
@@ -21,21 +20,23 @@ public sealed interface Retention {
     }
   }
 
-  /** Keeps the revisions of the last {@code period}. Compacts once per period, at least hourly. */
-  record Periodic(Duration period) implements Retention {
+  /**
+   * Keeps the revisions of the last {@code millis}. Compacts once per such period, at least hourly.
+   */
+  record Periodic(long millis) implements Retention {
     private static final long INTERVAL_MIN_MILLIS = 1000;
-    private static final long INTERVAL_MAX_MILLIS = Duration.ofHours(1).toMillis();
+    private static final long INTERVAL_MAX_MILLIS = 60 * 60_000;
 
     @Override
     public long revisionDue(KeySpace tree, long clusterTime) {
-      long interval = Math.clamp(period.toMillis(), INTERVAL_MIN_MILLIS, INTERVAL_MAX_MILLIS);
-      return tree.revisionAtTime(clusterTime / interval * interval - period.toMillis());
+      long interval = Math.clamp(millis, INTERVAL_MIN_MILLIS, INTERVAL_MAX_MILLIS);
+      return tree.revisionAtTime(clusterTime / interval * interval - millis);
     }
   }
 
   /** Keeps the last {@code count} revisions. Compacts every five minutes. */
   record Revisions(long count) implements Retention {
-    private static final long INTERVAL_MILLIS = Duration.ofMinutes(5).toMillis();
+    private static final long INTERVAL_MILLIS = 5 * 60_000;
 
     @Override
     public long revisionDue(KeySpace tree, long clusterTime) {

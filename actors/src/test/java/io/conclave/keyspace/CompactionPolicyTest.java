@@ -11,7 +11,6 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -94,7 +93,7 @@ final class CompactionPolicyTest {
 
   @Test
   void aShortPeriodIsCompactedOncePerPeriodAndOnlyByTheLeader() {
-    CompactionPolicy policy = keeping(new Retention.Periodic(Duration.ofMinutes(30)));
+    CompactionPolicy policy = keeping(new Retention.Periodic(30 * MINUTE));
     overwrite(59, 1, policy, MINUTE);
     assertEquals(List.of(), proposed);
     assertEquals(Optional.empty(), policy.due(store.tree, false, 60 * MINUTE, AMPLE));
@@ -105,7 +104,7 @@ final class CompactionPolicyTest {
 
   @Test
   void aLongPeriodIsCompactedHourlyAcrossRestarts() {
-    CompactionPolicy policy = keeping(new Retention.Periodic(Duration.ofHours(10)));
+    CompactionPolicy policy = keeping(new Retention.Periodic(600 * MINUTE));
     for (int hour = 0; hour < 20; hour++) {
       overwrite(60, 1, policy, MINUTE);
       KeySpace before = store.tree;
@@ -120,7 +119,7 @@ final class CompactionPolicyTest {
 
   @Test
   void anIdleStoreIsCompactedOnceWhenItsLastWriteIsOld() {
-    CompactionPolicy policy = keeping(new Retention.Periodic(Duration.ofMinutes(1)));
+    CompactionPolicy policy = keeping(new Retention.Periodic(MINUTE));
     overwrite(5, 1, policy, 1);
     for (int i = 0; i < 10; i++) {
       store.clusterTime += MINUTE;

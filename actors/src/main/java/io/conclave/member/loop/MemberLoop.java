@@ -380,11 +380,11 @@ public final class MemberLoop {
     leases.tick(applied.tree(), now);
     leading().ifPresent(term -> term.advance(applied));
     introduce();
+    endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
+    note(now);
     if (hasSpace) {
       compact(now);
     }
-    endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
-    note(now);
     if (greetings.isOver(now)) {
       handshakes.tick();
     }

@@ -8,9 +8,11 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Implements the v3 call {@code Alarm}. An alarm is not stored, as it is in etcd, but follows the
@@ -23,6 +25,7 @@ final class Alarms {
   private static final long DEACTIVATE = 2;
 
   private final MemberGateways gateways;
+  private final Supplier<Membership> membership;
   private final StatusBoard statuses;
 
   /** The values of AlarmType, with the figure of a status that is positive during the alarm. */
@@ -49,7 +52,8 @@ final class Alarms {
     }
   }
 
-  Alarms(MemberGateways gateways, StatusBoard statuses) {
+  Alarms(MemberGateways gateways, Supplier<Membership> membership, StatusBoard statuses) {
+    this.membership = membership;
     this.gateways = gateways;
     this.statuses = statuses;
   }
@@ -114,7 +118,7 @@ final class Alarms {
     List<Alarm> alarms = new ArrayList<>();
     for (Type type : Type.values()) {
       ownProblem(type).ifPresent(_ -> alarms.add(new Alarm(self(), type)));
-      for (MemberId member : gateways.published().tree().get().membership().members().keySet()) {
+      for (MemberId member : membership.get().members().keySet()) {
         if (!member.equals(self()) && isReported(member, type)) {
           alarms.add(new Alarm(member, type));
         }

@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class StorageFlagsTest {
   @ParameterizedTest
   @CsvSource({
-    "periodic, 72, Periodic[period=PT72H]",
-    "periodic, 1h30m, Periodic[period=PT1H30M]",
-    "periodic, 999999999999, Periodic[period=PT876000H]",
+    "periodic, 72, Periodic[millis=259200000]",
+    "periodic, 1h30m, Periodic[millis=5400000]",
+    "periodic, 999999999999, Periodic[millis=3153600000000]",
     "periodic, 0, Unlimited[]",
     "periodic, 3d, Unlimited[]",
     "periodic, -5m, Unlimited[]",

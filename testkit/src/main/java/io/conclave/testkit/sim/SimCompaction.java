@@ -5,7 +5,6 @@ import io.conclave.keyspace.Retention;
 import io.conclave.keyspace.TreeLimit;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.MemberId;
-import java.time.Duration;
 
 /**
  * The automatic compaction of a run. It follows from the seed without a random draw, which would
@@ -31,8 +30,7 @@ enum SimCompaction {
   }
 
   CompactionPolicy policyOf(MemberId member) {
-    Retention retention =
-        this == BY_AGE ? new Retention.Periodic(Duration.ofSeconds(1)) : Retention.UNLIMITED;
+    Retention retention = this == BY_AGE ? new Retention.Periodic(1000) : Retention.UNLIMITED;
     TreeLimit limit = new TreeLimit(limitOf(member, 0, 30_000), AMPLE_BYTES);
     return new CompactionPolicy(retention, limit, limitOf(member, 1, 4_000), GUARANTEED_BYTES);
   }
