@@ -26,6 +26,7 @@ final class Alarms {
 
   private final MemberGateways gateways;
   private final Supplier<Membership> membership;
+  private final MemberId self;
   private final StatusBoard statuses;
 
   /** The values of AlarmType, with the figure of a status that is positive during the alarm. */
@@ -52,9 +53,14 @@ final class Alarms {
     }
   }
 
-  Alarms(MemberGateways gateways, Supplier<Membership> membership, StatusBoard statuses) {
+  Alarms(
+      MemberGateways gateways,
+      MemberId self,
+      Supplier<Membership> membership,
+      StatusBoard statuses) {
     this.membership = membership;
     this.gateways = gateways;
+    this.self = self;
     this.statuses = statuses;
   }
 
@@ -90,7 +96,7 @@ final class Alarms {
     long member = request.number("memberID");
     List<Alarm> cleared = new ArrayList<>();
     for (Type type : Type.values()) {
-      boolean isOwn = member == 0 || member == self().value();
+      boolean isOwn = member == 0 || member == self.value();
       if (isOwn && type.isNamedBy(request) && ownProblem(type).isPresent()) {
         if (type == Type.NOSPACE) {
           gateways.space().disarm();
@@ -101,7 +107,7 @@ final class Alarms {
               Code.FAILED_PRECONDITION,
               "etcdserver: " + remaining.get() + "; the alarm then clears by itself");
         }
-        cleared.add(new Alarm(self(), type));
+        cleared.add(new Alarm(self, type));
       }
     }
     return Reply.of(response(cleared));
@@ -117,9 +123,9 @@ final class Alarms {
   private List<Alarm> all() {
     List<Alarm> alarms = new ArrayList<>();
     for (Type type : Type.values()) {
-      ownProblem(type).ifPresent(_ -> alarms.add(new Alarm(self(), type)));
+      ownProblem(type).ifPresent(_ -> alarms.add(new Alarm(self, type)));
       for (MemberId member : membership.get().members().keySet()) {
-        if (!member.equals(self()) && isReported(member, type)) {
+        if (!member.equals(self) && isReported(member, type)) {
           alarms.add(new Alarm(member, type));
         }
       }
@@ -148,9 +154,5 @@ final class Alarms {
                           + " values are damaged on disk: unless a peer repairs them, write or"
                           + " delete the keys that the log names, or restore a backup");
     };
-  }
-
-  private MemberId self() {
-    return gateways.published().view().get().self();
   }
 }

@@ -42,7 +42,12 @@ public final class MaintenanceCalls implements Calls {
       OldTrees old,
       ReplyHeader header,
       StatusBoard statuses) {
-    this.alarms = new Alarms(gateways, () -> keys.newest().membership(), statuses);
+    this.alarms =
+        new Alarms(
+            gateways,
+            gateways.published().view().get().self(),
+            () -> keys.newest().membership(),
+            statuses);
     this.gateways = gateways;
     this.keys = keys;
     this.access = access;
