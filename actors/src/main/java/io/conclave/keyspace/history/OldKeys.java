@@ -8,4 +8,9 @@ import io.conclave.keyspace.tree.Directory;
  *
  * @param heapBytes an estimate of the heap that it does not share with the tree it was made from
  */
-public record OldKeys(Directory root, long heapBytes) {}
+public record OldKeys(Directory root, long heapBytes) {
+  /** Returns the heap of the whole tree, including the parts that it shares. */
+  public long wholeHeapBytes() {
+    return root.dataBytes() - root.largeValueBytes();
+  }
+}

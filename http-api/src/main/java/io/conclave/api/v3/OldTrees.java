@@ -52,9 +52,8 @@ public final class OldTrees {
       long revision, KeyRange range, OldKeys keys, long releasedBytes, long usedNanos) {
     /** The entry also keeps the nodes of its tree alive that have been replaced since. */
     private long heapBytes(KeySpace newest) {
-      long treeBytes = keys.root().dataBytes() - keys.root().largeValueBytes();
       long released = Math.abs(newest.changes().releasedBytes() - releasedBytes);
-      return Math.min(keys.heapBytes() + released, treeBytes);
+      return Math.min(keys.heapBytes() + released, keys.wholeHeapBytes());
     }
   }
 
