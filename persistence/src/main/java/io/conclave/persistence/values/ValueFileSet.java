@@ -19,8 +19,11 @@ import java.util.function.LongSupplier;
 final class ValueFileSet {
   private static final long GRACE_NANOS = Duration.ofMinutes(2).toNanos();
 
-  /** The grace period while the journal's reserve is in use. It covers the retained history. */
-  private static final long SHORT_GRACE_NANOS = Duration.ofSeconds(20).toNanos();
+  /**
+   * The grace period on a disk that is running out of space, where writes matter more than slow
+   * readers.
+   */
+  private static final long SHORT_GRACE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final ValueLog log;
   private final ValueDisk disk;
@@ -145,8 +148,10 @@ final class ValueFileSet {
 
   /** Closes the deleted files whose grace period had ended before any current hold began. */
   void closeDeleted() throws IOException {
+    long openBytes = deleted.values().stream().mapToLong(each -> each.file.size()).sum();
+    long grace = openBytes > disk.spareBytes() / 4 ? SHORT_GRACE_NANOS : GRACE_NANOS;
     for (Deleted each : deleted.values()) {
-      long due = each.atNanos + (disk.spareBytes() < 0 ? SHORT_GRACE_NANOS : GRACE_NANOS);
+      long due = each.atNanos + grace;
       if (nanos.getAsLong() - due >= 0
           && holds.values().stream().allMatch(begun -> begun - due >= 0)) {
         deleted.remove(each.file.number());
