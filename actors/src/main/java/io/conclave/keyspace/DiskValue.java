@@ -19,4 +19,21 @@ public interface DiskValue extends Value {
    * @return whether the bytes were accepted
    */
   boolean repair(Bytes bytes);
+
+  /** Reads the value from its file, even if it is cached, and does not cache it. May block. */
+  Check verify();
+
+  /** The result of {@link #verify}. */
+  enum Check {
+    /** The value is sound, or not written yet, or no longer kept, or known to be damaged. */
+    NOTHING_NEW,
+
+    /** The value is now among {@link ValueStore#damaged}. */
+    DAMAGED,
+
+    /**
+     * Its place is damaged or its file is gone, but the bytes were at hand and are written again.
+     */
+    COPIED
+  }
 }

@@ -23,6 +23,46 @@ public interface ValueStore {
     return List.of();
   }
 
+  /** Whether {@code value} is among {@link #damaged}. Never blocks. */
+  default boolean isDamaged(DiskValue value) {
+    return false;
+  }
+
+  /** Counts how often a value was added to {@link #damaged}. Never blocks. */
+  default long findings() {
+    return 0;
+  }
+
+  /** Describes the last damage that was found in a {@linkplain DiskValue#file file}. */
+  default String finding(String file) {
+    return "";
+  }
+
+  /** Removes values that are no longer needed from {@link #damaged}. Never blocks. */
+  default void forget(List<DiskValue> unused) {}
+
+  /** Returns damaged values that a reader has asked for since the last call. Never blocks. */
+  default List<DiskValue> takeAwaited() {
+    return List.of();
+  }
+
+  /**
+   * Returns the files that a read found damaged since the last call, or that were deleted, replaced
+   * or truncated meanwhile. All their values should be {@linkplain DiskValue#verify verified}. May
+   * block.
+   */
+  default List<String> takeSuspectedFiles() {
+    return List.of();
+  }
+
+  /**
+   * Blocks until all repaired values have left the heap, and returns false if they can't be
+   * written.
+   */
+  default boolean writeRepaired() {
+    return true;
+  }
+
   /**
    * Whether a snapshot would help to return disk space or to record a repair. Never blocks.
    *

@@ -2,6 +2,8 @@ package io.conclave.member;
 
 import io.conclave.keyspace.ValueStore;
 import io.conclave.member.peer.SnapshotFiles;
+import io.conclave.member.repair.RepairSettings;
+import java.util.Optional;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -23,6 +25,11 @@ public interface JournalFactory {
   /** Returns the store for large values, to which the journal's snapshots refer. */
   default ValueStore values() {
     return ValueStore.IN_HEAP;
+  }
+
+  /** Returns how {@link #values} are scrubbed and reported; empty if they are not on disk. */
+  default Optional<RepairSettings> repair() {
+    return Optional.empty();
   }
 
   /**

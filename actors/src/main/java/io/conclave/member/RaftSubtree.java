@@ -3,8 +3,11 @@ package io.conclave.member;
 import static io.conclave.member.peer.PeerLane.BULK;
 import static io.conclave.member.peer.PeerLane.SNAPSHOT_RECEIVER;
 import static io.conclave.member.peer.PeerLane.SNAPSHOT_SENDER;
+import static io.conclave.member.peer.PeerLane.VALUES;
 
 import io.conclave.keyspace.KeySpaceActor;
+import io.conclave.keyspace.Published;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerDirectory;
@@ -14,8 +17,11 @@ import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerStreams;
 import io.conclave.member.peer.PeerTransport;
 import io.conclave.member.peer.SnapshotTransferActor;
+import io.conclave.member.repair.ValueRepairActor;
 import io.conclave.metrics.Metrics;
 import io.conclave.watch.WatchFeed;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -37,6 +43,7 @@ final class RaftSubtree {
   private final ActorRef<MemberCommand> member;
   private final ActorRef<PeerEnvelope> greetings;
   private final ActorRef<PeerEnvelope> arteryLane;
+  private final ActorRef<ValueRepairActor.Command> repair;
   private final ActorRef<Void> bulk;
   private final ActorRef<Void> snapshots;
 
@@ -62,6 +69,7 @@ final class RaftSubtree {
                 setup.peers().incarnation(),
                 boot,
                 start.durableSeq()));
+    Behavior<ValueRepairActor.Command> repairing = repairing(setup, journals, directory);
     keySpace =
         context.spawn(
             KeySpaceActor.create(
@@ -95,14 +103,21 @@ final class RaftSubtree {
     Behavior<PeerEnvelope> fromArtery = forward(member, MemberCommand.FromPeer::new);
     greetings = context.spawn(fromArtery, "peers", dispatcher);
     arteryLane = context.spawn(fromArtery, PeerLane.MEMBER.name(boot), dispatcher);
+    repair =
+        context.spawn(
+            repairing, "repair", DispatcherSelector.fromConfig(ValueRepairActor.DISPATCHER));
     bulk =
         context.spawn(
             lanes(
                 boot,
                 streams,
                 dispatcher,
-                _ -> forward(member, MemberCommand.BulkFromPeer::new),
-                BULK),
+                lane ->
+                    lane == BULK
+                        ? forward(member, MemberCommand.BulkFromPeer::new)
+                        : forward(repair, ValueRepairActor.FromPeer::new),
+                BULK,
+                VALUES),
             "bulk");
     snapshots =
         context.spawn(
@@ -122,17 +137,41 @@ final class RaftSubtree {
             dispatcher);
   }
 
+  /** Must be called before the key space actor starts, which replaces the published tree. */
+  private static Behavior<ValueRepairActor.Command> repairing(
+      MemberSetup setup, JournalFactory journals, PeerDirectory directory) {
+    Published<KeySpace> tree = setup.published().tree();
+    WeakReference<KeySpace> former = new WeakReference<>(tree.get());
+    Behavior<ValueRepairActor.Command> actor =
+        journals
+            .repair()
+            .map(
+                settings ->
+                    new ValueRepairActor.Environment(
+                        settings,
+                        journals.values(),
+                        directory,
+                        tree::get,
+                        () -> !former.refersTo(tree.get()),
+                        setup.published().reachable()::get))
+            .map(ValueRepairActor::create)
+            .orElseGet(Behaviors::ignore);
+    return Behaviors.supervise(actor)
+        .onFailure(
+            SupervisorStrategy.restartWithBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1), 0));
+  }
+
   /**
-   * Returns an actor that forwards the envelopes arriving at its own path to the member. It ignores
-   * messages of other types, which Artery can deliver too.
+   * Returns an actor that forwards the envelopes arriving at its own path to {@code target}. It
+   * ignores messages of other types, which Artery can deliver too.
    */
-  private static Behavior<PeerEnvelope> forward(
-      ActorRef<MemberCommand> member, Function<PeerEnvelope, MemberCommand> as) {
+  private static <T> Behavior<PeerEnvelope> forward(
+      ActorRef<T> target, Function<PeerEnvelope, T> as) {
     return Behaviors.receive(PeerEnvelope.class)
         .onMessage(
             PeerEnvelope.class,
             envelope -> {
-              member.tell(as.apply(envelope));
+              target.tell(as.apply(envelope));
               return Behaviors.same();
             })
         .build();
@@ -160,7 +199,7 @@ final class RaftSubtree {
   }
 
   List<ActorRef<?>> actors() {
-    return List.of(member, keySpace, greetings, arteryLane, bulk, snapshots);
+    return List.of(member, keySpace, greetings, arteryLane, bulk, snapshots, repair);
   }
 
   /**

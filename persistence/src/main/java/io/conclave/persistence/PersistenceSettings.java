@@ -29,7 +29,8 @@ public record PersistenceSettings(
     Values values)
     implements Extension {
   /** The settings of the value files; see {@code reference.conf}. */
-  public record Values(long fileBytes, long cacheBytes, long rewriteBytesPerSecond) {}
+  public record Values(
+      long fileBytes, long cacheBytes, long rewriteBytesPerSecond, long scrubBytesPerSecond) {}
 
   /** Persistence id of the only persistent actor that the journal serves. */
   static final String PERSISTENCE_ID = "raft";
@@ -72,7 +73,8 @@ public record PersistenceSettings(
             new Values(
                 reader.bytes("values.file-size", 64 * KIBIBYTE, 1L << 30),
                 reader.bytes("values.cache-size", 0, 1L << 40),
-                reader.bytes("values.rewrite-rate", 64 * KIBIBYTE, 1L << 40)));
+                reader.bytes("values.rewrite-rate", 64 * KIBIBYTE, 1L << 40),
+                reader.bytes("values.scrub-rate", 0, 1L << 30)));
     reader.finish();
     return settings;
   }
@@ -83,6 +85,10 @@ public record PersistenceSettings(
 
   Path libraryDirectory() {
     return directory.resolve("native");
+  }
+
+  Path damagedKeysFile() {
+    return directory.resolve("damaged-keys");
   }
 
   Path witnessFile() {

@@ -8,8 +8,12 @@ import io.conclave.persistence.values.ValueDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutionException;
@@ -30,16 +34,33 @@ final class SharedFile implements ValueDisk.File {
 
   private final AsynchronousFileChannel channel;
 
-  private SharedFile(AsynchronousFileChannel channel) {
+  private final Path path;
+
+  /** The identity of the file in its file system, such as its inode. */
+  private final Object fileKey;
+
+  private SharedFile(Path path, AsynchronousFileChannel channel) throws IOException {
+    this.path = path;
     this.channel = channel;
+    try {
+      this.fileKey = fileKey(path);
+    } catch (IOException failed) {
+      channel.close();
+      throw failed;
+    }
+  }
+
+  private static Object fileKey(Path path) throws IOException {
+    return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
   }
 
   static SharedFile forReading(Path file) throws IOException {
-    return new SharedFile(AsynchronousFileChannel.open(file, Set.of(READ), CALLING_THREAD));
+    return new SharedFile(file, AsynchronousFileChannel.open(file, Set.of(READ), CALLING_THREAD));
   }
 
   static SharedFile create(Path file) throws IOException {
     return new SharedFile(
+        file,
         AsynchronousFileChannel.open(
             file, Set.of(CREATE_NEW, READ, WRITE), CALLING_THREAD, DurableFiles.NEW_FILE));
   }
@@ -83,6 +104,15 @@ final class SharedFile implements ValueDisk.File {
   @Override
   public void sync() throws IOException {
     channel.force(false);
+  }
+
+  @Override
+  public boolean isInPlace() throws IOException {
+    try {
+      return Objects.equals(fileKey, fileKey(path));
+    } catch (NoSuchFileException gone) {
+      return false;
+    }
   }
 
   @Override

@@ -158,6 +158,11 @@ public final class PagedHistory extends ChangeHistory {
     return pages.releasedBytes();
   }
 
+  /** The number of the first page that has revisions that are not compacted. */
+  long oldestKeptPage() {
+    return pages.oldestKept();
+  }
+
   /** The number of the open page, which follows those of the closed pages. */
   long openPage() {
     return pages.next();

@@ -14,6 +14,8 @@ import io.conclave.member.peer.PeerMessage.Raft;
 import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.member.peer.PeerMessage.SnapshotGone;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.member.peer.PeerMessage.ValueRequest;
+import io.conclave.member.peer.PeerMessage.ValueResponse;
 import io.conclave.member.peer.PeerMessage.Welcome;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.codec.PeerMessageCodec;
@@ -42,6 +44,8 @@ public final class PeerEnvelopeCodec {
   private static final int SNAPSHOT_GONE = 9;
   private static final int LEASE_REQUEST = 10;
   private static final int LEASE_RESPONSE = 11;
+  private static final int VALUE_REQUEST = 12;
+  private static final int VALUE_RESPONSE = 13;
 
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
@@ -94,6 +98,8 @@ public final class PeerEnvelopeCodec {
       case SnapshotGone _ -> SNAPSHOT_GONE;
       case LeaseRequest _ -> LEASE_REQUEST;
       case LeaseResponse _ -> LEASE_RESPONSE;
+      case ValueRequest _ -> VALUE_REQUEST;
+      case ValueResponse _ -> VALUE_RESPONSE;
     };
   }
 
@@ -107,6 +113,10 @@ public final class PeerEnvelopeCodec {
       case Chunk chunk -> chunk.bytes().length() + 40;
       case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
       case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
+      case ValueRequest request ->
+          32 + request.names().stream().mapToInt(name -> name.keyBytes() + 32).sum();
+      case ValueResponse response ->
+          32 + response.values().stream().mapToInt(value -> value.length() + 4).sum();
       case Greeting _, Welcome _, Refused _, SnapshotOffer _, FetchChunk _, SnapshotGone _ -> 128;
     };
   }
@@ -139,6 +149,8 @@ public final class PeerEnvelopeCodec {
       case Chunk(LogPosition snapshot, long offset, Bytes bytes) ->
           EntryCodec.write(out, snapshot).writeVarint(offset).writeBytes(bytes);
       case SnapshotGone(LogPosition snapshot) -> EntryCodec.write(out, snapshot);
+      case ValueRequest request -> ValueMessageCodec.write(out, request);
+      case ValueResponse response -> ValueMessageCodec.write(out, response);
       case LeaseRequest request -> {
         out.writeVarint(request.id())
             .writeBoolean(request.renews())
@@ -176,6 +188,8 @@ public final class PeerEnvelopeCodec {
       case LEASE_RESPONSE ->
           new LeaseResponse(
               in.readNatural(), in.readList(1, BinaryReader::readSignedVarint), in.readNatural());
+      case VALUE_REQUEST -> ValueMessageCodec.readRequest(in);
+      case VALUE_RESPONSE -> ValueMessageCodec.readResponse(in);
       default -> throw new MalformedData("unknown kind of envelope " + kind);
     };
   }

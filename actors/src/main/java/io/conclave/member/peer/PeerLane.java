@@ -17,7 +17,10 @@ public enum PeerLane {
   BULK("/user/raft/bulk/", "assembler-"),
 
   SNAPSHOT_RECEIVER("/user/raft/snapshots/", "receiver-"),
-  SNAPSHOT_SENDER("/user/raft/snapshots/", "sender-");
+  SNAPSHOT_SENDER("/user/raft/snapshots/", "sender-"),
+
+  /** The repair of damaged values. Members without command version 7 lack this lane. */
+  VALUES("/user/raft/bulk/", "values-");
 
   /**
    * Path of the actor that receives greetings. It is the same for all boots, and is reached by

@@ -3,6 +3,7 @@ package io.conclave.member.peer;
 import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.ValueName;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
@@ -97,6 +98,30 @@ public sealed interface PeerMessage {
 
     public LeaseResponse {
       seconds = List.copyOf(seconds);
+    }
+  }
+
+  /**
+   * Asks for values that are damaged at the sender. Members send it only when all of them read
+   * command version 7.
+   *
+   * @param id identifies the response
+   * @param offset the first byte to send; above 0 only for a single value that exceeds a response
+   */
+  record ValueRequest(long id, long offset, List<ValueName> names) implements PeerMessage {
+    public ValueRequest {
+      names = List.copyOf(names);
+    }
+  }
+
+  /**
+   * The response to a {@link ValueRequest}.
+   *
+   * @param values for each name, as many bytes as fit; none if the sender lacks a sound copy
+   */
+  record ValueResponse(long id, List<Bytes> values) implements PeerMessage {
+    public ValueResponse {
+      values = List.copyOf(values);
     }
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.keyspace.key.ValueName;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.codec.GoldenValues;
 import io.conclave.raft.core.LogPosition;
@@ -59,6 +60,19 @@ final class PeerEnvelopeCodecTest {
     messages.put("snapshot-gone", new PeerMessage.SnapshotGone(POSITION));
     messages.put("lease-request", new PeerMessage.LeaseRequest(300, true, List.of(7L, -1L)));
     messages.put("lease-response", new PeerMessage.LeaseResponse(300, List.of(60L, -1L), 9));
+    messages.put(
+        "value-request",
+        new PeerMessage.ValueRequest(
+            300,
+            5,
+            List.of(
+                new ValueName.OfKey(Bytes.utf8("k"), 7, 9),
+                new ValueName.OfChange(Bytes.utf8("c"), 3, 4),
+                new ValueName.OfPage(1, 6, 2),
+                new ValueName.OfEvent(8, true))));
+    messages.put(
+        "value-response",
+        new PeerMessage.ValueResponse(300, List.of(Bytes.utf8("v"), Bytes.EMPTY)));
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
     messages.forEach(

@@ -60,7 +60,7 @@ final class Appender {
   }
 
   private void syncIfDue() throws IOException {
-    completeFrom(fileBytes);
+    completeFrom(currentOrNull != null && currentOrNull.isLost() ? 0 : fileBytes);
     if (unsyncedBytes >= UNSYNCED_BYTES_MAX) {
       sync();
     }

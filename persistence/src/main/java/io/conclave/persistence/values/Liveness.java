@@ -40,6 +40,9 @@ final class Liveness {
   private long newestWaste;
   private boolean repaired;
 
+  /** Whether a value was repaired since the last call of {@link #wantsSnapshot}. */
+  private boolean repairing;
+
   /** Counts the starts of the actors. A snapshot of an earlier start has seen other handles. */
   private long epoch;
 
@@ -142,6 +145,7 @@ final class Liveness {
 
   synchronized void repaired() {
     repaired = true;
+    repairing = true;
   }
 
   synchronized List<ValueFile> dead() {
@@ -157,8 +161,16 @@ final class Liveness {
    * last one, or only older snapshots still keep that much.
    *
    * @param copiedBytes the size of self-contained snapshots whose values are also in the files
+   * @param hasDamage whether values are still damaged. While their repair goes on, one snapshot at
+   *     its end is enough
    */
-  synchronized boolean wantsSnapshot(long diskBytes, long liveBytes, long copiedBytes) {
+  synchronized boolean wantsSnapshot(
+      long diskBytes, long liveBytes, long copiedBytes, boolean hasDamage) {
+    boolean awaitsMore = repairing && hasDamage;
+    repairing = false;
+    if (awaitsMore) {
+      return false;
+    }
     newestWaste = Math.max(0, diskBytes - liveBytes);
     knownWaste = Math.min(knownWaste, newestWaste);
     long worthwhile = Math.max(fileBytes / 4, diskBytes / 10);

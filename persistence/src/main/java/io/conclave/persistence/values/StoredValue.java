@@ -76,14 +76,14 @@ final class StoredValue implements DiskValue {
     }
     try {
       Bytes bytes = file.read(handle.offset(), length, handle.checksum());
-      file.log().readable(this);
+      file.log().damage().remove(this); // an earlier read may have failed only temporarily
       return bytes;
     } catch (UnreadableValue unreadable) {
       if (cachedOrNull != null || !handle().equals(handle)) {
         return read(); // it was moved or repaired meanwhile
       }
       if (unreadable.reason() == UnreadableValue.Reason.DAMAGED) {
-        file.log().foundDamaged(this);
+        file.log().damage().readFailed(this, file);
       }
       throw unreadable;
     }
@@ -118,6 +118,37 @@ final class StoredValue implements DiskValue {
     }
     file.log().rewriteDamaged(this, bytes);
     return true;
+  }
+
+  @Override
+  public Check verify() {
+    ValueFile file;
+    Handle handle;
+    synchronized (this) {
+      if (fileOrNull == null) {
+        return Check.NOTHING_NEW;
+      }
+      file = fileOrNull;
+      handle = handle();
+    }
+    Bytes bytes;
+    try {
+      bytes = file.read(handle.offset(), length, handle.checksum());
+      file.log().damage().remove(this);
+      if (!file.isLost()) {
+        return Check.NOTHING_NEW;
+      }
+    } catch (UnreadableValue unreadable) {
+      bytes = cachedOrNull;
+      if (unreadable.reason() != UnreadableValue.Reason.DAMAGED || !handle().equals(handle)) {
+        return Check.NOTHING_NEW;
+      }
+      if (bytes == null) {
+        return file.log().damage().add(this) ? Check.DAMAGED : Check.NOTHING_NEW;
+      }
+    }
+    file.log().copy(this, bytes);
+    return Check.COPIED;
   }
 
   private boolean matches(Bytes bytes) {

@@ -37,6 +37,11 @@ public interface ValueDisk {
 
     void sync() throws IOException;
 
+    /** Whether the file still has its name, so that the next process would find it. */
+    default boolean isInPlace() throws IOException {
+      return true;
+    }
+
     void close() throws IOException;
   }
 }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 final class ValueFile {
   private final ValueLog log;
   private final long number;
+  private final String name;
 
   /** Null if the file is missing. */
   private final ValueDisk.File openOrNull;
@@ -17,10 +18,14 @@ final class ValueFile {
   private volatile long lastIndex;
   private volatile boolean complete;
   private volatile boolean released;
+  private volatile boolean deleting;
+  private volatile boolean lost;
+  private volatile String finding = "";
 
   private ValueFile(ValueLog log, long number, ValueDisk.File openOrNull) {
     this.log = log;
     this.number = number;
+    this.name = log.disk().name(number);
     this.openOrNull = openOrNull;
   }
 
@@ -75,6 +80,50 @@ final class ValueFile {
     openOrNull.sync();
   }
 
+  /** Records that the member itself is about to delete the file. */
+  void deleting() {
+    deleting = true;
+  }
+
+  /** Whether the file was deleted, replaced or truncated from outside while it was open. */
+  boolean isLost() {
+    return lost;
+  }
+
+  /**
+   * Checks the file's name and size, and returns true when it first finds the file {@linkplain
+   * #isLost lost}.
+   */
+  boolean becomesLost() {
+    if (lost || openOrNull == null) {
+      return false;
+    }
+    try {
+      long expected = size;
+      boolean truncated = openOrNull.size() < expected;
+      if ((truncated || !openOrNull.isInPlace()) && !deleting) {
+        finding = (truncated ? "was truncated" : "was deleted or replaced") + " while in use";
+        lost = true;
+      }
+    } catch (IOException unknown) {
+      // The member has closed the file, or the disk fails, which the next read will show.
+    }
+    return lost;
+  }
+
+  /** Returns whether the file is too short for a value, which is then its {@link #finding}. */
+  boolean endsBefore(long end) {
+    if (end > size) {
+      finding = openOrNull == null ? "is missing" : "is truncated at offset " + size;
+    }
+    return end > size;
+  }
+
+  /** Describes the damage that was found last; empty if there was none. */
+  String finding() {
+    return finding;
+  }
+
   /** Closes the file. Its values can no longer be read. */
   void release() throws IOException {
     released = true;
@@ -107,7 +156,8 @@ final class ValueFile {
     return bytes;
   }
 
-  private UnreadableValue unreadable(String finding) {
+  private UnreadableValue unreadable(String found) {
+    finding = found;
     return released
         ? new UnreadableValue(
             UnreadableValue.Reason.RELEASED,
@@ -115,10 +165,10 @@ final class ValueFile {
         : new UnreadableValue(
             UnreadableValue.Reason.DAMAGED,
             "value file %s %s; a member of a cluster repairs this by itself, otherwise write or delete the key, or restore a backup"
-                .formatted(name(), finding));
+                .formatted(name(), found));
   }
 
   String name() {
-    return log.disk().name(number);
+    return name;
   }
 }

@@ -127,6 +127,7 @@ final class ValueFileSet {
   }
 
   void delete(ValueFile file) throws IOException {
+    file.deleting();
     disk.delete(file.number());
     deleted.put(file.number(), new Deleted(file, nanos.getAsLong()));
     files.remove(file.number());
@@ -134,6 +135,7 @@ final class ValueFileSet {
 
   /** Deletes and closes a file that no tree refers to. */
   void discard(ValueFile file) throws IOException {
+    file.deleting();
     files.remove(file.number());
     file.release();
     disk.delete(file.number());

@@ -16,7 +16,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /**
  * The large values of one member, in append-only files. The key space queues values with {@link
@@ -34,8 +33,7 @@ public final class ValueLog implements ValueStore {
   private final ValueCache cache;
   private final Liveness liveness;
   private final Queue<Appender.Item> queued = new ConcurrentLinkedQueue<>();
-  private final Set<StoredValue> damaged =
-      Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+  private final Damage damage = new Damage();
 
   /** Guards both appenders, and is held during their I/O. */
   private final Object writing = new Object();
@@ -45,7 +43,6 @@ public final class ValueLog implements ValueStore {
   /** Values that survived a rewrite tend to live long, so they get files of their own. */
   private final Appender survivors;
 
-  private volatile boolean hasDamage;
   private volatile boolean wantedSnapshot;
   private volatile long copiedBytes;
 
@@ -115,9 +112,7 @@ public final class ValueLog implements ValueStore {
       for (Appender.Item item : batch) {
         queued.remove();
         cache.add(item.value(), item.bytes());
-        if (hasDamage && damaged.remove(item.value())) {
-          liveness.repaired();
-        }
+        damage.remove(item.value());
       }
       return batch.size();
     }
@@ -196,18 +191,19 @@ public final class ValueLog implements ValueStore {
     if (!liveness.snapshotSaved(epoch, judged, live)) {
       return;
     }
-    for (ValueFile file : hasDamage ? judged : List.<ValueFile>of()) {
+    live.keySet().stream().filter(ValueFile::isLost).forEach(damage::suspect);
+    for (ValueFile file : damage.count() > 0 ? judged : List.<ValueFile>of()) {
       Set<StoredValue> unneeded = Collections.newSetFromMap(new IdentityHashMap<>());
       unneeded.addAll(damagedIn(file));
       live.getOrDefault(file, List.of()).forEach(unneeded::remove);
-      unneeded.forEach(damaged::remove);
+      unneeded.forEach(damage::remove);
     }
   }
 
   /** Forgets the trees of this process, because the member starts again from its disk. */
   public void restart() {
     liveness.restart();
-    damaged.clear();
+    damage.clear();
   }
 
   /** Returns a number that changes with each {@link #restart}. */
@@ -231,8 +227,8 @@ public final class ValueLog implements ValueStore {
     ValueFile file = files.referred(handle.file());
     liveness.referred(file);
     StoredValue value = new StoredValue(file, handle);
-    if (handle.offset() + handle.length() > file.size()) {
-      foundDamaged(value);
+    if (file.endsBefore(handle.offset() + handle.length())) {
+      damage.add(value);
     }
     return value;
   }
@@ -243,7 +239,13 @@ public final class ValueLog implements ValueStore {
    * @throws UnreadableValue if they are damaged or no longer kept
    */
   public Bytes read(Handle handle) throws IOException {
-    return files.referred(handle.file()).read(handle.offset(), handle.length(), handle.checksum());
+    ValueFile file = files.referred(handle.file());
+    try {
+      return file.read(handle.offset(), handle.length(), handle.checksum());
+    } catch (UnreadableValue unreadable) {
+      damage.suspect(file);
+      throw unreadable;
+    }
   }
 
   /** Returns the numbers of the files that the member needs only if a snapshot refers to them. */
@@ -287,43 +289,85 @@ public final class ValueLog implements ValueStore {
 
   @Override
   public boolean wantsSnapshot(long liveBytes) {
-    boolean wants = liveness.wantsSnapshot(files.bytes(), liveBytes, copiedBytes);
+    boolean wants =
+        liveness.wantsSnapshot(files.bytes(), liveBytes, copiedBytes, damage.count() > 0);
     wantedSnapshot = wants;
     return wants;
   }
 
   @Override
   public Usage usage() {
-    return new Usage(files.bytes(), damaged.size());
+    return new Usage(files.bytes(), damage.count());
   }
 
   @Override
   public List<DiskValue> damaged() {
-    return List.of(damaged.toArray(new DiskValue[0]));
+    return List.copyOf(damage.all());
   }
 
-  private List<StoredValue> damagedIn(ValueFile file) {
-    return Stream.of(damaged.toArray(new StoredValue[0]))
-        .filter(value -> value.fileOrNull() == file)
-        .toList();
+  @Override
+  public boolean isDamaged(DiskValue value) {
+    return value instanceof StoredValue stored && damage.contains(stored);
   }
 
-  void foundDamaged(StoredValue value) {
-    hasDamage = true;
-    damaged.add(value);
+  @Override
+  public long findings() {
+    return damage.findings();
   }
 
-  /** Ends the damage of a value whose read had failed only temporarily. */
-  void readable(StoredValue value) {
-    if (hasDamage) {
-      damaged.remove(value);
+  @Override
+  public String finding(String file) {
+    return files.all().stream()
+        .filter(each -> each.name().equals(file))
+        .map(ValueFile::finding)
+        .findAny()
+        .orElse("");
+  }
+
+  @Override
+  public void forget(List<DiskValue> unused) {
+    unused.forEach(value -> damage.remove((StoredValue) value));
+  }
+
+  @Override
+  public List<DiskValue> takeAwaited() {
+    return List.copyOf(damage.takeAwaited());
+  }
+
+  @Override
+  public List<String> takeSuspectedFiles() {
+    files.all().stream().filter(ValueFile::becomesLost).forEach(damage::suspect);
+    return damage.takeSuspectedFiles();
+  }
+
+  @Override
+  public boolean writeRepaired() {
+    try {
+      writeQueued();
+      return true;
+    } catch (IOException failed) {
+      return false; // the background thread reports it and tries again
     }
   }
 
+  private List<StoredValue> damagedIn(ValueFile file) {
+    return damage.all().stream().filter(value -> value.fileOrNull() == file).toList();
+  }
+
+  Damage damage() {
+    return damage;
+  }
+
   void rewriteDamaged(StoredValue value, Bytes bytes) {
-    foundDamaged(value);
+    damage.add(value);
     value.cache(bytes);
+    copy(value, bytes);
+  }
+
+  /** Writes a value again, and asks for a snapshot that records its new place. */
+  void copy(StoredValue value, Bytes bytes) {
     queue(new Appender.Item(value, bytes, value.fileOrNull().lastIndex()));
+    liveness.repaired();
   }
 
   ValueDisk disk() {

@@ -28,7 +28,7 @@ final class SimNetwork {
     static Channel of(PeerLane lane) {
       return switch (lane) {
         case MEMBER -> MEMBER;
-        case BULK -> BULK;
+        case BULK, VALUES -> BULK;
         case SNAPSHOT_RECEIVER -> SNAPSHOT_RECEIVER;
         case SNAPSHOT_SENDER -> SNAPSHOT_SENDER;
       };
