@@ -66,6 +66,7 @@ public final class CommandCodec {
   private static final int EXPIRE_LEASES = 19;
   private static final int RAISE_VERSION = 20;
   private static final int AUTO_COMPACT = 21;
+  private static final int DISCARD_HISTORY = 22;
 
   /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
@@ -164,6 +165,8 @@ public final class CommandCodec {
       }
       case Command.AutoCompact(long revision) ->
           begin(KeySpaceBatch.VALUE_FILES_VERSION, AUTO_COMPACT, 0).writeVarint(revision).finish();
+      case Command.DiscardHistory(long index) ->
+          begin(KeySpaceBatch.VALUE_FILES_VERSION, DISCARD_HISTORY, 0).writeVarint(index).finish();
       case Command.Compact(long revision) ->
           begin(KeySpaceBatch.LEASE_VERSION, COMPACT, 0).writeVarint(revision).finish();
     };
@@ -304,6 +307,7 @@ public final class CommandCodec {
       case RAISE_VERSION -> new Command.RaiseVersion(in.readByte());
       case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));
       case AUTO_COMPACT -> new Command.AutoCompact(in.readNatural());
+      case DISCARD_HISTORY -> new Command.DiscardHistory(in.readNatural());
       case COMPACT -> new Command.Compact(in.readNatural());
       default -> throw new MalformedData("unknown kind of command " + kind);
     };

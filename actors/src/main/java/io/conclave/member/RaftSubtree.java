@@ -5,8 +5,10 @@ import static io.conclave.member.peer.PeerLane.SNAPSHOT_RECEIVER;
 import static io.conclave.member.peer.PeerLane.SNAPSHOT_SENDER;
 import static io.conclave.member.peer.PeerLane.VALUES;
 
+import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Published;
+import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Origin;
@@ -153,12 +155,18 @@ final class RaftSubtree {
                         directory,
                         tree::get,
                         () -> !former.refersTo(tree.get()),
-                        setup.published().reachable()::get))
+                        setup.published().reachable()::get,
+                        index -> discardHistory(setup, index)))
             .map(ValueRepairActor::create)
             .orElseGet(Behaviors::ignore);
     return Behaviors.supervise(actor)
         .onFailure(
             SupervisorStrategy.restartWithBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1), 0));
+  }
+
+  private static void discardHistory(MemberSetup setup, long index) {
+    long deadlineNanos = System.nanoTime() + Duration.ofSeconds(3).toNanos();
+    setup.access().propose(CommandCodec.encode(new Command.DiscardHistory(index)), deadlineNanos);
   }
 
   /**

@@ -269,6 +269,37 @@ final class ValueFilesTest {
   }
 
   @Test
+  void aFileThatIsDeletedWhileInUseIsCopied() throws IOException {
+    Bytes first = member.upgraded().put(0, VALUE_BYTES);
+    member.save();
+    Path file = member.valueFiles().getFirst();
+    Files.delete(file);
+
+    assertEquals(List.of(file.toString()), member.values.takeSuspectedFiles());
+    assertEquals(DiskValue.Check.COPIED, ((DiskValue) member.value(0)).verify());
+    member.settle();
+
+    assertEquals(first, new Member("a").value(0).read());
+  }
+
+  @Test
+  void anExportThatMeetsDamageHasItsFileVerified() throws IOException {
+    member.upgraded().fill(2);
+    SnapshotMeta meta = member.save();
+    Path file = member.valueFiles().getFirst();
+    flipByte(file, 7);
+
+    assertThrows(
+        IOException.class,
+        () -> new ServedSnapshots(member.snapshots, member.values).offer(meta.position()));
+
+    assertEquals(List.of(file.toString()), member.values.takeSuspectedFiles());
+    assertEquals(DiskValue.Check.DAMAGED, ((DiskValue) member.value(0)).verify());
+    assertEquals(DiskValue.Check.NOTHING_NEW, ((DiskValue) member.value(1)).verify());
+    assertEquals(List.of(), member.values.takeAwaited());
+  }
+
+  @Test
   void aComparisonWithADamagedValueHasTheSameResultAsElsewhere() throws IOException {
     Bytes first = member.upgraded().put(0, VALUE_BYTES);
     Bytes second = member.put(1, VALUE_BYTES);

@@ -138,6 +138,13 @@ public sealed interface Command {
    */
   record AutoCompact(long revision) implements Command {}
 
+  /**
+   * Drops the v3 changes and the v2 events up to and including {@code index}. Unlike a compaction,
+   * it leaves no reference to their values. A member proposes it when it has lost such values and
+   * has no peer.
+   */
+  record DiscardHistory(long index) implements Command {}
+
   /** Changes users or roles, or enables or disables auth. It changes no key. */
   record ChangeAuth(AuthChange change) implements Command {}
 

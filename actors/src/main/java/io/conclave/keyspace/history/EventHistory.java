@@ -106,6 +106,11 @@ public final class EventHistory {
     return new EventHistory(events.append(visibleOrNull));
   }
 
+  /** Drops the events before {@code index}, which may be that of the next event at most. */
+  public EventHistory discardedBefore(long index) {
+    return index > oldestIndex() ? new EventHistory(events.from(index)) : this;
+  }
+
   /** Returns the history with other limits. Events that were already dropped do not come back. */
   public EventHistory resized(HistoryLimits changed) {
     return new EventHistory(events.resized(changed));

@@ -299,6 +299,18 @@ public final class PagedHistory extends ChangeHistory {
         .releasedBefore(rest.releaseNeededBefore(bytesMax));
   }
 
+  /** Drops the changes before {@code revision}, also from the open page, and retains none. */
+  public PagedHistory discardedBefore(long revision) {
+    long kept = Math.max(first, revision);
+    OpenPage rest = OpenPage.EMPTY;
+    for (RevisionChanges changes : open.revisions()) {
+      rest = changes.revision() < kept ? rest : rest.append(changes, kept);
+    }
+    Pages later = pages.compactedBefore(kept).releasedBefore(kept);
+    return new PagedHistory(
+        bytesMax, kept, compacted, later, rest, new Retention(kept, kept, 0, 0));
+  }
+
   @Override
   public ChangeHistory releasedAt(long clusterTime) {
     if (retention.end <= retention.first) {

@@ -177,6 +177,7 @@ public final class KeySpaceBatch {
       case Command.ExpireLeases(LeaseClock clock) -> writes.expireLeases(clock);
       case Command.Compact(long revision) -> compact(revision);
       case Command.AutoCompact(long revision) -> autoCompact(revision);
+      case Command.DiscardHistory(long index) -> discardHistory(index);
       case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
       case Command.Publish publish -> publish(publish);
       case Command.RaiseVersion(int version) -> raiseVersion(version);
@@ -278,6 +279,11 @@ public final class KeySpaceBatch {
       cluster = cluster.withStorage(cluster.storage().withClientCompaction(byClient));
     }
     return outcome;
+  }
+
+  private Outcome discardHistory(long index) {
+    autoCompact(Math.min(index, writes.revision()));
+    return writes.discardHistory(index);
   }
 
   /** Stores a member's attributes, unless the member has been removed meanwhile. */

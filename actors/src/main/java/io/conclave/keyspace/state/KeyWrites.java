@@ -13,6 +13,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
@@ -209,6 +210,16 @@ final class KeyWrites {
     }
     flushChanges();
     changes = changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
+    return new Outcome.Done(revision());
+  }
+
+  /** Carries out a {@link Command.DiscardHistory}, after the compaction to the same revision. */
+  Outcome discardHistory(long last) {
+    flushChanges();
+    if (changes instanceof PagedHistory paged) {
+      changes = paged.discardedBefore(Math.min(last, revision()) + 1);
+    }
+    history = history.discardedBefore(Math.min(last, index) + 1);
     return new Outcome.Done(revision());
   }
 

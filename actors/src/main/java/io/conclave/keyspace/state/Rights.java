@@ -47,6 +47,7 @@ record Rights(AuthState auth, Leases leases, int commandVersion) {
                   : AccessRule.isRoot(auth, caller);
           case Command.ChangeAuth change -> AccessRule.isRoot(auth, caller);
           case Command.AutoCompact compact -> true;
+          case Command.DiscardHistory discard -> true;
           case Command.Sync sync -> true;
           case Command.RaiseVersion raise -> true;
           case Command.ExpireLeases expiry -> true;

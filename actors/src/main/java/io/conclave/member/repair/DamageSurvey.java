@@ -9,6 +9,7 @@ import io.conclave.keyspace.state.NamedValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -23,6 +24,12 @@ final class DamageSurvey {
   private final Set<Value> unused;
   private final Map<String, InFile> files = new TreeMap<>();
   private long fingerprint;
+  private boolean hasKeys;
+
+  /** Over all uses in the histories, the latest first revision and the latest last revision. */
+  private long latestFirst;
+
+  private long latestLast;
 
   /** The damage in one file. */
   static final class InFile {
@@ -46,11 +53,6 @@ final class DamageSurvey {
     String revisions() {
       return lastRevision == 0 ? "none" : firstRevision + " to " + lastRevision;
     }
-
-    private void addRevisions(long first, long last) {
-      firstRevision = Math.min(firstRevision, first);
-      lastRevision = Math.max(lastRevision, last);
-    }
   }
 
   /**
@@ -72,16 +74,36 @@ final class DamageSurvey {
     fingerprint = 31 * fingerprint + hash + System.identityHashCode(value);
     switch (name) {
       case ValueName.OfKey current -> {
+        hasKeys = true;
         if (file.keys++ < KEYS_SHOWN) {
           Bytes key = current.key();
           boolean isCut = key.length() > KEY_BYTES_SHOWN;
           file.firstKeys.add(isCut ? escaped(key.slice(0, KEY_BYTES_SHOWN)) + "..." : escaped(key));
         }
       }
-      case ValueName.OfChange change -> file.addRevisions(change.revision(), change.revision());
-      case ValueName.OfPage page -> file.addRevisions(page.first(), page.last());
-      case ValueName.OfEvent event -> file.addRevisions(event.index(), event.index());
+      case ValueName.OfChange change -> addRevisions(file, change.revision(), change.revision());
+      case ValueName.OfPage page -> addRevisions(file, page.first(), page.last());
+      case ValueName.OfEvent event -> addRevisions(file, event.index(), event.index());
     }
+  }
+
+  private void addRevisions(InFile file, long first, long last) {
+    file.firstRevision = Math.min(file.firstRevision, first);
+    file.lastRevision = Math.max(file.lastRevision, last);
+    latestFirst = Math.max(latestFirst, first);
+    latestLast = Math.max(latestLast, last);
+  }
+
+  /**
+   * If only remains of compacted revisions use the damaged values, returns the index at which they
+   * end. These remains are the v2 events, and the page in which the compaction has stopped.
+   */
+  OptionalLong compactedUsesEnd() {
+    long compacted = tree.changes().compacted();
+    long compactedIndex = compacted == tree.revision() ? tree.index() : compacted;
+    return files.isEmpty() || hasKeys || latestFirst > compactedIndex
+        ? OptionalLong.empty()
+        : OptionalLong.of(latestLast);
   }
 
   /** Returns the files with damaged values that the tree uses, by their names. */

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractMatchingBehavior;
@@ -74,6 +75,7 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
    * @param isTreeCurrent whether that tree was built in this start of the Raft actors. Only then
    *     does it share its handles with the store
    * @param reachable supplies the members that have sent messages lately
+   * @param discardHistory proposes to discard the histories up to an index; the proposal may fail
    */
   public record Environment(
       RepairSettings settings,
@@ -81,7 +83,8 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
       PeerDirectory directory,
       Supplier<KeySpace> tree,
       BooleanSupplier isTreeCurrent,
-      Supplier<? extends Set<MemberId>> reachable) {}
+      Supplier<? extends Set<MemberId>> reachable,
+      LongConsumer discardHistory) {}
 
   public static Behavior<Command> create(Environment member) {
     return Behaviors.withTimers(
@@ -152,6 +155,9 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
     DamageSurvey survey = new DamageSurvey(damaged, tree());
     store.forget(survey.unused());
     report.update(survey, remedy());
+    if (remedy() == Remedy.OPERATOR) {
+      survey.compactedUsesEnd().ifPresent(member.discardHistory);
+    }
     surveyed = damaged.size() - survey.unused().size();
     ticksUntilRetry = RETRY_TICKS + surveyed / VALUES_PER_TICK;
     return damaged.stream().filter(store::isDamaged).toList();
