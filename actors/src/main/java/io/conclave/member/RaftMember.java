@@ -313,9 +313,11 @@ final class RaftMember implements MemberPort {
 
   @Override
   public void findSnapshot(SnapshotMeta saved, MemberId to) {
-    environment
-        .files()
-        .execute(() -> self.tell(new MemberCommand.SnapshotFound(readOffer(saved), to)));
+    // This reads the whole store, which must not keep the threads of the transfers busy.
+    Thread.ofPlatform()
+        .name("conclave-snapshot-offer")
+        .daemon()
+        .start(() -> self.tell(new MemberCommand.SnapshotFound(readOffer(saved), to)));
   }
 
   private Optional<SnapshotOffer> readOffer(SnapshotMeta saved) {

@@ -14,8 +14,8 @@ import java.util.Optional;
 /**
  * Builds the tree of a snapshot file for a tool, and writes nothing. Large values stay where they
  * are: in the file itself, or in the value files of the data directory that holds it. These files
- * are open from the start, so a running member may delete them meanwhile. They are closed when the
- * tree is garbage collected.
+ * are open once the snapshot has been read, so a running member may delete them afterwards. They
+ * are closed when the tree is garbage collected.
  */
 final class InPlaceLoader implements SnapshotReader.Parts {
   private final TreeCodec.Reader reader = new TreeCodec.Reader();

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,6 +79,9 @@ final class SnapshotDirectory {
         }
         var loaded = TreeLoader.load(values, parts -> read(name, parts));
         values.copiedInSnapshots(loaded.file().values().containedBytes());
+        if (loaded.file().values().files().isEmpty()) {
+          tryDeleting(this::reclaimCopies); // otherwise each start would add a copy of its values
+        }
         return Optional.of(new Loaded(loaded.file(), loaded.tree()));
       } catch (NoSpace full) {
         throw full;
@@ -108,6 +112,17 @@ final class SnapshotDirectory {
    * @throws NoSpace if the disk has no space for the snapshot
    */
   void save(SnapshotHandle handle) throws IOException {
+    try {
+      write(handle);
+    } catch (IOException failed) {
+      values.saveFailed();
+      throw failed;
+    }
+    tryDeleting(this::dropOld);
+    tryDeleting(this::reclaim);
+  }
+
+  private void write(SnapshotHandle handle) throws IOException {
     DurableFiles.createDirectories(directory);
     SnapshotName name = SnapshotName.of(handle.meta(), handle.owner());
     SnapshotSave ofValues = values.beginSave(handle.meta().position().index(), handle.epoch());
@@ -119,12 +134,7 @@ final class SnapshotDirectory {
             Optional.of(ofValues));
     verified.put(name, file);
     ofValues.saved();
-    try {
-      dropOld();
-      reclaim();
-    } catch (IOException e) {
-      LOG.atWarn().setCause(e).log("old snapshots or value files could not be deleted");
-    }
+    values.snapshotSize(file.offer().sizeBytes());
   }
 
   /** Ensures that {@code bytes} fit on the disk, deleting older snapshots if necessary. */
@@ -189,6 +199,31 @@ final class SnapshotDirectory {
     if (!unneeded.files().isEmpty()) {
       DurableFiles.forceDirectory(directory);
       values.delete(unneeded.files());
+    }
+  }
+
+  private interface Deletion {
+    void run() throws IOException;
+  }
+
+  private static void tryDeleting(Deletion deletion) {
+    try {
+      deletion.run();
+    } catch (IOException e) {
+      LOG.atWarn().setCause(e).log("old snapshots or value files could not be deleted");
+    }
+  }
+
+  /**
+   * Deletes the copies of values that an earlier process made while it loaded a snapshot. The
+   * member must have recovered, or have a snapshot to recover from.
+   */
+  void reclaimCopies() throws IOException {
+    Set<Long> dead = Set.copyOf(values.deadFiles());
+    if (names(directory).isEmpty()) {
+      values.delete(dead);
+    } else if (!dead.isEmpty()) {
+      reclaim();
     }
   }
 

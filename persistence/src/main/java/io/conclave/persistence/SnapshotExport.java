@@ -49,7 +49,7 @@ final class SnapshotExport {
     this.channel = channel;
     this.file = file;
     this.values = values;
-    this.hold = values.hold();
+    this.hold = values.hold(file.values().files());
     this.offer = file.offer();
   }
 

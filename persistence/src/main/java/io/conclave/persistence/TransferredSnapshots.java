@@ -140,6 +140,20 @@ final class TransferredSnapshots implements SnapshotFiles {
     }
   }
 
+  /** Fails early if the large values of a complete download can't be copied into value files. */
+  private void requireSpaceForValues(Path path, SnapshotOffer offer) throws IOException {
+    if (reserve.fits(offer.sizeBytes() + reserve.reserveBytes())) {
+      return;
+    }
+    new SnapshotDirectory(directory, 0, reserve, values).reclaimCopies();
+    try {
+      requireSpace(
+          SnapshotReader.readTransferablePart(path, piece -> {}).values().containedBytes());
+    } catch (DamagedData damaged) {
+      // The check that follows reports it and deletes the file.
+    }
+  }
+
   /** Returns the tree of the received snapshot. Unlike the other methods, it does no file I/O. */
   @Override
   public KeySpace receivedTree(SnapshotMeta meta) {
@@ -210,6 +224,7 @@ final class TransferredSnapshots implements SnapshotFiles {
   }
 
   private ReceivedSnapshot load(Path file, Predicate<SnapshotOffer> isExpected) throws IOException {
+    new SnapshotDirectory(directory, 0, reserve, values).reclaimCopies();
     var loaded =
         TreeLoader.load(
             values,
@@ -269,6 +284,7 @@ final class TransferredSnapshots implements SnapshotFiles {
       channel.force(true);
       channel.close();
       DurableFiles.forceDirectory(directory);
+      requireSpaceForValues(path, offer);
       Optional<ReceivedSnapshot> checked = check(offer, path);
       checked.ifPresentOrElse(completed::set, () -> path.toFile().delete());
       return checked.isPresent();

@@ -24,6 +24,7 @@ import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -383,5 +384,35 @@ final class ValueFilesTest {
     DurableFiles.deleteTree(directory.resolve("a"));
 
     assertEquals(hash, Backup.read(backup).tree().keysHash());
+  }
+
+  @Test
+  void theCopiesOfAnInterruptedDownloadAreDeleted() throws IOException {
+    member.upgraded().fill(200);
+    SnapshotOffer offer = member.transferred.offer(member.save()).orElseThrow();
+    for (int attempt = 0; attempt < 3; attempt++) {
+      Member follower = new Member("b");
+      assertTrue(fetch(follower, offer, offer.sizeBytes()).finish());
+      assertTrue(follower.values.usage().diskBytes() < offer.sizeBytes(), "there is one copy");
+    }
+  }
+
+  @Test
+  void aFailedSnapshotIsWantedAgain() throws IOException {
+    member.upgraded().fill(200);
+    member.save();
+    member.fill(200);
+    assertTrue(member.values.wantsSnapshot(member.tree.storedBytes()));
+    SnapshotHandle good = member.nextSnapshot();
+    SnapshotHandle.Tree failing =
+        pieces -> {
+          throw new UncheckedIOException(new IOException("no space"));
+        };
+
+    assertThrows(
+        IOException.class,
+        () -> member.saved.save(new SnapshotHandle(good.meta(), good.owner(), failing)));
+
+    assertTrue(member.values.wantsSnapshot(member.tree.storedBytes()));
   }
 }

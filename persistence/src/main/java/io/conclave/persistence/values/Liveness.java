@@ -21,6 +21,9 @@ final class Liveness {
   /** A file is rewritten if less of it is live. Each byte is then copied 0.67 times on average. */
   private static final int LIVE_PERCENT_MIN = 40;
 
+  /** On a disk that is running out of space, more copying is the smaller harm. */
+  private static final int LIVE_PERCENT_MIN_IF_TIGHT = 80;
+
   /** Every start leaves short files behind. Above this number they are merged. */
   private static final int SHORT_FILES_MAX = 16;
 
@@ -38,6 +41,8 @@ final class Liveness {
   private long knownWaste;
 
   private long newestWaste;
+  private volatile long snapshotBytes;
+  private volatile boolean isDiskTight;
   private boolean repaired;
 
   /** Whether a value was repaired since the last call of {@link #wantsSnapshot}. */
@@ -107,6 +112,7 @@ final class Liveness {
   }
 
   private Deque<Move> plan(List<ValueFile> inUse, Map<ValueFile, List<StoredValue>> live) {
+    int percentMin = isDiskTight ? LIVE_PERCENT_MIN_IF_TIGHT : LIVE_PERCENT_MIN;
     boolean merges = inUse.stream().filter(this::isShort).count() > SHORT_FILES_MAX;
     Map<ValueFile, Long> percent = new HashMap<>();
     for (ValueFile file : inUse) {
@@ -115,7 +121,7 @@ final class Liveness {
     }
     Deque<Move> planned = new ArrayDeque<>();
     inUse.stream()
-        .filter(file -> percent.get(file) < LIVE_PERCENT_MIN || merges && isShort(file))
+        .filter(file -> percent.get(file) < percentMin || merges && isShort(file))
         .sorted(Comparator.comparing(percent::get))
         .forEach(
             file -> {
@@ -139,6 +145,19 @@ final class Liveness {
     return next;
   }
 
+  /** Makes the member want a snapshot again for what a failed save or rewrite has left undone. */
+  synchronized void failed() {
+    knownWaste = 0;
+  }
+
+  void snapshotSize(long bytes) {
+    snapshotBytes = bytes;
+  }
+
+  void diskIsTight(boolean tight) {
+    isDiskTight = tight;
+  }
+
   synchronized void emptied(ValueFile file) {
     emptiedBytes += file.size();
   }
@@ -157,8 +176,8 @@ final class Liveness {
   }
 
   /**
-   * Whether a snapshot is worth taking without new writes: a tenth of the files has died since the
-   * last one, or only older snapshots still keep that much.
+   * Whether a snapshot is worth taking without new writes: a tenth of the files, and more than a
+   * snapshot takes, has died since the last one, or only older snapshots still keep that much.
    *
    * @param copiedBytes the size of self-contained snapshots whose values are also in the files
    * @param hasDamage whether values are still damaged. While their repair goes on, one snapshot at
@@ -173,7 +192,7 @@ final class Liveness {
     }
     newestWaste = Math.max(0, diskBytes - liveBytes);
     knownWaste = Math.min(knownWaste, newestWaste);
-    long worthwhile = Math.max(fileBytes / 4, diskBytes / 10);
+    long worthwhile = Math.max(Math.max(fileBytes / 4, diskBytes / 10), snapshotBytes);
     long waiting = emptiedBytes + copiedBytes + dead.stream().mapToLong(ValueFile::size).sum();
     return repaired
         || moves.isEmpty() && (newestWaste - knownWaste >= worthwhile || waiting >= worthwhile);

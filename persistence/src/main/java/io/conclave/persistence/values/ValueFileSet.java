@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,8 +33,8 @@ final class ValueFileSet {
   private final NavigableMap<Long, ValueFile> files = new ConcurrentSkipListMap<>();
   private final NavigableMap<Long, Deleted> deleted = new ConcurrentSkipListMap<>();
 
-  /** The time at which each hold began. */
-  private final Map<Object, Long> holds = new ConcurrentHashMap<>();
+  /** The numbers of the files that each hold keeps open. */
+  private final Map<Object, Set<Long>> holds = new ConcurrentHashMap<>();
 
   private final AtomicLong highestNumber = new AtomicLong();
   private volatile Optional<IOException> syncFailure = Optional.empty();
@@ -141,21 +143,27 @@ final class ValueFileSet {
     disk.delete(file.number());
   }
 
-  /** Keeps the files that can be read now open, until the result is run. */
-  Runnable hold() {
+  Set<Long> openNumbers() {
+    Set<Long> numbers = new HashSet<>(files.keySet());
+    numbers.addAll(deleted.keySet());
+    return numbers;
+  }
+
+  /** Keeps these files open until the result is run. */
+  Runnable hold(Set<Long> numbers) {
     Object hold = new Object();
-    holds.put(hold, nanos.getAsLong());
+    holds.put(hold, numbers);
     return () -> holds.remove(hold);
   }
 
-  /** Closes the deleted files whose grace period had ended before any current hold began. */
+  /** Closes the deleted files whose grace period has ended, unless they are held. */
   void closeDeleted() throws IOException {
     long openBytes = deleted.values().stream().mapToLong(each -> each.file.size()).sum();
     long grace = openBytes > disk.spareBytes() / 4 ? SHORT_GRACE_NANOS : GRACE_NANOS;
     for (Deleted each : deleted.values()) {
       long due = each.atNanos + grace;
       if (nanos.getAsLong() - due >= 0
-          && holds.values().stream().allMatch(begun -> begun - due >= 0)) {
+          && holds.values().stream().noneMatch(held -> held.contains(each.file.number()))) {
         deleted.remove(each.file.number());
         each.file.release();
       }

@@ -148,6 +148,7 @@ public final class ValueLog implements ValueStore {
       }
     } catch (IOException failed) {
       liveness.forgetMoves();
+      liveness.failed();
       throw failed;
     }
     moves.stream()
@@ -163,6 +164,7 @@ public final class ValueLog implements ValueStore {
    * @param epoch the {@link #epoch} in which the tree was taken
    */
   public SnapshotSave beginSave(long logIndex, long epoch) throws IOException {
+    liveness.diskIsTight(disk.spareBytes() < files.bytes() / 2);
     writeQueued();
     synchronized (writing) {
       long completeFrom = wantedSnapshot ? 0 : options.fileBytes / 2;
@@ -263,9 +265,14 @@ public final class ValueLog implements ValueStore {
     }
   }
 
-  /** Keeps all values that can be read now readable, until the result is run. */
+  /** Keeps these files readable until the result is run, even if they are deleted meanwhile. */
+  public Runnable hold(Set<Long> numbers) {
+    return files.hold(numbers);
+  }
+
+  /** Like {@link #hold(Set)}, for all files that exist now. */
   public Runnable hold() {
-    return files.hold();
+    return hold(files.openNumbers());
   }
 
   /** Returns the space of deleted files that no reader needs any more. */
@@ -280,6 +287,16 @@ public final class ValueLog implements ValueStore {
   /** Returns the first failed sync. The process must end then; the journal still has the values. */
   public Optional<IOException> syncFailure() {
     return files.syncFailure();
+  }
+
+  /** Reports that a snapshot could not be saved. */
+  public void saveFailed() {
+    liveness.failed();
+  }
+
+  /** Reports the size of the member's newest own snapshot, as the cost of another one. */
+  public void snapshotSize(long bytes) {
+    liveness.snapshotSize(bytes);
   }
 
   /** Reports the size of the values in kept snapshots that are self-contained. */
