@@ -34,6 +34,7 @@ import java.util.regex.Pattern;
  *                 peer-urls    the members' last known peer URLs, see {@link PeerUrls}
  *                 journal/     or --wal-dir
  *                 snapshots/
+ *                 damaged-keys the keys whose values are damaged, while there are any
  *                 witness      how far the journal was synced
  *                 backup.snapshot  in a backup, instead of all others
  *          fixtures/           self-signed certificates, which do not count as content
