@@ -59,11 +59,6 @@ final class FakeMember implements ValueStore {
     }
 
     @Override
-    public long checksum() {
-      return 0;
-    }
-
-    @Override
     public String file() {
       return file;
     }

@@ -99,8 +99,7 @@ final class StoredValue implements DiskValue {
     return bytes;
   }
 
-  @Override
-  public synchronized long checksum() {
+  private synchronized long checksum() {
     return fileOrNull == null ? Handle.checksumOf(cachedOrNull) : checksum;
   }
 
