@@ -22,6 +22,9 @@ final class Snapshots {
   /** A smaller store is sent within a second or so, and needs no long log for its followers. */
   private static final long LARGE_STORE_BYTES = 64 << 20;
 
+  /** A log that takes this much heap is worth a snapshot, however few entries it has. */
+  private static final long LARGE_LOG_BYTES = 32 << 20;
+
   private final MemberState member;
   private Optional<SnapshotMeta> newest;
   private long newestBytes;
@@ -84,7 +87,8 @@ final class Snapshots {
   /**
    * Whether a snapshot is due. As in etcd, it is due after a number of entries, but the log must
    * also have grown enough that a large tree is not rewritten for a few small entries. It is also
-   * due, whatever it costs, when the log uses too much memory.
+   * due when the log takes much more heap than a snapshot takes disk, so that the memory follows
+   * the size of the tree and not the limit. And it is due, whatever it costs, near that limit.
    */
   private boolean isDue() {
     RaftOptions.Compaction options = member.options.compaction();
@@ -92,7 +96,9 @@ final class Snapshots {
     boolean byEntries =
         since >= options.snapshotEntries()
             && bytesSince >= Math.min(growthNeeded(), options.growthBytesMax());
-    boolean byMemory = heapBytesSince >= options.logBytesMax() / 2 || isOverLimit();
+    long heapBytesMax =
+        Math.min(Math.max(LARGE_LOG_BYTES, growthNeeded()), options.logBytesMax() / 2);
+    boolean byMemory = heapBytesSince >= heapBytesMax || isOverLimit();
     return byEntries || byMemory;
   }
 
@@ -269,7 +275,8 @@ final class Snapshots {
     member.time.received(meta.stamp());
     bootstrapHash = meta.bootstrapHash();
     newest = installing;
-    newestBytes = sizeBytes;
+    // A received snapshot contains the large values, so this member's own may be much smaller.
+    newestBytes = Math.min(newestBytes, sizeBytes);
     bytesSince = 0;
     heapBytesSince = 0;
     laggingBytes = 0;

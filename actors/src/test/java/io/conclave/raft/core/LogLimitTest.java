@@ -124,6 +124,29 @@ final class LogLimitTest {
   }
 
   @Test
+  void belowAGenerousLimitTheLogFollowsTheSizeOfTheSnapshot() {
+    var compaction = new RaftOptions.Compaction(1_000_000, 1 << 30, 0, 0, 1 << 30);
+    core =
+        NewCore.of(
+            SELF,
+            new RaftOptions(
+                RaftOptions.Timing.DEFAULT, RaftOptions.Batching.DEFAULT, compaction, true),
+            SELF);
+    tick(1);
+    propose((31 << 20) / ENTRY_BYTES);
+    assertEquals(0, snapshotsAsked);
+    propose((2 << 20) / ENTRY_BYTES);
+    assertEquals(1, snapshotsAsked);
+    core.step(
+        new Input.SnapshotSaved(
+            core.describeSnapshot(core.appliedIndex()).orElseThrow(), 15 << 20));
+    propose((42 << 20) / ENTRY_BYTES);
+    assertEquals(1, snapshotsAsked);
+    propose((2 << 20) / ENTRY_BYTES);
+    assertEquals(2, snapshotsAsked);
+  }
+
+  @Test
   void aLeaderWithAFullLogRefusesUntilASnapshotIsSaved() {
     lead();
     propose(100);
