@@ -132,7 +132,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     long heap = Runtime.getRuntime().maxMemory() >> 20;
     if (size * HEAP_PER_BYTE > heap) {
       throw new IOException(
-          "%d MB of keys need a larger heap: -Xmx%dm in deploy/jvm.options or JAVA_OPTS"
+          "%d MB of keys need a larger heap: -Xmx%dm in JAVA_OPTS"
               .formatted(size, size * HEAP_PER_BYTE));
     }
     try (FileChannel channel = FileChannel.open(file, READ)) {

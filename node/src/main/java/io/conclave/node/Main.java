@@ -119,6 +119,7 @@ public final class Main {
         Founders.checkNotFull(values, settings, log);
         Relaunch.asMember(arguments);
       }
+      HeapResizer.start();
       return RunningMember.start(
               values,
               settings,

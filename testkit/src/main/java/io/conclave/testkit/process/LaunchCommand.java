@@ -71,6 +71,7 @@ public record LaunchCommand(List<String> words, String scheme) {
     } else {
       words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       words.add("@" + projectRoot().resolve("deploy/jvm.options"));
+      words.add("-Xms32m"); // a test may choose a maximum below the usual minimum
       words.add("-Xmx256m");
       words.addAll(quickStart());
       words.addAll(jvmFlags);

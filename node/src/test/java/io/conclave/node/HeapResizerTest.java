@@ -1,0 +1,22 @@
+package io.conclave.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.node.HeapResizer.Resize;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class HeapResizerTest {
+  @ParameterizedTest
+  @CsvSource({
+    "50, 80, GROW",
+    "50, 100, KEEP",
+    "50, 130, SHRINK",
+    "2000, 2900, GROW",
+    "2000, 3500, KEEP",
+    "2000, 4100, SHRINK"
+  })
+  void theHeapIsSteeredTowardTheLiveData(long liveMib, long heapMib, Resize expected) {
+    assertEquals(expected, Resize.of(liveMib << 20, heapMib << 20));
+  }
+}
