@@ -5,7 +5,7 @@ package io.conclave.base;
  * stop before it applies any of that data; its own data is intact. The message tells the operator
  * what to do.
  */
-public final class LaterVersion extends RuntimeException {
+public final class LaterVersion extends MemberUnfit {
   private static final long serialVersionUID = 1;
 
   /**

@@ -20,11 +20,13 @@ import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.state.KeySpaceRestore;
 import io.conclave.keyspace.state.StorageState;
 import io.conclave.keyspace.state.StoredHeader;
+import io.conclave.keyspace.state.StoredKeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Serializes a whole {@link KeySpace} for a snapshot and reads it back. It streams, so at most one
@@ -287,6 +289,7 @@ public final class TreeCodec {
   /** Rebuilds a key space from a stream, which may be cut into chunks anywhere. Not thread-safe. */
   public static final class Reader {
     private final ValueReader values;
+    private final Function<StoredHeader, StoredKeySpace> receiver;
     private byte[] buffer = new byte[LENGTH_BYTES];
     private int filled;
 
@@ -294,7 +297,7 @@ public final class TreeCodec {
     private int blockLength;
 
     private boolean ended;
-    private KeySpaceRestore restore;
+    private StoredKeySpace restore;
     private long nodes;
 
     /** The lease of the next key, or 0 for none. */
@@ -312,7 +315,21 @@ public final class TreeCodec {
      * @param keeper takes over the large values that arrive as {@link Bytes}
      */
     public Reader(ValueKeeper keeper) {
+      this(keeper, KeySpaceRestore::new);
+    }
+
+    /**
+     * Creates a reader that passes the records to the receiver made for the header. Only a {@link
+     * KeySpaceRestore} lets it {@link #finish}.
+     */
+    public Reader(ValueKeeper keeper, Function<StoredHeader, StoredKeySpace> receiver) {
       this.values = new ValueReader(keeper);
+      this.receiver = receiver;
+    }
+
+    /** See {@link KeySpaceRestore#unbuiltBytes}. */
+    public long unbuiltBytes() {
+      return restore instanceof KeySpaceRestore building ? building.unbuiltBytes() : 0;
     }
 
     /** Consumes the next large value. */
@@ -346,7 +363,7 @@ public final class TreeCodec {
         throw new MalformedData("the end record of the tree is missing");
       }
       try {
-        return restore.finish();
+        return ((KeySpaceRestore) restore).finish();
       } catch (IllegalStateException contradiction) {
         throw new MalformedData(contradiction.getMessage());
       }
@@ -438,7 +455,7 @@ public final class TreeCodec {
       }
       StoredHeader header = StoredParts.readHeader(in, version > FIRST_VERSION);
       CommandCodec.requireReadable(header.cluster().commandVersion());
-      restore = new KeySpaceRestore(header);
+      restore = receiver.apply(header);
       index = header.index() - header.historySize() + 1;
     }
 

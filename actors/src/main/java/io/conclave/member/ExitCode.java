@@ -7,7 +7,8 @@ public enum ExitCode {
   /** The member was removed from its cluster. */
   REMOVED(0),
   /**
-   * The journal can't be opened now, or needs a later version of the program. The data is intact.
+   * The journal can't be opened now, or needs a later version of the program or a larger heap. The
+   * data is intact.
    */
   START_REFUSED(1),
   /** A journal write or sync failed or was rejected: nothing after it may be acknowledged. */

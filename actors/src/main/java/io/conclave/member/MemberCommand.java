@@ -1,6 +1,6 @@
 package io.conclave.member;
 
-import io.conclave.base.LaterVersion;
+import io.conclave.base.MemberUnfit;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
@@ -48,8 +48,8 @@ sealed interface MemberCommand {
   /** A snapshot from another member is on disk and verified. */
   record SnapshotReceived(SnapshotOffer offer) implements Common {}
 
-  /** A snapshot from another member has a format that this program can't read. */
-  record SnapshotTooNew(LaterVersion cause) implements Common {}
+  /** A snapshot from another member is too new for this program or too large for its heap. */
+  record SnapshotUnusable(MemberUnfit cause) implements Common {}
 
   /**
    * The lookup of a snapshot file for a follower has ended. A member that has stepped down in the
@@ -70,7 +70,7 @@ sealed interface MemberCommand {
     return switch (report) {
       case SnapshotTransferActor.Received(SnapshotOffer offer) -> new SnapshotReceived(offer);
       case SnapshotTransferActor.Fetched(MemberId peer) -> new ChunkFetched(peer);
-      case SnapshotTransferActor.TooNew(LaterVersion cause) -> new SnapshotTooNew(cause);
+      case SnapshotTransferActor.Unusable(MemberUnfit cause) -> new SnapshotUnusable(cause);
     };
   }
 }

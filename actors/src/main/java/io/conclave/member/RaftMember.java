@@ -1,7 +1,7 @@
 package io.conclave.member;
 
-import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
+import io.conclave.base.MemberUnfit;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Proposer;
@@ -181,7 +181,7 @@ final class RaftMember implements MemberPort {
       case MemberCommand.SnapshotReceived(SnapshotOffer offer) -> loop.snapshotReceived(offer);
       case MemberCommand.SnapshotFound found -> loop.snapshotFound(found.offer(), found.to());
       // The supervisor ends the process, so that unreadable data does not reach the log.
-      case MemberCommand.SnapshotTooNew(LaterVersion cause) -> throw cause;
+      case MemberCommand.SnapshotUnusable(MemberUnfit cause) -> throw cause;
     }
     return afterInput();
   }

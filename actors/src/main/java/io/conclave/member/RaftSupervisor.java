@@ -1,7 +1,7 @@
 package io.conclave.member;
 
-import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
+import io.conclave.base.MemberUnfit;
 import io.conclave.base.UnreadableValue;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.IdentityRefusal;
@@ -353,8 +353,8 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   private static Optional<RecoveryOutcome.Refuse> unreadable(Terminated ended) {
     Throwable cause = ended instanceof ChildFailed failure ? failure.cause() : null;
     return switch (cause) {
-      case LaterVersion outdated ->
-          Optional.of(new RecoveryOutcome.Refuse(ExitCode.START_REFUSED, outdated.getMessage()));
+      case MemberUnfit unfit ->
+          Optional.of(new RecoveryOutcome.Refuse(ExitCode.START_REFUSED, unfit.getMessage()));
       case MalformedData what ->
           Optional.of(
               new RecoveryOutcome.Refuse(

@@ -1,7 +1,7 @@
 package io.conclave.persistence;
 
-
 import io.conclave.base.Bytes;
+import io.conclave.base.HeapTooSmall;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.state.KeySpace;
@@ -55,8 +55,8 @@ public record Backup(
    */
   public static Backup read(Path file) throws IOException {
     try {
-      var reader = new InPlaceLoader(file);
-      SnapshotFile read = SnapshotReader.read(file, reader);
+      var loaded = InPlaceLoader.load(file, parts -> SnapshotReader.read(file, parts));
+      SnapshotFile read = loaded.file();
       LogPosition position = read.meta().position();
       String mark = "%016x%08x".formatted(position.index(), read.offer().crc32c());
       HardState end = read.owner().hardState();
@@ -65,7 +65,9 @@ public record Backup(
           isOfMember || end.equals(HardState.INITIAL)
               ? Optional.empty()
               : Optional.of(end.vote().value());
-      return new Backup(reader.finish(), position, mark, ended);
+      return new Backup(loaded.tree(), position, mark, ended);
+    } catch (HeapTooSmall tooLarge) {
+      throw new IOException(tooLarge.getMessage(), tooLarge);
     } catch (DamagedData damage) {
       throw new IOException(damage.finding(), damage);
     } catch (MalformedData unreadable) {
@@ -127,6 +129,8 @@ public record Backup(
     for (int attempt = 1; ; attempt++) {
       try {
         return readMember(member, journal);
+      } catch (HeapTooSmall tooLarge) {
+        throw new IOException(tooLarge.getMessage(), tooLarge);
       } catch (IOException | JournalDamage | MalformedData failure) {
         String problem = String.valueOf(failure.getMessage());
         if (attempt == ATTEMPTS || problem.equals(before)) { // the same error twice is permanent
@@ -189,10 +193,11 @@ public record Backup(
     long cut = 0;
     Path snapshots = member.resolve("snapshots");
     for (SnapshotName name : SnapshotDirectory.names(snapshots).reversed()) {
-      var reader = new InPlaceLoader(name.in(snapshots));
+      Path file = name.in(snapshots);
       try {
-        SnapshotFile newest = SnapshotReader.read(name.in(snapshots), reader);
-        tree = reader.finish();
+        var read = InPlaceLoader.load(file, parts -> SnapshotReader.read(file, parts));
+        SnapshotFile newest = read.file();
+        tree = read.tree();
         cut = newest.owner().cut();
         loaded = Optional.of(newest.meta());
         fold = new JournalFold(loaded, newest.owner().hardState(), cut);
@@ -216,9 +221,10 @@ public record Backup(
     RecoveredState state = all.recovered(0);
     if (!state.snapshot().equals(loaded)) {
       Path received = TransferredSnapshots.find(snapshots, state.snapshot().orElseThrow());
-      var reader = new InPlaceLoader(received);
-      SnapshotReader.readTransferablePart(received, reader);
-      tree = reader.finish();
+      tree =
+          InPlaceLoader.load(
+                  received, parts -> SnapshotReader.readTransferablePart(received, parts))
+              .tree();
     }
     LogPosition covered = state.snapshot().map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
     var applied = new AppliedTree(tree, covered);

@@ -1,6 +1,7 @@
 package io.conclave.persistence;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.HeapTooSmall;
 import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
@@ -23,13 +24,33 @@ final class InPlaceLoader implements SnapshotReader.Parts {
   private final Path file;
   private Optional<ValueLog> referred = Optional.empty();
 
-  InPlaceLoader(Path file) throws IOException {
+  private InPlaceLoader(Path file) throws IOException {
     this.file = file;
     this.contained = ValueLog.forReading(ValueDirectory.ofOneFile(file));
   }
 
+  /**
+   * Loads the tree of {@code file}, which {@code source} reads.
+   *
+   * @throws HeapTooSmall if the keys do not fit the heap
+   */
+  static <T> TreeLoader.Result<T> load(Path file, SnapshotReader.Source<T> source)
+      throws IOException {
+    try {
+      return new InPlaceLoader(file).build(source);
+    } catch (HeapRoom.Exhausted full) {
+      throw HeapRoom.refusal(source, true);
+    }
+  }
+
+  private <T> TreeLoader.Result<T> build(SnapshotReader.Source<T> source) throws IOException {
+    T read = source.readInto(this);
+    return new TreeLoader.Result<>(read, finish());
+  }
+
   @Override
   public void tree(Bytes piece) {
+    HeapRoom.require(reader.unbuiltBytes());
     reader.accept(piece);
   }
 
@@ -55,7 +76,7 @@ final class InPlaceLoader implements SnapshotReader.Parts {
    *
    * @throws IOException if a value file is missing or too short
    */
-  KeySpace finish() throws IOException {
+  private KeySpace finish() throws IOException {
     List<DiskValue> damaged = referred.map(ValueLog::damaged).orElse(List.of());
     if (!damaged.isEmpty()) {
       throw new IOException(

@@ -215,8 +215,10 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
               fromSequenceNr,
               toSequenceNr,
               max,
-              (sequenceNr, payload) ->
-                  replayCallback.accept(repr(persistenceId, sequenceNr, payload)));
+              (sequenceNr, payload) -> {
+                HeapRoom.require(payload.remaining()); // events may pile up in the mailbox
+                replayCallback.accept(repr(persistenceId, sequenceNr, payload));
+              });
     } catch (IOException | RuntimeException e) {
       return Futures.failed(e);
     }

@@ -52,6 +52,11 @@ final class SnapshotReader {
     default void handle(Handle handle) throws IOException {}
   }
 
+  /** Reads a file into the given parts, and throws if the file is not the expected one. */
+  interface Source<T> {
+    T readInto(Parts parts) throws IOException;
+  }
+
   private SnapshotReader(Path path, FileChannel channel) throws IOException {
     this.path = path;
     this.size = channel.size();

@@ -1,6 +1,7 @@
 package io.conclave.persistence;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.HeapTooSmall;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.values.Handle;
@@ -19,11 +20,6 @@ final class TreeLoader implements SnapshotReader.Parts {
   private SnapshotLoad copies;
   private TreeCodec.Reader reader;
 
-  /** Reads a file into the given parts, and throws if the file is not the expected one. */
-  interface Source<T> {
-    T readInto(SnapshotReader.Parts parts) throws IOException;
-  }
-
   /** A tree with the description of its file. */
   record Result<T>(T file, KeySpace tree) {}
 
@@ -35,9 +31,18 @@ final class TreeLoader implements SnapshotReader.Parts {
    * Loads a tree. A failure leaves no value file behind.
    *
    * @throws NoSpace if the values fit neither the disk nor the heap
+   * @throws HeapTooSmall if the keys do not fit the heap
    */
-  static <T> Result<T> load(ValueLog values, Source<T> source) throws IOException {
-    TreeLoader loader = new TreeLoader(values);
+  static <T> Result<T> load(ValueLog values, SnapshotReader.Source<T> source) throws IOException {
+    try {
+      return build(new TreeLoader(values), source);
+    } catch (HeapRoom.Exhausted full) {
+      throw HeapRoom.refusal(source, false);
+    }
+  }
+
+  private static <T> Result<T> build(TreeLoader loader, SnapshotReader.Source<T> source)
+      throws IOException {
     boolean loaded = false;
     try {
       T file = source.readInto(loader);
@@ -65,6 +70,7 @@ final class TreeLoader implements SnapshotReader.Parts {
 
   @Override
   public void tree(Bytes piece) {
+    HeapRoom.require(reader.unbuiltBytes());
     reader.accept(piece);
   }
 

@@ -14,8 +14,14 @@ public final class HeapBytes {
    */
   public static final int SHARED_VALUE_BYTES_MIN = 1 << 10;
 
+  /**
+   * Size of the handle of a value in a value file. {@link #ofValue} counts the header of an array
+   * instead, which is about 24 bytes less. It stays so because all members must count alike.
+   */
+  public static final int HANDLE_BYTES = 40;
+
   /** An entry's share of the arrays that an {@code OrderedMap} is made of. */
-  private static final int MAP_ENTRY_BYTES = 12;
+  public static final int MAP_ENTRY_BYTES = 12;
 
   /**
    * Size of a directory object, its map of children and that map's first array, without the name.

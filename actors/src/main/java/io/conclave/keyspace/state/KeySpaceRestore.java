@@ -11,8 +11,8 @@ import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
-import io.conclave.keyspace.history.StoredChanges;
 import io.conclave.keyspace.history.StoredPage;
+import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
@@ -30,7 +30,7 @@ import java.util.Optional;
  * {@link IllegalStateException}. The byte limit of the history is not stored in a snapshot, so the
  * caller must set it again with {@link KeySpace#withHistory}.
  */
-public final class KeySpaceRestore implements StoredChanges {
+public final class KeySpaceRestore implements StoredKeySpace {
   private final StoredHeader header;
   private final TreeRestore nodes = new TreeRestore();
   private EventHistory history;
@@ -44,6 +44,7 @@ public final class KeySpaceRestore implements StoredChanges {
   private AuthState auth = AuthState.NONE;
   private Leases leases = Leases.NONE;
   private StorageState storage = StorageState.NONE;
+  private long leasedKeyBytes;
 
   public KeySpaceRestore(StoredHeader header) {
     this.header = header;
@@ -52,33 +53,29 @@ public final class KeySpaceRestore implements StoredChanges {
             header.index() - header.historySize(), HistoryLimits.ofEvents(header.historyMax()));
   }
 
-  /** Sets the users and roles. It is not called if there never were any. */
+  @Override
   public void auth(AuthState stored) {
     auth = stored;
   }
 
-  /**
-   * Adds a lease. All leases come before the nodes.
-   *
-   * @param deadline the lease's deadline, in milliseconds of cluster time
-   */
+  @Override
   public void lease(long id, long seconds, long deadline) {
     leases = leases.with(Lease.of(id, seconds, deadline), this);
   }
 
-  /** Follows the {@link #lease} of this id if that has been paused or extended. */
+  @Override
   public void leaseSchedule(long id, long pausedBefore, long checkAt) {
     Lease lease = leases.findOrNull(id);
     require(lease != null, "a lease schedule refers to an unknown lease");
     leases = leases.with(lease.scheduled(pausedBefore, checkAt), this);
   }
 
-  /** Sets the storage state. It is not called for {@link StorageState#NONE}. */
+  @Override
   public void storage(StorageState stored) {
     storage = stored;
   }
 
-  /** Sets the lease clock. It is not called for {@link LeaseClock#ZERO}. */
+  @Override
   public void leaseClock(LeaseClock clock) {
     leases = leases.with(clock);
   }
@@ -87,9 +84,15 @@ public final class KeySpaceRestore implements StoredChanges {
   @Override
   public void node(StoredNode stored) {
     removed.orElse(nodes).node(stored);
+    leasedKeyBytes += stored.lease() == 0 ? 0 : HeapBytes.ofLeasedKey(stored.name().length());
   }
 
-  /** Adds the next v2 event, oldest first; empty for a silent one, which no watcher sees. */
+  /** Returns a lower bound of the heap for the indexes that are yet to be built of the nodes. */
+  public long unbuiltBytes() {
+    return nodes.openChildren() * HeapBytes.MAP_ENTRY_BYTES + leasedKeyBytes;
+  }
+
+  @Override
   public void event(Optional<KeyEvent> event) {
     history = history.append(event.orElse(null));
   }

@@ -59,6 +59,11 @@ public final class TreeRestore {
     open.push(new Level(directory, new ArrayList<>()));
   }
 
+  /** Returns the number of nodes whose directory is not complete yet. */
+  public long openChildren() {
+    return open.stream().mapToLong(level -> level.children.size()).sum();
+  }
+
   /** Returns the root with all nodes that were added. */
   public Directory finish() {
     while (open.size() > 1) {

@@ -1,6 +1,6 @@
 package io.conclave.member.peer;
 
-import io.conclave.base.LaterVersion;
+import io.conclave.base.MemberUnfit;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
@@ -35,8 +35,10 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
   /** The peer is fetching, and needs no other offer. */
   public record Fetched(MemberId peer) implements Report {}
 
-  /** The snapshot has a format that this program can't read, so the process has to exit. */
-  public record TooNew(LaterVersion cause) implements Report {}
+  /**
+   * The snapshot is too new for this program or too large for its heap, so the process has to exit.
+   */
+  public record Unusable(MemberUnfit cause) implements Report {}
 
   /**
    * @param lane the lane whose envelopes this actor receives
@@ -72,8 +74,8 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
       if (directory.accept(lane, envelope)) {
         transfer.received(envelope.origin().member(), envelope.message());
       }
-    } catch (LaterVersion outdated) {
-      member.accept(new TooNew(outdated));
+    } catch (MemberUnfit unfit) {
+      member.accept(new Unusable(unfit));
     } catch (IOException failed) {
       LOG.atError()
           .addKeyValue("peer", envelope.origin().member())

@@ -1,0 +1,32 @@
+package io.conclave.keyspace.state;
+
+import io.conclave.auth.AuthState;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.history.StoredChanges;
+import io.conclave.keyspace.lease.LeaseClock;
+import java.util.Optional;
+
+/** Receives the parts of a snapshot that follow its header, in the order of the snapshot. */
+public interface StoredKeySpace extends StoredChanges {
+  /** Sets the users and roles. It is not called if there never were any. */
+  void auth(AuthState stored);
+
+  /**
+   * Adds a lease. All leases come before the nodes.
+   *
+   * @param deadline the lease's deadline, in milliseconds of cluster time
+   */
+  void lease(long id, long seconds, long deadline);
+
+  /** Follows the {@link #lease} of this id if that has been paused or extended. */
+  void leaseSchedule(long id, long pausedBefore, long checkAt);
+
+  /** Sets the storage state. It is not called for {@link StorageState#NONE}. */
+  void storage(StorageState stored);
+
+  /** Sets the lease clock. It is not called for {@link LeaseClock#ZERO}. */
+  void leaseClock(LeaseClock clock);
+
+  /** Adds the next v2 event, oldest first; empty for a silent one, which no watcher sees. */
+  void event(Optional<KeyEvent> event);
+}
