@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
 /**
@@ -15,6 +16,9 @@ import java.time.Duration;
 public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compaction) {
   /** The longest retention period: a century. */
   public static final Duration RETENTION_MAX = Duration.ofDays(36_500);
+
+  /** The default heap of the releases without value files. */
+  private static final long EARLIER_HEAP_BYTES = 512 << 20;
 
   /**
    * @param root the whole configuration
@@ -29,12 +33,25 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
     TreeLimit limit =
         new TreeLimit(
             reader.number("quota-bytes", Long.MIN_VALUE, Long.MAX_VALUE),
-            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40));
+            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40),
+            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40, earlierHeapBytes()));
     long historyHeap = reader.bytesOrShare("history-heap-max", 0, 1L << 40);
     CompactionPolicy compaction =
         new CompactionPolicy(retention(reader), limit, historyHeap, history.bytesMax());
     reader.finish();
     return new KeySpaceSettings(history, compaction);
+  }
+
+  /**
+   * Returns the heap that an earlier release has with the same options. It obeyed {@code -Xmx} too,
+   * but did not derive a heap from the memory.
+   */
+  private static long earlierHeapBytes() {
+    long heap = Runtime.getRuntime().maxMemory();
+    boolean isStated =
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .anyMatch(option -> option.startsWith("-Xmx") || option.startsWith("-XX:MaxHeapSize="));
+    return isStated ? heap : Math.min(heap, EARLIER_HEAP_BYTES);
   }
 
   private static Retention retention(SettingsReader reader) {

@@ -1,5 +1,6 @@
 package io.conclave.keyspace;
 
+import io.conclave.base.HeapTooSmall;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
@@ -12,8 +13,10 @@ import java.util.Optional;
  *
  * @param quotaSetting the quota in bytes, 0 for the default, or a negative number for no quota
  * @param heapBytesMax the maximum of {@link KeySpace#treeHeapBytes}
+ * @param earlierHeapBytesMax the limit that members of a release without value files are assumed to
+ *     have, while there are any
  */
-public record TreeLimit(long quotaSetting, long heapBytesMax) {
+public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBytesMax) {
   /** The default quota of etcd. */
   public static final long QUOTA_DEFAULT = 2L << 30;
 
@@ -25,12 +28,17 @@ public record TreeLimit(long quotaSetting, long heapBytesMax) {
   /** While a limit is half used at most and this far away, the growth is not estimated. */
   private static final long AMPLE_BYTES = 16 * MIB;
 
+  /** Creates the limits of a cluster whose members all have the same heap. */
+  public TreeLimit(long quotaSetting, long heapBytesMax) {
+    this(quotaSetting, heapBytesMax, heapBytesMax);
+  }
+
   /** One of the two limits. */
   public enum Kind {
     QUOTA(
         "database space exceeded",
         "delete keys, or restart the members with a larger --quota-backend-bytes"),
-    HEAP("out of memory for keys", "delete keys, or raise -Xmx in deploy/jvm.options or JAVA_OPTS");
+    HEAP("out of memory for keys", "delete keys, or " + HeapTooSmall.REMEDY);
 
     private final String cause;
     private final String remedy;
@@ -91,22 +99,23 @@ public record TreeLimit(long quotaSetting, long heapBytesMax) {
     return switch (kind) {
       case QUOTA -> new Use(kind, tree.treeBytes(), quotaBytes(tree));
       case HEAP ->
-          new Use(
-              kind, countsAllValues(tree) ? tree.treeBytes() : tree.treeHeapBytes(), heapBytesMax);
+          countsAllValues(tree)
+              ? new Use(kind, tree.treeBytes(), earlierHeapBytesMax)
+              : new Use(kind, tree.treeHeapBytes(), heapBytesMax);
     };
   }
 
   /**
    * Whether large values count against the heap limit too, because members of an earlier release
-   * keep them in their heaps. A store that is far beyond this member's limit shows that those heaps
-   * are larger than its own, so that its limit says nothing about them.
+   * keep them in their heaps. A store that is far beyond their assumed limit shows that those heaps
+   * are larger, so that the limit says nothing about them.
    */
   private boolean countsAllValues(KeySpace tree) {
-    return !isUpgraded(tree) && tree.treeBytes() <= overdrawnHeapBytes();
+    return !isUpgraded(tree) && tree.treeBytes() <= overdrawn(earlierHeapBytesMax);
   }
 
-  private long overdrawnHeapBytes() {
-    return heapBytesMax + heapBytesMax / 4;
+  private static long overdrawn(long bytesMax) {
+    return bytesMax + bytesMax / 4;
   }
 
   private static boolean isUpgraded(KeySpace tree) {
@@ -136,7 +145,7 @@ public record TreeLimit(long quotaSetting, long heapBytesMax) {
       return Optional.of(new Excess(quota, growth));
     }
     long heapGrowth = countsAllValues(tree) ? growth : tree.heapGrowth(command);
-    long allowed = growth > 0 ? heapBytesMax : overdrawnHeapBytes();
+    long allowed = growth > 0 ? heap.bytesMax : overdrawn(heap.bytesMax);
     return heapGrowth == 0 || heap.bytes + pendingHeap + heapGrowth <= allowed
         ? Optional.empty()
         : Optional.of(new Excess(heap, heapGrowth));

@@ -3,8 +3,9 @@ package io.conclave.settings;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -15,7 +16,7 @@ import java.util.function.Function;
 public final class SettingsReader {
   private final Config config;
   private final String section;
-  private final List<String> problems = new ArrayList<>();
+  private final Set<String> problems = new LinkedHashSet<>();
 
   /**
    * @param root the whole configuration
@@ -51,11 +52,16 @@ public final class SettingsReader {
    * the range. Don't use it for a setting that must be equal on all members.
    */
   public long bytesOrShare(String key, long min, long max) {
+    return bytesOrShare(key, min, max, Runtime.getRuntime().maxMemory());
+  }
+
+  /** Like {@link #bytesOrShare(String, long, long)}, for a share of the given heap. */
+  public long bytesOrShare(String key, long min, long max, long heapBytes) {
     String written = text(key).strip();
     if (!written.endsWith("%")) {
       return bytes(key, min, max);
     }
-    long share = Runtime.getRuntime().maxMemory() / 100 * read(key, this::percent, 1);
+    long share = heapBytes / 100 * read(key, this::percent, 1);
     return Math.clamp(share, min, max);
   }
 
@@ -95,7 +101,7 @@ public final class SettingsReader {
   /** Throws {@link InvalidSettings} if there was any problem. */
   public void finish() {
     if (!problems.isEmpty()) {
-      throw new InvalidSettings(problems);
+      throw new InvalidSettings(List.copyOf(problems));
     }
   }
 

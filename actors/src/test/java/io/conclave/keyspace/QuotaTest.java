@@ -76,6 +76,15 @@ final class QuotaTest {
   }
 
   @Test
+  void aDerivedHeapCountsOnlyAfterTheUpgrade() {
+    TreeLimit limit = new TreeLimit(0, 2000 * MIB, 4 * MIB);
+    StoreRig store = new StoreRig(BEFORE_QUOTAS).fill(4400, 900);
+    assertEquals(Optional.of(Kind.HEAP), refusal(limit, store.tree, put("/new", 500_000)));
+    store.apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    assertEquals(Optional.empty(), refusal(limit, store.tree, put("/new", 900)));
+  }
+
+  @Test
   void theAlarmLastsUntilTheRefusedWriteFitsOrItIsDisarmed() {
     SpaceAlarm alarm = new SpaceAlarm(new TreeLimit(4 * MIB, MIB));
     StoreRig store = new StoreRig().fill(8, 500_000);

@@ -39,7 +39,8 @@ final class TreeLimitTest {
                 + " 1048"),
         cause);
     assertTrue(
-        cause.endsWith("delete keys, or raise -Xmx in deploy/jvm.options or JAVA_OPTS"), cause);
+        cause.endsWith("delete keys, or give the members a larger heap (-Xmx in JAVA_OPTS)"),
+        cause);
   }
 
   /** They are on disk, where nothing rounds them up to heap regions. */

@@ -1,5 +1,6 @@
 package io.conclave.net.http;
 
+import io.conclave.base.HeapTooSmall;
 import io.conclave.member.MemberAccess;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.wire.TransferBudget;
@@ -158,7 +159,8 @@ public final class ResponseBudget {
     return canEverFit(bytes)
         ? MemberAccess.TOO_MANY_REQUESTS
         : ("the response needs %s of memory, but all responses together are limited to %s;"
-                + " read parts of it, or raise -Xmx in deploy/jvm.options or JAVA_OPTS")
+                + " read parts of it, or "
+                + HeapTooSmall.REMEDY)
             .formatted(size(bytes), size(budget.bytesMax()));
   }
 

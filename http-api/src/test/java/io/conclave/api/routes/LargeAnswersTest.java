@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class LargeAnswersTest {
   private static final String SMALL = "conclave.http.answers-bytes-max = 200000";
   private static final String FITS = "abc\"".repeat(24_000); // 120,000 bytes with its escapes
-  private static final String IN_PARTS = "read parts of it, or raise -Xmx";
+  private static final String IN_PARTS = "read parts of it, or give the members a larger heap";
 
   private final Stopwatch clock = new Stopwatch();
 
