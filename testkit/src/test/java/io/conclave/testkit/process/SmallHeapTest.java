@@ -49,6 +49,7 @@ class SmallHeapTest {
   }
 
   @Test
+  @Tag("campaign")
   void aBackupAndASnapshotOfSmallValuesAreRefused() throws Exception {
     String value = "v".repeat(1000);
     List<String> restore = List.of("--restore-from=" + backup(70_000, value));
