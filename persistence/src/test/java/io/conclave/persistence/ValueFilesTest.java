@@ -214,15 +214,17 @@ final class ValueFilesTest {
   }
 
   @Test
-  void aSaveFromBeforeARestartOfTheActorsDeletesNothing() throws IOException {
+  void aSaveFromBeforeARestartOfTheActorsFailsAndDeletesNothing() throws IOException {
     member.upgraded().fill(200);
     member.save();
+    Path newest = member.newestSnapshot();
     member.fill(200);
     SnapshotHandle stale = member.nextSnapshot();
     member.values.restart();
 
-    member.saved.save(stale);
+    assertThrows(IOException.class, () -> member.saved.save(stale));
 
+    assertEquals(newest, member.newestSnapshot());
     assertEquals(List.of(), member.values.deadFiles());
   }
 

@@ -43,8 +43,14 @@ public final class SnapshotSave {
     }
   }
 
-  /** Makes the places that {@link #add} has returned durable. */
+  /**
+   * Makes the places that {@link #add} has returned durable. Call it when the temporary file
+   * exists: a restart of the member then either fails this call, or deletes that file.
+   */
   public void sync() throws IOException {
+    if (epoch != log.epoch()) {
+      throw new IOException("the member has restarted since the snapshot was taken");
+    }
     log.sync();
     for (ValueFile file : live.keySet()) {
       if (!log.files().contains(file)) {
