@@ -31,6 +31,10 @@ final class FaultPlan {
       identities.inject();
       return;
     }
+    if (cluster.plan.kind() == RunPlan.Kind.VALUES && random.nextInt(4) == 0) {
+      faults.fillDisk(host, randomMicros(4));
+      return;
+    }
     switch (random.nextInt(14)) {
       case 0, 1, 2 -> crash(host);
       case 3 -> faults.crashAll();
@@ -72,6 +76,7 @@ final class FaultPlan {
       host.quality.delayMicrosMax = 2000;
       host.quality.syncFailureRate = 0;
       host.quality.saveFailureRate = 0;
+      host.quality.stepCrashRate = 0;
       host.start();
     }
   }

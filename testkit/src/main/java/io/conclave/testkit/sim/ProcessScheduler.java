@@ -13,6 +13,15 @@ final class ProcessScheduler {
   private long pausedUntilMicros;
   private boolean over;
 
+  /** Unwinds an action whose process has crashed in the middle of it. */
+  static final class Crashed extends Error {
+    private static final long serialVersionUID = 1;
+
+    Crashed() {
+      super(null, null, false, false);
+    }
+  }
+
   ProcessScheduler(SimClock clock) {
     this.clock = clock;
   }
@@ -26,7 +35,15 @@ final class ProcessScheduler {
     if (isPaused() || !deferred.isEmpty()) {
       deferred.add(action);
     } else if (!over) {
+      runUntilCrash(action);
+    }
+  }
+
+  private static void runUntilCrash(Runnable action) {
+    try {
       action.run();
+    } catch (Crashed expected) {
+      // The host has already ended the process.
     }
   }
 
@@ -46,7 +63,7 @@ final class ProcessScheduler {
     while (!isPaused() && !deferred.isEmpty()) {
       Runnable next = deferred.peek();
       if (!over) {
-        next.run();
+        runUntilCrash(next);
       }
       deferred.remove();
     }

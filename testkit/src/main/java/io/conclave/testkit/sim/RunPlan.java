@@ -41,7 +41,9 @@ record RunPlan(
     /** Disks are wiped, copied and damaged. */
     IDENTITY,
     /** Clients keep renewing leases that are hardly longer than an election takes. */
-    LEASES
+    LEASES,
+    /** Members keep large values in value files, and crash between the steps on these. */
+    VALUES
   }
 
   /**
@@ -64,8 +66,13 @@ record RunPlan(
       long greetingMicros,
       long noteMicros) {}
 
-  static RunPlan draw(RandomGenerator random) {
-    Kind kind = kind(random);
+  /** One seed in twenty has value files. This takes no draw, which would alter the other runs. */
+  static boolean hasValueFiles(long seed) {
+    return Math.floorMod(seed, 40) == 26 || Math.floorMod(seed, 40) == 27;
+  }
+
+  static RunPlan draw(long seed, RandomGenerator random) {
+    Kind kind = hasValueFiles(seed) ? Kind.VALUES : kind(random);
     int voters = voters(kind, random);
     int votersMin = kind == Kind.IDENTITY ? 3 : Math.min(voters, 1 + random.nextInt(3));
     RaftOptions options =
@@ -106,6 +113,7 @@ record RunPlan(
     return switch (kind) {
       case SHORT_REIGNS -> random.nextInt(4) == 0 ? 3 : 5;
       case RECONFIGURATION -> 2 + random.nextInt(4);
+      case VALUES -> random.nextInt(4) == 0 ? 1 : 3;
       case IDENTITY -> 3 + 2 * random.nextInt(2);
       case MIXED, SNAPSHOTS, BULK, LEASES ->
           random.nextInt(6) == 0 ? 1 + random.nextInt(2) : 3 + random.nextInt(3);
@@ -118,7 +126,8 @@ record RunPlan(
           case SHORT_REIGNS -> 10;
           case BULK -> 15;
           case LEASES -> 30;
-          case MIXED, RECONFIGURATION, SNAPSHOTS, IDENTITY -> random.nextInt(8) == 0 ? 30 : 10;
+          case MIXED, RECONFIGURATION, SNAPSHOTS, IDENTITY, VALUES ->
+              random.nextInt(8) == 0 ? 30 : 10;
         };
     return new Timing(electionTicks, electionTicks / 5 + random.nextInt(2));
   }
@@ -141,6 +150,8 @@ record RunPlan(
     return switch (kind) {
       case SNAPSHOTS ->
           new Compaction(3 + random.nextInt(15), 0, random.nextInt(5), 64L << 20, 16L << 10);
+      case VALUES ->
+          new Compaction(10 + random.nextInt(40), 0, random.nextInt(5), 64L << 20, 96L << 20);
       case SHORT_REIGNS -> new Compaction(200, 0, 100, 64L << 20, 96L << 20);
       case BULK ->
           new Compaction(20 + random.nextInt(40), 0, random.nextInt(4), 64L << 20, 96L << 20);
@@ -157,7 +168,7 @@ record RunPlan(
           case SHORT_REIGNS -> 30 * election;
           case BULK -> 16 * election;
           case MIXED, RECONFIGURATION, SNAPSHOTS, LEASES -> 14 * election;
-          case IDENTITY -> 20 * election;
+          case IDENTITY, VALUES -> 20 * election;
         };
     return new Pace(
         tick,
@@ -173,7 +184,7 @@ record RunPlan(
     return switch (kind) {
       case RECONFIGURATION -> election;
       case SHORT_REIGNS -> 5 * election + random.nextLong(20 * election);
-      case IDENTITY, LEASES -> 6 * election + random.nextLong(8 * election);
+      case IDENTITY, LEASES, VALUES -> 6 * election + random.nextLong(8 * election);
       case MIXED, SNAPSHOTS, BULK -> 2 * election + random.nextLong(5 * election);
     };
   }

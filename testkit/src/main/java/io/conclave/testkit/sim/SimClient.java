@@ -128,6 +128,11 @@ final class SimClient {
       write(host, pendingRequest(Optional.empty()), step.command(), step.unique(), seen);
       return;
     }
+    if (cluster.plan.kind() == RunPlan.Kind.VALUES && random.nextBoolean()) {
+      Command command = LargeWrites.next(random, cluster.changes.newest());
+      write(host, pendingRequest(Optional.empty()), command, false, outcome -> new Result.Done());
+      return;
+    }
     if (random.nextInt(5) == 0) {
       PendingRequest next = pendingRequest(Optional.empty());
       write(host, next, fillerCommand(), true, outcome -> new Result.Done());

@@ -56,6 +56,9 @@ final class SimFaults {
       host.applying.delayMicrosMax = applyMicrosMax();
       host.quality.syncFailureRate = random.nextInt(10) == 0 ? 0.01 : 0;
       host.quality.saveFailureRate = random.nextInt(4) == 0 ? 0.3 : 0;
+      if (cluster.plan.kind() == RunPlan.Kind.VALUES) {
+        host.quality.stepCrashRate = random.nextBoolean() ? 0 : random.nextDouble() * 0.02;
+      }
       host.tickDrift = 0.9 + random.nextDouble() * 0.2;
     }
     cluster.tally.count(CountedEvent.CLOCK_SET);

@@ -17,6 +17,8 @@ import java.util.random.RandomGenerator;
  * copy that is started elsewhere is another host with the same member id.
  */
 final class SimHost {
+  private static final int RESTART_DELAY_MICROS_MAX = 4_000;
+
   /** Whether the process can start again ({@code GOOD}), or why not. */
   enum Standing {
     GOOD,
@@ -31,6 +33,10 @@ final class SimHost {
   final MemberId id;
   final SimJournal.Quality quality = new SimJournal.Quality();
   final SimKeySpace.Pace applying = new SimKeySpace.Pace();
+
+  /** Not part of {@link SimDisk}, because runs with value files never copy or replace a disk. */
+  final SimValueDisk valueDisk = new SimValueDisk(this);
+
   private final SimCluster cluster;
   private final String address;
   private SimDisk disk;
@@ -38,6 +44,10 @@ final class SimHost {
   private SimDisk beforeBootBefore;
   private SimMember member;
   private ProcessScheduler life;
+
+  /** Present while a process runs in a run with value files. */
+  private Optional<SimValues> values = Optional.empty();
+
   private Standing standing = Standing.GOOD;
   private boolean diskHasSpace = true;
   private boolean damageExpected;
@@ -118,8 +128,14 @@ final class SimHost {
     beforeBootBefore = beforeBoot;
     beforeBoot = disk.copy();
     life = new ProcessScheduler(cluster.clock);
+    if (cluster.plan.kind() == RunPlan.Kind.VALUES && values.isEmpty()) {
+      values = Optional.of(new SimValues(this, cluster.clock));
+    }
+    disk.snapshots.use(values);
     try {
       member = new SimMember(this, cluster, life);
+    } catch (ProcessScheduler.Crashed duringRecovery) {
+      return;
     } catch (JournalDamage damage) {
       SafetyChecker.check(damageExpected, "%s can't start: %s", id, damage.getMessage());
       count(CountedEvent.DAMAGE_FOUND);
@@ -141,9 +157,63 @@ final class SimHost {
     trace(powerLost ? "loses its power" : "dies");
     stop();
     disk.crash(powerLost, cluster.random);
+    if (cluster.plan.kind() == RunPlan.Kind.VALUES) {
+      if (powerLost) {
+        valueDisk.losePower(cluster.random);
+      }
+      ValueChecks.expectCompleteSnapshots(this);
+    }
+  }
+
+  /** Is called before each step that changes value files or snapshots, and may not return. */
+  void mayCrashInValueFiles() {
+    if (cluster.random.nextDouble() < quality.stepCrashRate) {
+      count(CountedEvent.VALUE_STEP_CRASHED);
+      throw crashInValueFiles();
+    }
+  }
+
+  /** Crashes the process and schedules its next start. The caller must throw the result. */
+  ProcessScheduler.Crashed crashInValueFiles() {
+    crash(cluster.random.nextInt(4) > 0);
+    if (cluster.random.nextInt(4) == 0) {
+      cluster.faults.damageSnapshot(this);
+    }
+    cluster.clock.after(cluster.random.nextLong(cluster.plan.electionMicros()), this::start);
+    return new ProcessScheduler.Crashed();
+  }
+
+  /** May schedule a restart of the actors, as after a failure that their supervisor handles. */
+  void mayRestartActors() {
+    if (cluster.random.nextDouble() < quality.stepCrashRate) {
+      life.after(cluster.random.nextInt(RESTART_DELAY_MICROS_MAX), this::restartActors);
+    }
+  }
+
+  private void restartActors() {
+    trace("restarts its actors");
+    count(CountedEvent.ACTORS_RESTARTED);
+    stopActors();
+    disk.crash(false, cluster.random);
+    if (cluster.random.nextBoolean()) {
+      cluster.faults.damageSnapshot(this);
+    }
+    values.orElseThrow().log.restart();
+    start();
+  }
+
+  /** Returns the value files of the running process, if the run has any. */
+  Optional<SimValues> values() {
+    return values;
   }
 
   private void stop() {
+    stopActors();
+    values.ifPresent(running -> running.threads.end());
+    values = Optional.empty();
+  }
+
+  private void stopActors() {
     if (member != null) {
       SimMember gone = member;
       life.end();

@@ -17,6 +17,8 @@ import io.conclave.raft.core.SnapshotMeta;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
@@ -29,6 +31,9 @@ final class SimJournal {
     long delayMicrosMax = 2000;
     double syncFailureRate;
     double saveFailureRate;
+
+    /** The probability of a crash before each step on value files. */
+    double stepCrashRate;
 
     /** Whether the disk is too full for any write. */
     boolean full;
@@ -96,8 +101,12 @@ final class SimJournal {
     }
     LogPosition position = meta.map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
     KeySpace tree =
-        file.map(found -> found.tree().withHistory(empty.history().limits())).orElse(empty);
-    return new Recovered(state, new AppliedTree(tree, position), fold.lastSeq());
+        file.map(found -> disk.snapshots.treeOf(found).withHistory(empty.history().limits()))
+            .orElse(empty);
+    return new Recovered(
+        state,
+        new AppliedTree(tree, position, disk.snapshots.valueStore(), AppliedTree.Observer.NONE),
+        fold.lastSeq());
   }
 
   /** Appends an event. While the disk is full, it and all later events are queued. */
@@ -149,27 +158,45 @@ final class SimJournal {
     return disk.snapshots.adopt(meta, new SnapshotOwner(fold.cut(), fold.hardState(), true));
   }
 
-  void save(MemberPort.Snapshot snapshot, SimMember owner) {
+  void save(MemberPort.Snapshot snapshot, SimHost host, SimMember owner) {
     SnapshotMeta meta = snapshot.meta();
     SnapshotOwner kept =
         new SnapshotOwner(fold.cutFor(snapshot.firstKept()), fold.hardState(), false);
-    life.after(
-        random.nextLong(10 * quality.delayMicrosMax),
-        () -> {
-          if (random.nextDouble() < quality.saveFailureRate || quality.full) {
-            tally.count(CountedEvent.SNAPSHOT_FAILED);
-            owner.deliver(MemberLoop::snapshotFailed);
-            return;
-          }
-          Bytes part = SimSnapshotFiles.encode(meta, snapshot.tree());
-          disk.snapshots.save(meta, part, kept);
-          long needless = fold.snapshotSaved(meta, kept.cut());
-          for (int i = disk.journal.deleteNeedless(needless); i > 0; i--) {
-            tally.count(CountedEvent.SEGMENT_DELETED);
-          }
-          tally.count(CountedEvent.SNAPSHOT_SAVED);
-          owner.deliver(loop -> loop.snapshotSaved(part.length()));
-        });
+    Consumer<OptionalInt> onEnd =
+        size ->
+            size.ifPresentOrElse(bytes -> saved(meta, kept, bytes, owner), () -> notSaved(owner));
+    if (host.values().isPresent()) {
+      new SimValueSave(
+              host, host.values().get(), snapshot, kept, size -> life.run(() -> onEnd.accept(size)))
+          .start();
+    } else {
+      life.after(
+          random.nextLong(10 * quality.delayMicrosMax),
+          () -> onEnd.accept(saveAtOnce(snapshot, kept)));
+    }
+  }
+
+  private OptionalInt saveAtOnce(MemberPort.Snapshot snapshot, SnapshotOwner kept) {
+    if (random.nextDouble() < quality.saveFailureRate || quality.full) {
+      return OptionalInt.empty();
+    }
+    Bytes part = SimSnapshotFiles.encode(snapshot.meta(), snapshot.tree());
+    disk.snapshots.save(snapshot.meta(), part, kept);
+    return OptionalInt.of(part.length());
+  }
+
+  private void saved(SnapshotMeta meta, SnapshotOwner kept, int bytes, SimMember owner) {
+    long needless = fold.snapshotSaved(meta, kept.cut());
+    for (int i = disk.journal.deleteNeedless(needless); i > 0; i--) {
+      tally.count(CountedEvent.SEGMENT_DELETED);
+    }
+    tally.count(CountedEvent.SNAPSHOT_SAVED);
+    owner.deliver(loop -> loop.snapshotSaved(bytes));
+  }
+
+  private void notSaved(SimMember owner) {
+    tally.count(CountedEvent.SNAPSHOT_FAILED);
+    owner.deliver(MemberLoop::snapshotFailed);
   }
 
   /** Replaces the witness note. Its values only rise, and never exceed what is on disk. */

@@ -283,8 +283,9 @@ final class SimMember implements MemberPort {
 
   @Override
   public void save(Snapshot snapshot) {
+    host.values().ifPresent(_ -> ValueChecks.expectReadable(host, snapshot.tree()));
     cluster.checker.restored(host.id, snapshot.position(), snapshot.tree());
-    journal.save(snapshot, this);
+    journal.save(snapshot, host, this);
   }
 
   @Override
@@ -311,7 +312,12 @@ final class SimMember implements MemberPort {
 
   @Override
   public boolean wantsSnapshot(KeySpace tree) {
-    return false;
+    boolean wants =
+        host.values().filter(values -> values.log.wantsSnapshot(tree.storedBytes())).isPresent();
+    if (wants) {
+      host.count(CountedEvent.SNAPSHOT_WANTED);
+    }
+    return wants;
   }
 
   @Override
@@ -344,6 +350,7 @@ final class SimMember implements MemberPort {
 
   @Override
   public void replace(KeySpace tree, LogPosition position) {
+    host.values().ifPresent(_ -> ValueChecks.expectReadable(host, tree));
     cluster.checker.restored(host.id, position, tree);
     keySpace.send(
         applied -> {

@@ -4,6 +4,7 @@ import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
+import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
@@ -27,17 +28,10 @@ final class SimSnapshotFiles implements SnapshotFiles {
   /**
    * A complete snapshot file.
    *
-   * @param part the part that is sent to peers: metadata and tree
+   * @param part the part that is sent to peers: metadata and tree. In a run with value files it is
+   *     a {@link SimValueSnapshot}, whose handles are replaced before it is sent
    */
-  record File(SnapshotMeta meta, Bytes part, SnapshotOwner owner, boolean damaged) {
-    int crc32c() {
-      return crc(part);
-    }
-
-    KeySpace tree() {
-      return decode(part);
-    }
-  }
+  record File(SnapshotMeta meta, Bytes part, SnapshotOwner owner, boolean damaged) {}
 
   private static final Comparator<File> BY_INDEX =
       Comparator.comparingLong(file -> file.meta().position().index());
@@ -63,6 +57,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
   private final List<File> verified = new ArrayList<>();
 
   private Optional<Arriving> arriving = Optional.empty();
+  private Optional<SimValues> values = Optional.empty();
 
   /**
    * The tree of a snapshot that was fetched and verified in this boot, but is not installed yet.
@@ -82,6 +77,37 @@ final class SimSnapshotFiles implements SnapshotFiles {
     copy.files.addAll(files);
     copy.arriving = arriving.filter(file -> file.synced);
     return copy;
+  }
+
+  /** Sets the value files of the process that is starting. */
+  void use(Optional<SimValues> ofProcess) {
+    values = ofProcess;
+  }
+
+  ValueStore valueStore() {
+    return values.<ValueStore>map(present -> present.log).orElse(ValueStore.IN_HEAP);
+  }
+
+  /** Builds the tree from which the member starts. */
+  KeySpace treeOf(File file) {
+    return values.isPresent() ? values.get().recover(file) : decode(file.part());
+  }
+
+  /** Returns the bytes that a peer receives; empty if the file's values may be gone. */
+  private Optional<Bytes> sentPart(File file) {
+    if (values.isEmpty()) {
+      return Optional.of(file.part());
+    }
+    return file.damaged() ? Optional.empty() : Optional.of(values.get().export(file.part()));
+  }
+
+  List<File> validNewestFirst() {
+    return files.reversed().stream().filter(file -> !file.damaged()).toList();
+  }
+
+  void delete(File file) {
+    files.remove(file);
+    verified.remove(file);
   }
 
   static Bytes encode(SnapshotMeta meta, KeySpace tree) {
@@ -171,7 +197,11 @@ final class SimSnapshotFiles implements SnapshotFiles {
 
   @Override
   public Optional<SnapshotOffer> offer(SnapshotMeta saved) {
-    return find(saved).map(file -> new SnapshotOffer(saved, file.part().length(), file.crc32c()));
+    return files.stream()
+        .filter(file -> file.meta().equals(saved))
+        .flatMap(file -> sentPart(file).stream())
+        .findFirst()
+        .map(part -> new SnapshotOffer(saved, part.length(), crc(part)));
   }
 
   Optional<File> newest() {
@@ -183,7 +213,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
     return files.reversed().stream()
         .filter(file -> file.meta().position().equals(snapshot))
         .findFirst()
-        .map(File::part)
+        .flatMap(this::sentPart)
         .filter(part -> offset < part.length())
         .map(part -> part.slice((int) offset, (int) Math.min(part.length(), offset + length)));
   }
@@ -230,8 +260,11 @@ final class SimSnapshotFiles implements SnapshotFiles {
       return false;
     }
     file.synced = true;
-    arrived = Optional.of(decode(file.bytes));
-    return true;
+    arrived =
+        values.isPresent()
+            ? values.get().receive(file.offer.meta(), file.bytes)
+            : Optional.of(decode(file.bytes));
+    return arrived.isPresent();
   }
 
   @Override
@@ -258,6 +291,9 @@ final class SimSnapshotFiles implements SnapshotFiles {
             .orElseThrow(() -> new JournalDamage("snapshot %s is missing", meta.position()));
     arriving = Optional.empty();
     save(meta, named.bytes, owner);
+    values.ifPresent(
+        present ->
+            present.log.copiedInSnapshots(SimValueSnapshot.decode(named.bytes).containedBytes()));
     return find(meta).orElseThrow();
   }
 }

@@ -138,6 +138,7 @@ final class SimWatcher {
     for (int left = 1 + random.nextInt(20); woken && left > 0 && member.isPresent(); left--) {
       Optional<WatchResponse> response = stream.next();
       response.ifPresent(this::receive);
+      stream.takePageRequest().ifPresent(request -> stream.pageLoaded(request.load()));
       woken = response.isPresent() || stream.isBehind();
       synced |= !woken;
     }

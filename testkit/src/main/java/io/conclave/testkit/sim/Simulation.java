@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * One deterministic simulation: runs a cluster under faults and load, then checks that it recovers
@@ -33,6 +34,11 @@ public final class Simulation {
   private static final int ENDS_WITHOUT_SPACE = 4;
   private static final int EPOCH_ELECTIONS = 6;
   private static final int QUIET_BEATS = 10;
+
+  /** More than two of the intervals at which a member checks whether it wants a snapshot. */
+  private static final int SETTLED_BEATS = 80;
+
+  private static final int SETTLED_PERIODS_MAX = 20;
   private static final int CONFIGURATIONS_MAX = 300_000;
   private static final long REPAIR_MICROS = 300_000;
   private static final long STEP_MICROS = 20_000;
@@ -51,7 +57,7 @@ public final class Simulation {
     this.random = new SplittableRandom(seed);
     this.cluster =
         new SimCluster(
-            RunPlan.draw(random),
+            RunPlan.draw(seed, random),
             SimCompaction.of(seed),
             random.split(),
             new SplittableRandom(~seed));
@@ -116,6 +122,9 @@ public final class Simulation {
     clients.forEach(SimClient::end);
     trial.ifPresent(LeaseTrial::finish);
     expectQuiet(cluster.clock.nowMicros() + pace.recoveryMicros());
+    if (cluster.plan.kind() == RunPlan.Kind.VALUES) {
+      expectSpaceReturned(cluster.clock.nowMicros() + SETTLED_PERIODS_MAX * settledMicros());
+    }
     leases.expectEnd(members().getFirst().member().keySpace().tree());
     expectWatchersUpToDate(cluster.clock.nowMicros() + pace.recoveryMicros());
     if (random.nextInt(ENDS_WITHOUT_SPACE) == 0) {
@@ -225,13 +234,47 @@ public final class Simulation {
    * still be in progress.
    */
   private boolean isQuiet() {
-    long beat = cluster.plan.options().timing().heartbeatTicks() * cluster.plan.pace().tickMicros();
     long entries = cluster.checker.lastApplied();
     long messages = cluster.network.messages();
-    events += cluster.clock.runUntil(cluster.clock.nowMicros() + QUIET_BEATS * beat);
+    events += cluster.clock.runUntil(cluster.clock.nowMicros() + QUIET_BEATS * beatMicros());
     long pairs = (long) cluster.memberHosts().size() * cluster.up().size();
     return entries == cluster.checker.lastApplied()
         && cluster.network.messages() - messages <= 2 * QUIET_BEATS * pairs;
+  }
+
+  /**
+   * Compacts the whole history. Checks that the idle members then shrink their value files, and
+   * stop taking snapshots.
+   */
+  private void expectSpaceReturned(long deadline) {
+    Bytes compaction = CommandCodec.encode(new Command.Compact(cluster.changes.newest()));
+    members()
+        .getFirst()
+        .member()
+        .submit(new Request.Propose(compaction, deadline * 1000, Operator.IGNORED));
+    LongSupplier activity =
+        () -> cluster.tally.of(CountedEvent.SNAPSHOT_SAVED) + cluster.checker.lastApplied();
+    for (long before = -1; before != activity.getAsLong(); ) {
+      SafetyChecker.check(
+          cluster.clock.nowMicros() < deadline, "idle members never stop taking snapshots");
+      before = activity.getAsLong();
+      events += cluster.clock.runUntil(cluster.clock.nowMicros() + settledMicros());
+    }
+    for (SimHost host : members()) {
+      KeySpace tree = host.member().keySpace().tree();
+      ValueChecks.expectReadable(host, tree);
+      ValueChecks.expectCompleteSnapshots(host);
+      ValueChecks.expectReclaimed(host, tree);
+      expectEqual(host);
+    }
+  }
+
+  private long settledMicros() {
+    return SETTLED_BEATS * beatMicros();
+  }
+
+  private long beatMicros() {
+    return cluster.plan.options().timing().heartbeatTicks() * cluster.plan.pace().tickMicros();
   }
 
   /** Checks that all watchers catch up with the idle cluster. */
