@@ -56,7 +56,7 @@ final class RegisterClient implements Runnable {
 
   private void operate(String key, int choice) {
     String path = "/v2/keys" + key;
-    String value = "c" + number + "-" + written;
+    String value = Registers.value("c" + number, written);
     if (choice < 35) {
       perform(key, new Action.Read(), WireRequest.get(path + "?quorum=true"));
       return;

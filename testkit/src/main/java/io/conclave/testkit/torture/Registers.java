@@ -122,6 +122,11 @@ final class Registers implements Workload {
     acknowledged.incrementAndGet();
   }
 
+  /** Returns the value of a client's write. Every tenth is large enough for a value file. */
+  static String value(String client, long write) {
+    return client + "-" + write + (write % 10 == 9 ? "-".repeat(1 << 10) : "");
+  }
+
   /** Checks that all responses report the same index for a value, which is written only once. */
   void sawIndex(String value, long index) {
     Long before = indexes.putIfAbsent(value, index);

@@ -60,7 +60,7 @@ final class TransactionClient implements Runnable {
   }
 
   private void operate(KeyGroup group, int choice) {
-    String value = "t" + number + "-" + written++;
+    String value = Registers.value("t" + number, written++);
     if (choice < 25) {
       perform(group, new Action.Read(), group.range(""));
     } else if (choice < 32) {
