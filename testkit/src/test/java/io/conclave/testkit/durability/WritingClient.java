@@ -18,7 +18,7 @@ import java.util.concurrent.CountDownLatch;
  * in doubt until the client reads the store again.
  */
 abstract sealed class WritingClient
-    permits SettingClient, SwappingClient, AppendingClient, LargeValueClient {
+    permits SettingClient, SwappingClient, AppendingClient, LargeValueClient, ScatteringClient {
   private static final Duration ANSWER = Duration.ofMinutes(1);
   private static final ObjectMapper JSON = new ObjectMapper();
 
