@@ -120,6 +120,13 @@ class DamagedValuesTest {
                 && ProcessCluster.ask(member, "/metrics").contains("damaged_values 0"));
   }
 
+  /** A read fails for as long as one of its values is not repaired. */
+  private StoredTree awaitReadable(MemberProcess member) throws Exception {
+    cluster.awaitFact(
+        "readable keys", () -> ProcessCluster.ask(member, "/v2/keys/kept").contains("\"nodes\""));
+    return StoredTree.read(member.clientUrl(), "/kept");
+  }
+
   @Test
   @Tag("campaign")
   void aFollowerRepairsWhatWasDamagedWhileItWasDown() throws Exception {
@@ -138,7 +145,7 @@ class DamagedValuesTest {
         cluster.awaitFact("a repair after " + harm, () -> count(follower, REPAIRED) > before);
         awaitNoDamage(follower);
 
-        assertEquals(written.nodes(), StoredTree.read(follower.clientUrl(), "/kept").nodes());
+        assertEquals(written.nodes(), awaitReadable(follower).nodes());
       }
     }
   }
@@ -157,13 +164,13 @@ class DamagedValuesTest {
         cluster.awaitFact("a snapshot after " + harm, () -> !snapshots(leader).equals(before));
         awaitNoDamage(leader);
 
-        assertEquals(written.nodes(), StoredTree.read(leader.clientUrl(), "/kept").nodes());
+        assertEquals(written.nodes(), awaitReadable(leader).nodes());
       }
       cluster.close();
       cluster.start(leader, FLAGS);
       restart(cluster.others(leader).getFirst());
       leader.awaitReady();
-      assertEquals(written.nodes(), StoredTree.read(leader.clientUrl(), "/kept").nodes());
+      assertEquals(written.nodes(), awaitReadable(leader).nodes());
     }
   }
 
