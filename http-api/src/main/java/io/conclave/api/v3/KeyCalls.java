@@ -202,7 +202,7 @@ public final class KeyCalls implements Calls {
     long bytes =
         result.copiedBytes()
             + LongResponses.SEND_BYTES_MIN
-            + (message.isLazy() ? lazyBytes.getAsLong() : 0);
+            + (message.hasLazyList() ? lazyBytes.getAsLong() : 0);
     Optional<Reservation> reservation = budget.reserve(bytes);
     return reservation.isPresent() ? new Reply.Done(message, reservation) : overBudget(bytes);
   }
