@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 
 /**
  * Reconstructs ranges of keys at older revisions, for any number of threads that may block. Only
@@ -28,6 +29,13 @@ public final class OldTrees {
               + " this member's memory; read a smaller range or a newer revision");
 
   private static final long KEPT_NANOS = 10_000_000_000L;
+
+  /**
+   * An entry that is in use expires too: after a snapshot is installed, its values are in files that
+   * the member deletes.
+   */
+  private static final long AGE_NANOS_MAX = 30_000_000_000L;
+
   private static final int CACHED_MAX = 16;
 
   /** The heap for one request, and for all cached trees, as divisors of the whole heap. */
@@ -40,6 +48,7 @@ public final class OldTrees {
 
   private final long requestBytesMax;
   private final long cacheBytesMax;
+  private final LongSupplier nanoTime;
   private final Semaphore heavyTurn = new Semaphore(1, true);
 
   /** The most recently used entry comes first. */
@@ -49,7 +58,15 @@ public final class OldTrees {
    * @param releasedBytes what the history had released when the keys were reconstructed
    */
   private record Cached(
-      long revision, KeyRange range, OldKeys keys, long releasedBytes, long usedNanos) {
+      long revision, KeyRange range, OldKeys keys, long releasedBytes, long createdNanos, long usedNanos) {
+    private Cached usedAt(long nanos) {
+      return new Cached(revision, range, keys, releasedBytes, createdNanos, nanos);
+    }
+
+    private boolean isFresh(long nanos) {
+      return nanos - usedNanos <= KEPT_NANOS && nanos - createdNanos <= AGE_NANOS_MAX;
+    }
+
     /** The entry also keeps the nodes of its tree alive that have been replaced since. */
     private long heapBytes(KeySpace newest) {
       long released = Math.abs(newest.changes().releasedBytes() - releasedBytes);
@@ -58,10 +75,11 @@ public final class OldTrees {
   }
 
   public OldTrees() {
-    this(Runtime.getRuntime().maxMemory());
+    this(Runtime.getRuntime().maxMemory(), System::nanoTime);
   }
 
-  OldTrees(long heapBytes) {
+  OldTrees(long heapBytes, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
     this.requestBytesMax = heapBytes / REQUEST_DIVISOR;
     this.cacheBytesMax = heapBytes / CACHE_DIVISOR;
   }
@@ -108,9 +126,7 @@ public final class OldTrees {
   private Optional<OldKeys> cached(KeySpace newest, long revision, List<KeyRange> ranges) {
     for (Cached entry : cache.get()) {
       if (entry.revision == revision && ranges.stream().allMatch(entry.range::encloses)) {
-        putFirst(
-            newest,
-            new Cached(revision, entry.range, entry.keys, entry.releasedBytes, System.nanoTime()));
+        putFirst(newest, entry.usedAt(nanoTime.getAsLong()));
         return Optional.of(entry.keys);
       }
     }
@@ -120,7 +136,8 @@ public final class OldTrees {
   private void cacheIfUseful(KeySpace newest, long revision, KeyRange range, OldKeys keys) {
     if (!range.isOneKey() && revision < newest.revision()) {
       long releasedBytes = newest.changes().releasedBytes();
-      putFirst(newest, new Cached(revision, range, keys, releasedBytes, System.nanoTime()));
+      long now = nanoTime.getAsLong();
+      putFirst(newest, new Cached(revision, range, keys, releasedBytes, now, now));
     }
   }
 
@@ -141,10 +158,10 @@ public final class OldTrees {
         });
   }
 
-  /** Drops the cached trees that have not been read recently. Called periodically. */
+  /** Drops the cached trees that are old or have not been read recently. Called periodically. */
   public void sweep() {
-    long now = System.nanoTime();
+    long now = nanoTime.getAsLong();
     cache.updateAndGet(
-        entries -> entries.stream().filter(entry -> now - entry.usedNanos <= KEPT_NANOS).toList());
+        entries -> entries.stream().filter(entry -> entry.isFresh(now)).toList());
   }
 }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 final class OldTreesTest {
   private final KeySpace tree = twoVersionsOfEachKey();
   private final long revision = tree.revision() - 1_000;
+  private long nanos;
 
   private static KeySpace twoVersionsOfEachKey() {
     KeySpaceBatch batch = KeySpace.initial(1).batch();
@@ -47,7 +48,7 @@ final class OldTreesTest {
 
   @Test
   void clientsThatPageAtDifferentRevisionsKeepTheirTrees() {
-    OldTrees old = new OldTrees(1 << 30);
+    OldTrees old = new OldTrees(1 << 30, () -> nanos);
     OldKeys first = read(old, revision, "/1", "/5").orElseThrow();
     OldKeys second = read(old, revision + 1, "/1", "/5").orElseThrow();
     assertSame(first, read(old, revision, "/2", "/5").orElseThrow());
@@ -58,8 +59,22 @@ final class OldTreesTest {
   }
 
   @Test
+  void aTreeExpiresAlthoughItIsInUse() {
+    OldTrees old = new OldTrees(1 << 30, () -> nanos);
+    OldKeys first = read(old, revision, "/1", "/5").orElseThrow();
+    for (int second = 1; second <= 30; second++) {
+      nanos += 1_000_000_000;
+      old.sweep();
+      assertSame(first, read(old, revision, "/1", "/5").orElseThrow());
+    }
+    nanos++;
+    old.sweep();
+    assertNotSame(first, read(old, revision, "/1", "/5").orElseThrow());
+  }
+
+  @Test
   void aHeavyReadSucceedsUpToAQuarterOfTheHeap() {
-    assertTrue(read(new OldTrees(100_000), revision, "/", "0").isPresent());
-    assertEquals(Optional.empty(), read(new OldTrees(10_000), revision, "/", "0"));
+    assertTrue(read(new OldTrees(100_000, () -> nanos), revision, "/", "0").isPresent());
+    assertEquals(Optional.empty(), read(new OldTrees(10_000, () -> nanos), revision, "/", "0"));
   }
 }
