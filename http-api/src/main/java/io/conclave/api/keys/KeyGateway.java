@@ -144,13 +144,28 @@ public final class KeyGateway {
     if (!mayBlock && ResultSize.scannedBytes(tree, operation, quick) <= quick) {
       return CompletableFuture.completedFuture(read.get());
     }
+    return readOn(mayBlock ? ValueReads.LONG : largeReads, read, tooLate);
+  }
+
+  /** Like {@link #readOn}, for a read that may visit many keys but does not read the disk. */
+  public <A> CompletionStage<A> readInHeap(Supplier<A> read, Function<Failure, A> tooLate) {
+    return readOn(largeReads, read, tooLate);
+  }
+
+  /**
+   * Runs a v3 read on one of {@code threads}.
+   *
+   * @param tooLate runs instead if no thread was free until the request timeout
+   */
+  public <A> CompletionStage<A> readOn(
+      Executor threads, Supplier<A> read, Function<Failure, A> tooLate) {
     long deadlineNanos = gateways.deadlineNanos();
     return CompletableFuture.supplyAsync(
         () ->
             System.nanoTime() - deadlineNanos < 0
                 ? read.get()
                 : tooLate.apply(new Failure.NotTaken(false, false)),
-        mayBlock ? ValueReads.LONG : largeReads);
+        threads);
   }
 
   /**

@@ -21,14 +21,18 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** The service {@code KV}: ranges, puts, deletes, transactions and compaction. */
@@ -41,6 +45,8 @@ public final class KeyCalls implements Calls {
   private final Writes writes;
   private final OldTrees old;
   private final WaitingReads waiting;
+  private final Executor lightOldReads = ValueReads.threads("value-old-", 4);
+  private final Executor heavyOldReads = ValueReads.threads("value-old-heavy-", 1);
 
   public KeyCalls(
       KeyGateway keys,
@@ -148,7 +154,7 @@ public final class KeyCalls implements Calls {
           operation,
           confirmed,
           () -> readReply(tree.read(operation), () -> ResultSize.sortBytes(tree, operation)),
-          why -> new Reply.Failed(Writes.unavailable(why.cause())));
+          KeyCalls::tooLate);
     }
     if (past.lastKey() > tree.revision()) {
       return Reply.now(refused(Outcome.Rejected.FUTURE_REVISION));
@@ -156,14 +162,40 @@ public final class KeyCalls implements Calls {
     if (!tree.canReadAt(past.firstKey())) {
       return Reply.now(refused(Outcome.Rejected.COMPACTED));
     }
-    // Building an old tree may read the disk, so it does not happen on an event loop.
-    return CompletableFuture.supplyAsync(
-            () ->
-                old.at(tree, past)
-                    .map(trees -> runWithPast(from, tree, operation, trees))
-                    .orElseGet(() -> Reply.now(OldTrees.TOO_LARGE)),
-            Thread::startVirtualThread)
-        .thenCompose(reply -> reply);
+    return runOnOldTrees(tree, operation, past, trees -> runWithPast(from, tree, operation, trees));
+  }
+
+  /**
+   * Gets the old trees and runs {@code read} on a suitable thread. The next page of a cached tree
+   * does not wait for trees that are being built, and a light tree does not wait for heavy ones.
+   */
+  private CompletionStage<Reply> runOnOldTrees(
+      KeySpace tree,
+      KeyOperation operation,
+      Map<Long, List<KeyRange>> past,
+      Function<Map<Long, OldKeys>, CompletionStage<Reply>> read) {
+    if (operation instanceof KeyOperation.Range range
+        && range.target() != KeyOperation.SortTarget.VALUE
+        && old.cached(tree, range.revision(), List.of(range.keys())).orElse(null)
+            instanceof OldKeys cached) {
+      return keys.readInHeap(
+              () -> read.apply(Map.of(range.revision(), cached)), why -> Reply.now(tooLate(why)))
+          .thenCompose(reply -> reply);
+    }
+    // The light attempt is discarded, so that a waiting request holds no memory.
+    Supplier<CompletionStage<Reply>> heavy =
+        () -> old.heavy(tree, past).map(read).orElseGet(() -> Reply.now(OldTrees.TOO_LARGE));
+    return runOn(
+        lightOldReads,
+        () -> old.light(tree, past).map(read).orElseGet(() -> runOn(heavyOldReads, heavy)));
+  }
+
+  private CompletionStage<Reply> runOn(Executor threads, Supplier<CompletionStage<Reply>> read) {
+    return keys.readOn(threads, read, why -> Reply.now(tooLate(why))).thenCompose(reply -> reply);
+  }
+
+  private static Reply tooLate(Failure why) {
+    return new Reply.Failed(Writes.unavailable(why.cause()));
   }
 
   private CompletionStage<Reply> runWithPast(

@@ -10,13 +10,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
 /**
- * Reconstructs ranges of keys at older revisions, for any number of threads that may block. Only
- * requests that need more than a few megabytes take turns, which bounds the heap.
+ * Reconstructs ranges of keys at older revisions, which may read the disk. Thread-safe. Only one
+ * thread at a time may call {@link #heavy}, which bounds the heap.
  *
  * <p>The last results are cached briefly, for clients that read a range page by page: each next
  * page is a part of the same range at the same revision.
@@ -43,13 +42,12 @@ public final class OldTrees {
 
   private static final int CACHE_DIVISOR = 16;
 
-  /** A request that needs more than this fraction of the limit for one request takes a turn. */
+  /** A request that needs more than this fraction of the limit for one request is heavy. */
   private static final int LIGHT_DIVISOR = 64;
 
   private final long requestBytesMax;
   private final long cacheBytesMax;
   private final LongSupplier nanoTime;
-  private final Semaphore heavyTurn = new Semaphore(1, true);
 
   /** The most recently used entry comes first. */
   private final AtomicReference<List<Cached>> cache = new AtomicReference<>(List.of());
@@ -85,22 +83,18 @@ public final class OldTrees {
   }
 
   /**
-   * Returns the keys of the given ranges at each revision, or empty if they are {@link #TOO_LARGE}.
+   * Returns the keys of the given ranges at each revision, or empty if they need more than a few
+   * megabytes.
    *
    * @param wanted revisions that {@code newest} {@linkplain KeySpace#canReadAt can read}
    */
-  Optional<Map<Long, OldKeys>> at(KeySpace newest, Map<Long, List<KeyRange>> wanted) {
-    Optional<Map<Long, OldKeys>> light = at(newest, wanted, requestBytesMax / LIGHT_DIVISOR);
-    if (light.isPresent()) {
-      return light;
-    }
-    // The first attempt is discarded, so that a waiting request holds no memory.
-    heavyTurn.acquireUninterruptibly();
-    try {
-      return at(newest, wanted, requestBytesMax);
-    } finally {
-      heavyTurn.release();
-    }
+  Optional<Map<Long, OldKeys>> light(KeySpace newest, Map<Long, List<KeyRange>> wanted) {
+    return at(newest, wanted, requestBytesMax / LIGHT_DIVISOR);
+  }
+
+  /** Like {@link #light}, but empty only if the keys are {@link #TOO_LARGE}. */
+  Optional<Map<Long, OldKeys>> heavy(KeySpace newest, Map<Long, List<KeyRange>> wanted) {
+    return at(newest, wanted, requestBytesMax);
   }
 
   private Optional<Map<Long, OldKeys>> at(
@@ -123,7 +117,8 @@ public final class OldTrees {
     return Optional.of(trees);
   }
 
-  private Optional<OldKeys> cached(KeySpace newest, long revision, List<KeyRange> ranges) {
+  /** Returns the keys of the ranges at a revision if they are cached. Never blocks. */
+  Optional<OldKeys> cached(KeySpace newest, long revision, List<KeyRange> ranges) {
     for (Cached entry : cache.get()) {
       if (entry.revision == revision && ranges.stream().allMatch(entry.range::encloses)) {
         putFirst(newest, entry.usedAt(nanoTime.getAsLong()));

@@ -31,8 +31,11 @@ public enum ValueReads {
   /** Runs work that may read all values of the store, so that it does not delay short reads. */
   public static final Executor LONG = threads("value-scan-", 4);
 
-  /** The threads end when idle. Each queued task belongs to a request, and those are limited. */
-  private static Executor threads(String name, int count) {
+  /**
+   * Creates a pool whose threads end when idle. Each queued task belongs to a request, and those are
+   * limited.
+   */
+  public static Executor threads(String name, int count) {
     var pool =
         new ThreadPoolExecutor(
             count,

@@ -198,6 +198,10 @@ final class ValuesOnDiskTest {
     }
     stream.close();
 
+    Message old = prefix("RangeRequest", "/p").set("revision", first);
+    assertEquals(List.of("0"), values(call("Range", old), "kvs"));
+    assertEquals(List.of("0"), values(call("Range", old), "kvs"));
+
     VALUES.released = true;
     assertTrue(watch("/p", first).status().endsWith("has been compacted"));
   }

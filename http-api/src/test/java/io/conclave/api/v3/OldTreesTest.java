@@ -43,7 +43,7 @@ final class OldTreesTest {
 
   private Optional<OldKeys> read(OldTrees old, long at, String from, String to) {
     KeyRange range = new KeyRange(Bytes.utf8(from), Bytes.utf8(to));
-    return old.at(tree, Map.of(at, List.of(range))).map(trees -> trees.get(at));
+    return old.heavy(tree, Map.of(at, List.of(range))).map(trees -> trees.get(at));
   }
 
   @Test
