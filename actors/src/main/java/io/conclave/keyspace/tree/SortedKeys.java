@@ -1,14 +1,12 @@
 package io.conclave.keyspace.tree;
 
-import io.conclave.base.Bytes;
+import io.conclave.collection.BlockingIterator;
 import io.conclave.keyspace.command.KeyOperation.Order;
 import io.conclave.keyspace.command.KeyOperation.Range;
 import io.conclave.keyspace.command.KeyOperation.SortTarget;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.tree.FlatWalk.Location;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -20,7 +18,7 @@ import java.util.NoSuchElementException;
  * {@value #PASSES_MAX} times and selects the next portion in each pass, so that sorting a million
  * keys takes 5 MB. Keys that compare equal come in the order of their bytes.
  */
-final class SortedKeys implements Iterator<KeyValue> {
+final class SortedKeys implements BlockingIterator<KeyValue> {
   private static final int PASSES_MAX = 16;
   private static final int PORTION_MIN = 32 << 10;
 
@@ -32,12 +30,13 @@ final class SortedKeys implements Iterator<KeyValue> {
   private final long scannedMax;
   private final int portionSize;
   private final Comparator<Candidate> order;
+  private final ValueOrder values = new ValueOrder();
   private Iterator<Candidate> portion = Collections.emptyIterator();
   private Candidate lastOrNull;
   private int remaining;
 
   /**
-   * @param rank the number to sort by. For a value it is the first bytes, which save most reads
+   * @param rank the number to sort by. For a value, see {@link ValueOrder#rank}
    * @param position in the order of keys
    * @param entry the file as its directory stores it
    */
@@ -60,7 +59,7 @@ final class SortedKeys implements Iterator<KeyValue> {
     Comparator<Candidate> ascending =
         range.target() == SortTarget.VALUE
             ? Comparator.comparingLong(Candidate::rank)
-                .thenComparing(each -> each.file().content().readAndCache())
+                .thenComparing(each -> each.file().content(), values::compare)
             : Comparator.comparingLong(Candidate::rank);
     this.order =
         (range.order() == Order.DESCEND ? ascending.reversed() : ascending)
@@ -82,6 +81,11 @@ final class SortedKeys implements Iterator<KeyValue> {
   }
 
   @Override
+  public boolean nextMayBlock() {
+    return !portion.hasNext() && range.target() == SortTarget.VALUE && root.largeValueBytes() > 0;
+  }
+
+  @Override
   public KeyValue next() {
     if (!hasNext()) {
       throw new NoSuchElementException();
@@ -89,6 +93,7 @@ final class SortedKeys implements Iterator<KeyValue> {
     if (!portion.hasNext()) {
       portion = Collections.emptyIterator(); // frees the last one before the next is collected
       portion = nextPortion().iterator();
+      values.forgetRecent();
     }
     lastOrNull = portion.next();
     remaining--;
@@ -125,16 +130,10 @@ final class SortedKeys implements Iterator<KeyValue> {
   private long rank(FileNode file, int position) {
     return switch (range.target()) {
       case KEY -> position;
-      case VALUE -> firstBytes(file.value());
+      case VALUE -> values.rank(file.content());
       case VERSION -> file.revisions().version();
       case CREATE -> file.revisions().created();
       case MOD -> file.revisions().modified();
     };
-  }
-
-  /** Returns a number that orders values as their first eight bytes do. */
-  private static long firstBytes(Bytes value) {
-    return ByteBuffer.wrap(Arrays.copyOf(value.unsafeArray(), Long.BYTES)).getLong()
-        ^ Long.MIN_VALUE;
   }
 }

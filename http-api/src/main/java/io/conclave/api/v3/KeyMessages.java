@@ -6,6 +6,7 @@ import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.http.ValueReads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,7 @@ final class KeyMessages {
       case KeyResult.Found(List<KeyValue> found, boolean more, long count) ->
           Message.of("RangeResponse")
               .set("header", header)
-              .setAll("kvs", LazyList.map(found, KeyMessages::of))
+              .setAll("kvs", LazyList.map(ValueReads.offCarriers(found), KeyMessages::of))
               .set("more", more)
               .set("count", count);
       case KeyResult.Written(Optional<KeyValue> previous) ->
@@ -56,7 +57,7 @@ final class KeyMessages {
           Message.of("DeleteRangeResponse")
               .set("header", header)
               .set("deleted", count)
-              .setAll("prev_kvs", LazyList.map(previous, KeyMessages::of));
+              .setAll("prev_kvs", LazyList.map(ValueReads.offCarriers(previous), KeyMessages::of));
       case KeyResult.Decided(boolean succeeded, List<KeyResult> results) -> {
         List<Message> parts = new ArrayList<>(results.size());
         results.forEach(each -> parts.add(part(each)));

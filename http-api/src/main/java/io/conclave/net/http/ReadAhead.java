@@ -95,25 +95,15 @@ public final class ReadAhead {
   public <T> List<T> load(
       List<T> batch, long bytes, BiFunction<T, ValueReads, T> withValuesOrNull) {
     reserve(bytes);
-    var loaded =
-        CompletableFuture.supplyAsync(
+    List<T> loaded =
+        ValueReads.await(
             () ->
                 batch.stream()
                     .map(each -> withValuesOrNull.apply(each, ValueReads.UNCACHED))
                     .toList(),
             ValueReads.SHORT);
-    try {
-      List<T> result = loaded.get();
-      batchOrNull.awaitReader(evict);
-      return result;
-    } catch (InterruptedException closed) {
-      loaded.cancel(false);
-      throw new CancellationException();
-    } catch (ExecutionException failed) {
-      throw failed.getCause() instanceof RuntimeException cause
-          ? cause
-          : new IllegalStateException(failed);
-    }
+    batchOrNull.awaitReader(evict);
+    return loaded;
   }
 
   private void reserve(long bytes) {

@@ -3,12 +3,20 @@ package io.conclave.net.http;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.collection.BlockingIterator;
+import io.conclave.collection.LazyList;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * The ways in which a response gets the bytes of a {@link Value}, and the threads that may block on
@@ -46,6 +54,49 @@ public enum ValueReads {
             Thread.ofPlatform().daemon().name(name, 1).factory());
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  /** Returns the list such that a virtual thread leaves its blocking steps to {@link #LONG}. */
+  public static <T> List<T> offCarriers(List<T> list) {
+    return list instanceof LazyList<T>
+        ? new LazyList<>(list.size(), () -> offCarriers(list.iterator()))
+        : list;
+  }
+
+  private static <T> Iterator<T> offCarriers(Iterator<T> elements) {
+    if (!(elements instanceof BlockingIterator<T> steps) || !Thread.currentThread().isVirtual()) {
+      return elements;
+    }
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return steps.hasNext();
+      }
+
+      @Override
+      public T next() {
+        return steps.nextMayBlock() ? await(steps::next, LONG) : steps.next();
+      }
+    };
+  }
+
+  /**
+   * Runs a read on one of {@code threads} and waits for it.
+   *
+   * @throws CancellationException if the waiting thread is interrupted
+   */
+  static <T> T await(Supplier<T> read, Executor threads) {
+    CompletableFuture<T> result = CompletableFuture.supplyAsync(read, threads);
+    try {
+      return result.get();
+    } catch (InterruptedException closed) {
+      result.cancel(false);
+      throw new CancellationException();
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof RuntimeException cause
+          ? cause
+          : new IllegalStateException(failed);
+    }
   }
 
   /**

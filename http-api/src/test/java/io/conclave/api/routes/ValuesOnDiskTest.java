@@ -129,6 +129,20 @@ final class ValuesOnDiskTest {
   }
 
   @Test
+  void aLongListIsSortedByValueWithFewReads() throws Exception {
+    List<String> all = new ArrayList<>();
+    for (int i = 0; i < 300; i++) {
+      all.add("common".repeat(200) + (i + 150) * 7 % 290);
+      put("/sorted/" + "k".repeat(500) + i, all.getLast());
+    }
+    VALUES.reads.set(0);
+    Message sorted =
+        prefix("RangeRequest", "/sorted").set("sort_target", SORT_BY_VALUE).set("sort_order", 1);
+    assertEquals(all.stream().sorted().toList(), values(call("Range", sorted), "kvs"));
+    assertTrue(VALUES.reads.get() < 5 * all.size(), VALUES.reads + " reads");
+  }
+
+  @Test
   void v3NamesADamagedKeyAndLetsItBeOverwritten() throws Exception {
     putDamaged("/d/1", "d1");
     put("/d/2", value("d2"));
