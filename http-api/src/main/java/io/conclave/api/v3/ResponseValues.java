@@ -73,20 +73,22 @@ public final class ResponseValues {
     if (!isShort(message)) {
       return unloaded(done);
     }
-    if (reservation.isPresent()) {
-      if (!reservation.get().tryGrow(message.storedBytes())) {
-        return unloaded(done);
-      }
-    } else if (message.storedBytes() > ResponseBudget.SMALL_BYTES) {
-      reservation = budget.reserve(message.storedBytes() + LongResponses.SEND_BYTES_MIN);
-      if (reservation.isEmpty()) {
-        return unloaded(done);
-      }
-    }
     Message cached = message.withValuesOrNull(ValueReads.CACHED);
-    return cached != null
-        ? Reply.now(new Reply.Done(cached, reservation))
-        : reply(() -> readResponse(message), ValueReads.SHORT, reservation);
+    boolean fits = true;
+    if (reservation.isPresent()) {
+      fits =
+          cached != null && cached.encodedBytes() <= LongResponses.SEND_BYTES_MIN
+              || reservation.get().tryGrow(message.storedBytes());
+    } else if (message.storedBytes() > ResponseBudget.SMALL_BYTES) {
+      reservation = budget.tryReserve(message.storedBytes() + LongResponses.SEND_BYTES_MIN);
+      fits = reservation.isPresent();
+    }
+    if (cached != null) { // cached values are readable, so previous values need no check
+      return Reply.now(fits ? new Reply.Done(cached, reservation) : done);
+    }
+    return fits
+        ? reply(() -> readResponse(message), ValueReads.SHORT, reservation)
+        : unloaded(done);
   }
 
   private CompletionStage<Reply> unloaded(Reply.Done done) {
@@ -138,7 +140,7 @@ public final class ResponseValues {
   }
 
   Optional<Reservation> reserve(Message message) {
-    return budget.reserve(message.storedBytes());
+    return budget.tryReserve(message.storedBytes());
   }
 
   static boolean isShort(Message message) {

@@ -42,7 +42,7 @@ public final class LongResponses {
   private record Source(long releasedBytes, long bytes) {
     private static Source of(KeySpace tree) {
       return new Source(
-          tree.changes().releasedBytes(), heapBytes(tree) + tree.changes().heapBytes());
+          tree.changes().releasedBytes(), tree.treeHeapBytes() + tree.changes().heapBytes());
     }
 
     /** Returns an upper bound of what this tree keeps alive and a later one does not. */
@@ -112,22 +112,17 @@ public final class LongResponses {
             });
   }
 
-  /** Large values are on disk, so an old tree holds only their handles. */
-  private static long heapBytes(KeySpace tree) {
-    return tree.treeBytes() - tree.largeValueBytes();
-  }
-
   /** Evicts the responses whose trees take too much memory. To be called every second. */
   public void sweep() {
     List<Map.Entry<PiecewiseBody, Source>> newestFirst = new ArrayList<>(open.entrySet());
     newestFirst.sort(Comparator.comparingLong(each -> -each.getValue().releasedBytes));
     KeySpace tree = newest.get();
     Source later = Source.of(tree);
-    long keptBytes = heapBytes(tree);
+    long keptBytes = tree.treeHeapBytes();
     for (Map.Entry<PiecewiseBody, Source> each : newestFirst) {
       keptBytes += each.getValue().bytesBeside(later);
       later = each.getValue();
-      if (keptBytes > Math.max(keptBytesMax, heapBytes(tree))) {
+      if (keptBytes > Math.max(keptBytesMax, tree.treeHeapBytes())) {
         each.getKey().evict();
       }
     }

@@ -114,7 +114,7 @@ public final class ReadAhead {
           2; // a value that is too large for the budget is still sent, to few clients at once
     }
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(BUDGET_WAIT_SECONDS);
-    while ((batchOrNull = budget.reserve(counted).orElse(null)) == null) {
+    while ((batchOrNull = budget.tryReserve(counted).orElse(null)) == null) {
       CompletableFuture<Void> available = budget.whenAvailable(counted);
       try {
         available.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);

@@ -50,6 +50,11 @@ public final class ResponseBudget {
     return reservation;
   }
 
+  /** Like {@link #reserve}, for a caller that has a fallback, so that no refusal is counted. */
+  public Optional<Reservation> tryReserve(long bytes) {
+    return budget.reserve(bytes);
+  }
+
   /**
    * Waits for memory after {@link #reserve} has failed; see {@link TransferBudget#whenAvailable}.
    */
