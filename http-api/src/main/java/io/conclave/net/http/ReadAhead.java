@@ -108,14 +108,9 @@ public final class ReadAhead {
 
   private void reserve(long bytes) {
     release();
-    long counted = bytes;
-    while (!budget.canEverFit(2 * counted)) {
-      counted /=
-          2; // a value that is too large for the budget is still sent, to few clients at once
-    }
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(BUDGET_WAIT_SECONDS);
-    while ((batchOrNull = budget.tryReserve(counted).orElse(null)) == null) {
-      CompletableFuture<Void> available = budget.whenAvailable(counted);
+    while ((batchOrNull = budget.reserveBatch(bytes).orElse(null)) == null) {
+      CompletableFuture<?> available = budget.whenBatchAvailable(bytes);
       try {
         available.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       } catch (InterruptedException | ExecutionException | TimeoutException ended) {

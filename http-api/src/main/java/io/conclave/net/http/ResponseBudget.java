@@ -30,7 +30,16 @@ public final class ResponseBudget {
   private static final AttributeKey<Reservation> RESERVATION =
       AttributeKey.create("response-reservation", Reservation.class);
 
+  private static final int SPARE_DIVISOR = 8;
+
   private final TransferBudget budget;
+
+  /**
+   * Additional memory that only batches of values use. Long responses wait for a batch while they
+   * hold a reservation, so without it they could fill the budget and wait for each other.
+   */
+  private final TransferBudget spare;
+
   private final LongAdder refused = new LongAdder();
 
   /**
@@ -39,6 +48,7 @@ public final class ResponseBudget {
    */
   public ResponseBudget(long bytesMax, Duration idleTimeout) {
     this.budget = new TransferBudget(bytesMax, idleTimeout, System::nanoTime);
+    this.spare = new TransferBudget(Math.ceilDiv(bytesMax, SPARE_DIVISOR), idleTimeout, System::nanoTime);
   }
 
   /** Reserves memory for a response. Returns empty if the budget has too little left. */
@@ -60,6 +70,29 @@ public final class ResponseBudget {
    */
   public CompletableFuture<Void> whenAvailable(long bytes) {
     return budget.whenAvailable(bytes);
+  }
+
+  /**
+   * Reserves memory for a batch of values of a response that has been admitted. A batch that is too
+   * large for the budget is still sent, to few clients at once.
+   */
+  Optional<Reservation> reserveBatch(long bytes) {
+    return budget
+        .reserve(Math.min(bytes, budget.bytesMax() / 2))
+        .or(() -> spare.reserve(Math.min(bytes, spare.bytesMax())));
+  }
+
+  /** Like {@link #whenAvailable}, after {@link #reserveBatch} has failed. */
+  CompletableFuture<?> whenBatchAvailable(long bytes) {
+    var inBudget = budget.whenAvailable(Math.min(bytes, budget.bytesMax() / 2));
+    var inSpare = spare.whenAvailable(Math.min(bytes, spare.bytesMax()));
+    CompletableFuture<?> either = CompletableFuture.anyOf(inBudget, inSpare);
+    either.whenComplete(
+        (_, _) -> {
+          inBudget.cancel(false);
+          inSpare.cancel(false);
+        });
+    return either;
   }
 
   /**
@@ -175,7 +208,7 @@ public final class ResponseBudget {
 
   /** Registers the metrics for reserved bytes and refused responses. */
   public void registerMetrics(Metrics metrics) {
-    metrics.responseBytes.read(budget::reserved);
+    metrics.responseBytes.read(() -> budget.reserved() + spare.reserved());
     metrics.responsesRefused.read(refused::sum);
   }
 }
