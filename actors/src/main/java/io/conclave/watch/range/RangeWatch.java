@@ -78,17 +78,18 @@ final class RangeWatch {
 
   /**
    * Reads from the history and advances the cursor until there is enough for one response. It never
-   * stops within a revision, and it stops before a page that is not in the heap.
+   * stops within a revision, and it stops before a page that is not decoded.
    *
    * @param newest the newest revision of the store
-   * @param revisionsMax the maximum number of revisions to scan
+   * @param revisionsMax the maximum number of revisions to scan. A decoded page is scanned to its
+   *     end, because the next watch may replace it
    * @return the changes that match the watch; may be empty, or a {@link LazyList}
    */
   List<KeyChange> read(RangeWatches history, long newest, int revisionsMax) {
     List<KeyChange> found = new ArrayList<>();
     long bytes = 0;
-    for (int left = revisionsMax; left > 0 && bytes < RESPONSE_BYTES_MAX; left--) {
-      if (!history.hasInHeap(next)) {
+    for (int left = revisionsMax; bytes < RESPONSE_BYTES_MAX; left--) {
+      if (!(left > 0 ? history.isDecoded(next) : history.isInPage(next))) {
         break;
       }
       Optional<RevisionChanges> revision = history.changesFrom(next);

@@ -65,11 +65,19 @@ public final class RangeWatches {
     return changes;
   }
 
-  /**
-   * Whether {@link #changesFrom} can return the changes from {@code revision} on without the disk.
-   */
-  boolean hasInHeap(long revision) {
-    if (changes.isRecent(revision) || pageOrNull != null && pageOrNull.covers(revision)) {
+  /** Whether the page that was decoded last has the changes from {@code revision} on. */
+  boolean isInPage(long revision) {
+    return pageOrNull != null && pageOrNull.covers(revision);
+  }
+
+  /** Whether {@link #changesFrom} can return the changes from {@code revision} on. */
+  boolean isDecoded(long revision) {
+    return changes.isRecent(revision) || isInPage(revision);
+  }
+
+  /** Decodes the page of a revision if necessary. Returns false if that needs the disk. */
+  boolean decodeIfCached(long revision) {
+    if (isDecoded(revision)) {
       return true;
     }
     List<RevisionChanges> cached = changes.cachedOrNull(revision);
@@ -79,9 +87,9 @@ public final class RangeWatches {
     return cached != null;
   }
 
-  /** Returns the first changes at or after a revision for which {@link #hasInHeap} just held. */
+  /** Returns the first changes at or after a revision that {@link #isDecoded}. */
   Optional<RevisionChanges> changesFrom(long revision) {
-    return pageOrNull != null && pageOrNull.covers(revision)
+    return isInPage(revision)
         ? Optional.of(pageOrNull.from(revision))
         : changes.retainedFrom(revision);
   }

@@ -24,6 +24,9 @@ public final class WatchStream {
   /** Number of revisions that one {@link #next} scans before it yields to other work. */
   private static final int REVISIONS_MAX = 2_000;
 
+  /** Number of pages that the watches scan before {@link #next} yields to other work. */
+  private static final int PAGES_MAX = 4;
+
   /** Limit on one fragment, unless it holds a single change. */
   private static final long FRAGMENT_BYTES_MAX = 1 << 20;
 
@@ -57,6 +60,9 @@ public final class WatchStream {
 
   /** The page that was loaded for the next read, or null. */
   private HistoryPage loadedOrNull;
+
+  /** The pages that were scanned since the stream last yielded. */
+  private int scannedPages;
 
   private long nextId;
   private boolean progressRequested;
@@ -243,6 +249,10 @@ public final class WatchStream {
     }
     int turns = behind.size();
     for (int i = 0; i < turns && !awaitsPage; i++) {
+      if (scannedPages == PAGES_MAX) {
+        scannedPages = 0;
+        return Optional.empty();
+      }
       Optional<WatchResponse> response = next(behind.remove(), REVISIONS_MAX / turns + 1);
       if (response.isPresent()) {
         return response;
@@ -272,12 +282,13 @@ public final class WatchStream {
       endAsCompacted(spec.id());
       return first(responses);
     }
-    if (!all.hasInHeap(watch.next())) {
+    if (!all.decodeIfCached(watch.next())) {
       behind.addFirst(watch);
       awaitsPage = true;
       pageRequestOrNull = new HistoryPage.Request(changes, watch.next());
       return Optional.empty();
     }
+    scannedPages += all.isInPage(watch.next()) ? 1 : 0;
     List<KeyChange> found = watch.read(all, all.newest(), revisionsMax);
     if (watch.isBehind()) {
       behind.add(watch);
