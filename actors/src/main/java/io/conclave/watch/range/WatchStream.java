@@ -109,7 +109,7 @@ public final class WatchStream {
   }
 
   private void endAsCompacted(long id) {
-    end(id, Math.max(all.changes().first(), all.changes().compacted()), "");
+    end(id, Math.max(1, Math.max(all.changes().first(), all.changes().compacted())), "");
   }
 
   private long freeId() {
@@ -224,6 +224,29 @@ public final class WatchStream {
     awaitsPage = false;
     loadedOrNull = behind.isEmpty() ? null : page;
     wake();
+  }
+
+  /**
+   * Continues after the page of {@code request} was found to be released. The waiting watch tries
+   * again with a newer history, which may have a page of its own, or else is canceled as compacted.
+   */
+  public void pageReleased(HistoryPage.Request request) {
+    awaitsPage = false;
+    RangeWatch waiting = behind.peek();
+    if (waiting != null
+        && waiting.next() == request.revision()
+        && request.history() == all.changes()) {
+      endAsCompacted(waiting.spec().id());
+    }
+    wake();
+  }
+
+  /** Cancels a watch as compacted, because the last response of {@link #next} can't be sent. */
+  public void cancelAsCompacted(long id) {
+    setFragments(null);
+    if (watches.containsKey(id)) {
+      endAsCompacted(id);
+    }
   }
 
   /** Undoes {@link #next} when its response could not be sent. Call it before any other method. */

@@ -53,6 +53,11 @@ final class CountedStream implements StreamedCall {
   }
 
   @Override
+  public boolean discardAsCompacted(Message response) {
+    return call.discardAsCompacted(response);
+  }
+
+  @Override
   public void takeBack() {
     hasUncounted = false;
     call.takeBack();

@@ -93,7 +93,12 @@ final class LoadingStream implements StreamedCall {
     CompletableFuture<Message> result = loadOrNull.result;
     loadOrNull.reservation.release();
     loadOrNull = null;
-    takePending();
+    Message response = takePending();
+    if (result.isCompletedExceptionally()
+        && ValueReads.isReleased(result.exceptionNow())
+        && call.discardAsCompacted(response)) {
+      return next();
+    }
     failure = result.isCompletedExceptionally() ? values.status(result.exceptionNow()) : failure;
     return failure.isPresent() ? Optional.empty() : Optional.of(result.join());
   }

@@ -345,15 +345,18 @@ public final class WatchCalls {
 
     private void load(HistoryPage.Request request) {
       CompletableFuture.supplyAsync(request::load, ValueReads.SHORT)
-          .whenCompleteAsync(this::pageLoaded, loop.thread);
+          .whenCompleteAsync((page, failure) -> pageLoaded(request, page, failure), loop.thread);
     }
 
-    private void pageLoaded(HistoryPage page, Throwable failure) {
+    private void pageLoaded(HistoryPage.Request request, HistoryPage page, Throwable failure) {
       if (closed) {
         return;
       }
       if (failure == null) {
         watches.pageLoaded(page);
+      } else if (ValueReads.isReleased(failure)) {
+        loop.advance();
+        watches.pageReleased(request);
       } else {
         fail(
             ValueReads.unreadable(failure)
@@ -374,6 +377,16 @@ public final class WatchCalls {
     public void takeBack() {
       uncountedEvents = 0;
       watches.takeBack();
+    }
+
+    @Override
+    public boolean discardAsCompacted(Message response) {
+      uncountedEvents = 0;
+      if (!closed) {
+        loop.advance();
+        watches.cancelAsCompacted(response.number("watch_id"));
+      }
+      return true;
     }
 
     private Message message(WatchResponse response) {

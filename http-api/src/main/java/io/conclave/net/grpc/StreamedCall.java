@@ -28,6 +28,15 @@ public interface StreamedCall {
   void takeBack();
 
   /**
+   * Reports that the last response is not sent, because one of its values was compacted away.
+   *
+   * @return whether the call can continue without it
+   */
+  default boolean discardAsCompacted(Message response) {
+    return false;
+  }
+
+  /**
    * Returns the final status, or empty if the call continues. Called when {@link #next} returns
    * empty.
    */

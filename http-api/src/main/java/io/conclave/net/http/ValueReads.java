@@ -123,6 +123,11 @@ public enum ValueReads {
     return value instanceof Bytes ? 0 : value.length();
   }
 
+  /** Whether a future failed because a value was compacted away. */
+  public static boolean isReleased(Throwable failure) {
+    return unreadable(failure).filter(value -> value.reason() == UnreadableValue.Reason.RELEASED).isPresent();
+  }
+
   /** Returns the unreadable value that made a future fail, if that is the cause. */
   public static Optional<UnreadableValue> unreadable(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;

@@ -217,7 +217,22 @@ final class ValuesOnDiskTest {
     assertEquals(List.of("0"), values(call("Range", old), "kvs"));
 
     VALUES.released = true;
-    assertTrue(watch("/p", first).status().endsWith("has been compacted"));
+    assertOnlyTheWatchIsCanceled(watch("/p", first));
+  }
+
+  @Test
+  void aReleasedValueCancelsOnlyItsWatch() throws Exception {
+    long revision = put("/released/k", value("r"));
+    VALUES.released = true;
+    assertOnlyTheWatchIsCanceled(watch("/released", revision));
+  }
+
+  private static void assertOnlyTheWatchIsCanceled(GrpcStream stream) throws Exception {
+    Message canceled = stream.next();
+    assertTrue(canceled.flag("canceled") && canceled.number("compact_revision") > 0);
+    stream.send(Message.of("WatchRequest").set("create_request", key("WatchCreateRequest", "/z")));
+    assertTrue(stream.next().flag("created"));
+    stream.close();
   }
 
   @Test
