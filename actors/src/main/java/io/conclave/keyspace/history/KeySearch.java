@@ -80,16 +80,20 @@ final class KeySearch {
         changes.parts().forEach(this::findDeletedKeys);
       }
     }
-    for (long number = history.openPage() - 1; number >= firstPage; number--) {
-      Page page = history.page(number);
-      for (Page.Removal removal : page.removals()) {
-        if (removal.revision() > revision) {
-          findDeletedKeys(removal.part());
-        }
+    history.closedPages().forEachDeletingFrom(revision + 1, this::findDeletedKeys);
+  }
+
+  private void findDeletedKeys(Page page) {
+    for (Page.Removal removal : page.removals()) {
+      if (removal.revision() > revision) {
+        findDeletedKeys(removal.part());
       }
-      long deletedIn = number;
-      page.deleted().forEachCreatedUpTo(revision, range, key -> search(key, deletedIn));
     }
+    page.deleted().forEachCreatedUpTo(revision, range, key -> search(key, numberOf(page)));
+  }
+
+  private long numberOf(Page page) {
+    return history.pageOf(page.last());
   }
 
   private void findDeletedKeys(RevisionChanges.Part part) {

@@ -93,6 +93,10 @@ final class Page {
     return deleted;
   }
 
+  boolean hasDeletions() {
+    return !deleted.bytes().isEmpty() || !removals.isEmpty();
+  }
+
   List<Removal> removals() {
     return removals;
   }

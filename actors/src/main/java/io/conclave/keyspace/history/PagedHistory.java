@@ -173,6 +173,10 @@ public final class PagedHistory extends ChangeHistory {
     return pages.numberOf(revision);
   }
 
+  Pages closedPages() {
+    return pages;
+  }
+
   Page page(long number) {
     return pages.log().at(number);
   }

@@ -2,11 +2,13 @@ package io.conclave.keyspace.history;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The closed pages of a {@link PagedHistory}. Their numbers are local to a member. The oldest ones
  * may be compacted and only retained, and the newest ones also have their changes as objects.
  *
+ * @param deleting the pages of {@code log} that have deletions, with numbers of their own
  * @param oldestKept the number of the first page that is not completely compacted
  * @param size the size of the pages from {@code oldestKept} on
  * @param recent the objects of the last pages, oldest first
@@ -14,12 +16,13 @@ import java.util.List;
  */
 record Pages(
     BoundedLog<Page> log,
+    BoundedLog<Page> deleting,
     long oldestKept,
     HistorySize size,
     List<Recent> recent,
     long releasedBytes) {
   static Pages none(long releasedBytes) {
-    return new Pages(BoundedLog.unlimited(), 1, HistorySize.ZERO, List.of(), releasedBytes);
+    return new Pages(BoundedLog.unlimited(), BoundedLog.unlimited(), 1, HistorySize.ZERO, List.of(), releasedBytes);
   }
 
   /** The objects of one page, and the heap that they take beside its summary. */
@@ -44,10 +47,22 @@ record Pages(
     return position < 0 ? null : recent.get((int) position).revisions;
   }
 
+  /** Passes on the pages with deletions that end at {@code revision} or later, newest first. */
+  void forEachDeletingFrom(long revision, Consumer<Page> action) {
+    long oldest = deleting.firstReaching(revision, Page::last);
+    for (long number = deleting.newest(); number >= oldest; number--) {
+      action.accept(deleting.at(number));
+    }
+  }
+
+  private BoundedLog<Page> deletingWith(Page page) {
+    return page.hasDeletions() ? deleting.append(page) : deleting;
+  }
+
   /** Adds a page from a snapshot. */
   Pages append(Page page) {
     return new Pages(
-        log.append(page), oldestKept, size.plus(page.size()), List.of(), releasedBytes);
+        log.append(page), deletingWith(page), oldestKept, size.plus(page.size()), List.of(), releasedBytes);
   }
 
   /**
@@ -62,14 +77,14 @@ record Pages(
     for (long bytes = 0; from > 0 && bytes <= recentBytesMax; from--) {
       bytes += Math.min(all.get(from - 1).heapBytes, recentBytesMax / 2 + 1);
     }
-    return new Pages(log.append(page), oldestKept, size.plus(page.size()), all, releasedBytes)
+    return new Pages(log.append(page), deletingWith(page), oldestKept, size.plus(page.size()), all, releasedBytes)
         .withoutOldestObjects(from);
   }
 
   private Pages withoutOldestObjects(int count) {
     long released = recent.subList(0, count).stream().mapToLong(Recent::replacedHeapBytes).sum();
     List<Recent> rest = List.copyOf(recent.subList(count, recent.size()));
-    return new Pages(log, oldestKept, size, rest, releasedBytes + released);
+    return new Pages(log, deleting, oldestKept, size, rest, releasedBytes + released);
   }
 
   /** Marks the pages that end before {@code revision} as compacted. */
@@ -79,7 +94,7 @@ record Pages(
     for (; number < next() && log.at(number).last() < revision; number++) {
       rest = rest.minus(log.at(number).size());
     }
-    return new Pages(log, number, rest, recent, releasedBytes);
+    return new Pages(log, deleting, number, rest, recent, releasedBytes);
   }
 
   /**
@@ -105,7 +120,7 @@ record Pages(
     for (long number = log.oldest(); number < oldest; number++) {
       released += log.at(number).size().heapBytes();
     }
-    return new Pages(log.from(oldest), oldestKept, size, recent, released)
+    return new Pages(log.from(oldest), deleting.from(deleting.firstReaching(revision, Page::last)), oldestKept, size, recent, released)
         .withoutOldestObjects((int) Math.max(0, recent.size() - (next() - oldest)));
   }
 }
