@@ -236,7 +236,7 @@ final class GrpcResponseWriter {
       return;
     }
     if (bodyOrNull.state() == StreamedBody.State.BROKEN) {
-      end(bodyOrNull.failure().orElseThrow(), endsWithBody);
+      endBrokenBody(bodyOrNull.failure().orElseThrow());
       return;
     }
     Optional<ByteBuffer> piece = queued ? Optional.empty() : bodyOrNull.next();
@@ -261,6 +261,19 @@ final class GrpcResponseWriter {
       } else {
         onWritable.run();
       }
+    }
+  }
+
+  /**
+   * The status of an unreadable value follows the piece that is being sent, even within a message.
+   * An evicted response can't wait for its client.
+   */
+  private void endBrokenBody(Status why) {
+    if (why.code() == Code.INTERNAL) {
+      end(why, endsWithBody);
+    } else if (!queued) {
+      closeBody();
+      end(why, endsWithBody);
     }
   }
 
@@ -328,7 +341,7 @@ final class GrpcResponseWriter {
     boolean isWithinMessage = bodyOrNull != null && bodyOrNull.hasBegun();
     closeBody();
     if (isWithinMessage) {
-      resetStream(); // no status can follow half a message
+      resetStream(); // a status would wait behind the piece that the client is not reading
       return;
     }
     Http2Headers end = new DefaultHttp2Headers(false, 4);

@@ -124,6 +124,7 @@ final class ValuesOnDiskTest {
     VALUES.damaged.clear();
     VALUES.damaged.add(Bytes.utf8(all.remove(200)));
     assertThrows(Exception.class, () -> get("/v2/keys/long"));
+    assertDamaged("/long/300", client.call(KV + "Range", prefix("RangeRequest", "/long")));
     Message delete = prefix("DeleteRangeRequest", "/long").set("prev_kv", true);
     assertEquals(all, values(call("DeleteRange", delete), "prev_kvs"));
   }
