@@ -22,7 +22,13 @@ record Pages(
     List<Recent> recent,
     long releasedBytes) {
   static Pages none(long releasedBytes) {
-    return new Pages(BoundedLog.unlimited(), BoundedLog.unlimited(), 1, HistorySize.ZERO, List.of(), releasedBytes);
+    return new Pages(
+        BoundedLog.unlimited(),
+        BoundedLog.unlimited(),
+        1,
+        HistorySize.ZERO,
+        List.of(),
+        releasedBytes);
   }
 
   /** The objects of one page, and the heap that they take beside its summary. */
@@ -62,7 +68,12 @@ record Pages(
   /** Adds a page from a snapshot. */
   Pages append(Page page) {
     return new Pages(
-        log.append(page), deletingWith(page), oldestKept, size.plus(page.size()), List.of(), releasedBytes);
+        log.append(page),
+        deletingWith(page),
+        oldestKept,
+        size.plus(page.size()),
+        List.of(),
+        releasedBytes);
   }
 
   /**
@@ -77,7 +88,13 @@ record Pages(
     for (long bytes = 0; from > 0 && bytes <= recentBytesMax; from--) {
       bytes += Math.min(all.get(from - 1).heapBytes, recentBytesMax / 2 + 1);
     }
-    return new Pages(log.append(page), deletingWith(page), oldestKept, size.plus(page.size()), all, releasedBytes)
+    return new Pages(
+            log.append(page),
+            deletingWith(page),
+            oldestKept,
+            size.plus(page.size()),
+            all,
+            releasedBytes)
         .withoutOldestObjects(from);
   }
 
@@ -120,7 +137,13 @@ record Pages(
     for (long number = log.oldest(); number < oldest; number++) {
       released += log.at(number).size().heapBytes();
     }
-    return new Pages(log.from(oldest), deleting.from(deleting.firstReaching(revision, Page::last)), oldestKept, size, recent, released)
+    return new Pages(
+            log.from(oldest),
+            deleting.from(deleting.firstReaching(revision, Page::last)),
+            oldestKept,
+            size,
+            recent,
+            released)
         .withoutOldestObjects((int) Math.max(0, recent.size() - (next() - oldest)));
   }
 }

@@ -30,8 +30,8 @@ public final class OldTrees {
   private static final long KEPT_NANOS = 10_000_000_000L;
 
   /**
-   * An entry that is in use expires too: after a snapshot is installed, its values are in files that
-   * the member deletes.
+   * An entry that is in use expires too: after a snapshot is installed, its values are in files
+   * that the member deletes.
    */
   private static final long AGE_NANOS_MAX = 30_000_000_000L;
 
@@ -56,7 +56,12 @@ public final class OldTrees {
    * @param releasedBytes what the history had released when the keys were reconstructed
    */
   private record Cached(
-      long revision, KeyRange range, OldKeys keys, long releasedBytes, long createdNanos, long usedNanos) {
+      long revision,
+      KeyRange range,
+      OldKeys keys,
+      long releasedBytes,
+      long createdNanos,
+      long usedNanos) {
     private Cached usedAt(long nanos) {
       return new Cached(revision, range, keys, releasedBytes, createdNanos, nanos);
     }
@@ -156,7 +161,6 @@ public final class OldTrees {
   /** Drops the cached trees that are old or have not been read recently. Called periodically. */
   public void sweep() {
     long now = nanoTime.getAsLong();
-    cache.updateAndGet(
-        entries -> entries.stream().filter(entry -> entry.isFresh(now)).toList());
+    cache.updateAndGet(entries -> entries.stream().filter(entry -> entry.isFresh(now)).toList());
   }
 }

@@ -48,7 +48,8 @@ public final class ResponseBudget {
    */
   public ResponseBudget(long bytesMax, Duration idleTimeout) {
     this.budget = new TransferBudget(bytesMax, idleTimeout, System::nanoTime);
-    this.spare = new TransferBudget(Math.ceilDiv(bytesMax, SPARE_DIVISOR), idleTimeout, System::nanoTime);
+    this.spare =
+        new TransferBudget(Math.ceilDiv(bytesMax, SPARE_DIVISOR), idleTimeout, System::nanoTime);
   }
 
   /** Reserves memory for a response. Returns empty if the budget has too little left. */

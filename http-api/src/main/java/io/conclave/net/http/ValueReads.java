@@ -40,8 +40,8 @@ public enum ValueReads {
   public static final Executor LONG = threads("value-scan-", 4);
 
   /**
-   * Creates a pool whose threads end when idle. Each queued task belongs to a request, and those are
-   * limited.
+   * Creates a pool whose threads end when idle. Each queued task belongs to a request, and those
+   * are limited.
    */
   public static Executor threads(String name, int count) {
     var pool =
@@ -125,7 +125,9 @@ public enum ValueReads {
 
   /** Whether a future failed because a value was compacted away. */
   public static boolean isReleased(Throwable failure) {
-    return unreadable(failure).filter(value -> value.reason() == UnreadableValue.Reason.RELEASED).isPresent();
+    return unreadable(failure)
+        .filter(value -> value.reason() == UnreadableValue.Reason.RELEASED)
+        .isPresent();
   }
 
   /** Returns the unreadable value that made a future fail, if that is the cause. */

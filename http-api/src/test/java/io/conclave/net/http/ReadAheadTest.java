@@ -19,7 +19,8 @@ final class ReadAheadTest {
     List<Integer> sizes = IntStream.rangeClosed(1, 64).mapToObj(i -> i * 30_000).toList();
     List<CompletableFuture<Integer>> loads =
         sizes.stream()
-            .map(size -> CompletableFuture.supplyAsync(() -> load(size), Thread::startVirtualThread))
+            .map(
+                size -> CompletableFuture.supplyAsync(() -> load(size), Thread::startVirtualThread))
             .toList();
     assertEquals(sizes, loads.stream().map(CompletableFuture::join).toList());
   }
