@@ -152,7 +152,7 @@ public final class MaintenanceCalls implements Calls {
   }
 
   private Optional<KeySpace> keysAt(KeySpace tree, long revision) {
-    return old.at(tree, Map.of(revision, List.of(KeyRange.ALL)))
+    return old.heavy(tree, Map.of(revision, List.of(KeyRange.ALL)))
         .map(trees -> tree.withKeys(trees.get(revision)));
   }
 

@@ -10,12 +10,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
 /**
- * Reconstructs ranges of keys at older revisions, which may read the disk. Thread-safe. Only one
- * thread at a time may call {@link #heavy}, which bounds the heap.
+ * Reconstructs ranges of keys at older revisions, which may read the disk. Thread-safe. Requests
+ * that need more than a few megabytes take turns, which bounds the heap.
  *
  * <p>The last results are cached briefly, for clients that read a range page by page: each next
  * page is a part of the same range at the same revision.
@@ -48,6 +49,7 @@ public final class OldTrees {
   private final long requestBytesMax;
   private final long cacheBytesMax;
   private final LongSupplier nanoTime;
+  private final Semaphore heavyTurn = new Semaphore(1, true);
 
   /** The most recently used entry comes first. */
   private final AtomicReference<List<Cached>> cache = new AtomicReference<>(List.of());
@@ -97,9 +99,14 @@ public final class OldTrees {
     return at(newest, wanted, requestBytesMax / LIGHT_DIVISOR);
   }
 
-  /** Like {@link #light}, but empty only if the keys are {@link #TOO_LARGE}. */
+  /** Like {@link #light}, but empty only if the keys are {@link #TOO_LARGE}. Waits for its turn. */
   Optional<Map<Long, OldKeys>> heavy(KeySpace newest, Map<Long, List<KeyRange>> wanted) {
-    return at(newest, wanted, requestBytesMax);
+    heavyTurn.acquireUninterruptibly();
+    try {
+      return at(newest, wanted, requestBytesMax);
+    } finally {
+      heavyTurn.release();
+    }
   }
 
   private Optional<Map<Long, OldKeys>> at(
