@@ -42,6 +42,17 @@ public final class ComparedValues {
     };
   }
 
+  /** Whether a v3 operation may read the disk to sort, in either branch. */
+  public static boolean maySort(KeySpace tree, KeyOperation operation) {
+    return switch (operation) {
+      case Range range -> sortsLargeValues(tree.root(), range);
+      case Txn txn ->
+          txn.success().stream().anyMatch(each -> maySort(tree, each))
+              || txn.failure().stream().anyMatch(each -> maySort(tree, each));
+      default -> false;
+    };
+  }
+
   /**
    * Whether a command compares the order of large values. Only such a command can fail because a
    * value is damaged: for equality, the length and the checksum are enough.

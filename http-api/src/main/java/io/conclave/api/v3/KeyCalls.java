@@ -9,6 +9,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.PastReads;
 import io.conclave.keyspace.state.ResultSize;
@@ -256,13 +257,18 @@ public final class KeyCalls implements Calls {
     if (resultBytes > 0 && reservation.isEmpty()) {
       return Reply.now(overBudget(bytes));
     }
+    boolean sorts = ComparedValues.maySort(keys.newest(), operation);
     CompletionStage<Reply> reply =
         writes.write(
             from,
             new Command.Operate(operation),
             outcome -> {
               Outcome.Operated done = (Outcome.Operated) outcome;
-              KeyResult result = complete.apply(done.result().resolved());
+              KeyResult result =
+                  complete.apply(
+                      sorts
+                          ? ValueReads.readOffCarriers(done.result()::resolved)
+                          : done.result().resolved());
               Message message = KeyMessages.of(done.withResult(result), header.at(done.revision()));
               return new Reply.Done(message, reservation);
             });

@@ -63,8 +63,13 @@ public enum ValueReads {
         : list;
   }
 
+  /** Runs a long read on {@link #LONG} if this thread is virtual, and otherwise at once. */
+  public static <T> T readOffCarriers(Supplier<T> read) {
+    return Thread.currentThread().isVirtual() ? await(read, LONG) : read.get();
+  }
+
   private static <T> Iterator<T> offCarriers(Iterator<T> elements) {
-    if (!(elements instanceof BlockingIterator<T> steps) || !Thread.currentThread().isVirtual()) {
+    if (!(elements instanceof BlockingIterator<T> steps)) {
       return elements;
     }
     return new Iterator<>() {
@@ -75,7 +80,7 @@ public enum ValueReads {
 
       @Override
       public T next() {
-        return steps.nextMayBlock() ? await(steps::next, LONG) : steps.next();
+        return steps.nextMayBlock() ? readOffCarriers(steps::next) : steps.next();
       }
     };
   }

@@ -212,6 +212,7 @@ final class ValuesOnDiskTest {
       }
     }
     stream.close();
+    assertWatchesAtDifferentRevisionsCatchUp(first, count);
 
     Message old = prefix("RangeRequest", "/p").set("revision", first);
     assertEquals(List.of("0"), values(call("Range", old), "kvs"));
@@ -219,6 +220,23 @@ final class ValuesOnDiskTest {
 
     VALUES.released = true;
     assertOnlyTheWatchIsCanceled(watch("/p", first));
+  }
+
+  private static void assertWatchesAtDifferentRevisionsCatchUp(long first, int count)
+      throws Exception {
+    GrpcStream stream = client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow());
+    int watches = 100;
+    for (int i = 0; i < watches; i++) {
+      Message create =
+          key("WatchCreateRequest", "/p/" + (count - 2)).set("start_revision", first + 3 * i);
+      stream.send(Message.of("WatchRequest").set("create_request", create));
+    }
+    for (int events = 0; events < watches; ) {
+      Message response = stream.next();
+      assertFalse(response.flag("canceled"));
+      events += response.messages("events").size();
+    }
+    stream.close();
   }
 
   @Test
