@@ -9,7 +9,6 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.PastReads;
 import io.conclave.keyspace.state.ResultSize;
@@ -257,7 +256,7 @@ public final class KeyCalls implements Calls {
     if (resultBytes > 0 && reservation.isEmpty()) {
       return Reply.now(overBudget(bytes));
     }
-    boolean sorts = ComparedValues.maySort(keys.newest(), operation);
+    boolean sorts = writes.maySort(operation);
     CompletionStage<Reply> reply =
         writes.write(
             from,

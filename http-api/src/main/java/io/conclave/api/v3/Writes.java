@@ -5,6 +5,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.ResultSize;
 import io.conclave.member.MemberAccess;
@@ -99,6 +100,11 @@ final class Writes {
     return copied <= ResponseBudget.SMALL_BYTES && !ResultSize.returnsKeys(operation)
         ? 0
         : copied + ResultSize.sortBytes(keys.newest(), operation);
+  }
+
+  /** Whether building the result of a write may read the disk to sort by value. */
+  boolean maySort(KeyOperation operation) {
+    return ComparedValues.maySort(keys.newest(), operation);
   }
 
   private static boolean isFull(Failure why) {
