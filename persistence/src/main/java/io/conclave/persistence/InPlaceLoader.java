@@ -45,7 +45,7 @@ final class InPlaceLoader implements SnapshotReader.Parts {
 
   private <T> TreeLoader.Result<T> build(SnapshotReader.Source<T> source) throws IOException {
     T read = source.readInto(this);
-    return new TreeLoader.Result<>(read, finish());
+    return new TreeLoader.Result<>(read, finish(), () -> {});
   }
 
   @Override

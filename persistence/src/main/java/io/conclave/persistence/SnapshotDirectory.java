@@ -6,6 +6,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.values.Reclamation;
 import io.conclave.persistence.values.SnapshotSave;
 import io.conclave.persistence.values.ValueLog;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -44,8 +45,8 @@ final class SnapshotDirectory {
   /** The files that this process has read and verified. */
   private final Map<SnapshotName, SnapshotFile> verified = new ConcurrentHashMap<>();
 
-  /** A loaded snapshot, from which recovery starts. */
-  record Loaded(SnapshotFile file, KeySpace tree) {}
+  /** A loaded snapshot, from which recovery starts. See {@link TreeLoader.Result}. */
+  record Loaded(SnapshotFile file, KeySpace tree, Closeable copies) {}
 
   /**
    * @param maxSnapshots the number of files to keep while there is space; 0 keeps all
@@ -82,7 +83,7 @@ final class SnapshotDirectory {
         if (loaded.file().values().files().isEmpty()) {
           tryDeleting(this::reclaimCopies); // otherwise each start would add a copy of its values
         }
-        return Optional.of(new Loaded(loaded.file(), loaded.tree()));
+        return Optional.of(new Loaded(loaded.file(), loaded.tree(), loaded.copies()));
       } catch (NoSpace full) {
         throw full;
       } catch (IOException e) {

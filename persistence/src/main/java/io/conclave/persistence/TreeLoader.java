@@ -8,6 +8,7 @@ import io.conclave.persistence.values.Handle;
 import io.conclave.persistence.values.SnapshotLoad;
 import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.SnapshotMeta;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -20,8 +21,12 @@ final class TreeLoader implements SnapshotReader.Parts {
   private SnapshotLoad copies;
   private TreeCodec.Reader reader;
 
-  /** A tree with the description of its file. */
-  record Result<T>(T file, KeySpace tree) {}
+  /**
+   * A tree with the description of its file.
+   *
+   * @param copies deletes the value files that the load has written, if the tree is not used
+   */
+  record Result<T>(T file, KeySpace tree, Closeable copies) {}
 
   private TreeLoader(ValueLog values) {
     this.values = values;
@@ -49,7 +54,7 @@ final class TreeLoader implements SnapshotReader.Parts {
       KeySpace tree = loader.reader.finish();
       loader.copies.finish();
       loaded = true;
-      return new Result<>(file, tree);
+      return new Result<>(file, tree, loader.copies::abandon);
     } catch (UncheckedIOException unwritten) {
       throw new NoSpace(
           "The values of a snapshot can't be copied into value files, which needs as much free disk"
