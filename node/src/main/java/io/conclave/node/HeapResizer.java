@@ -21,8 +21,8 @@ final class HeapResizer {
   private static final String FREE_MAX = "MaxHeapFreeRatio";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** Room for new objects, which matters in a small heap. */
-  private static final long YOUNG_BYTES = 16 << 20;
+  /** Room for new objects: {@code MaxNewSize} in {@code deploy/jvm.options}. */
+  private static final long YOUNG_BYTES = 48 << 20;
 
   /** A direction, with the percentages of free heap that make G1 take it. */
   enum Resize {

@@ -9,9 +9,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class HeapResizerTest {
   @ParameterizedTest
   @CsvSource({
-    "50, 80, GROW",
-    "50, 100, KEEP",
-    "50, 130, SHRINK",
+    "50, 110, GROW",
+    "50, 135, KEEP",
+    "50, 160, SHRINK",
     "2000, 2900, GROW",
     "2000, 3500, KEEP",
     "2000, 4100, SHRINK"

@@ -15,7 +15,7 @@ import scala.concurrent.ExecutionContext;
 /** Small journals for tests: events whose bytes follow from their sequence number. */
 final class JournalFixture {
   static final PersistenceSettings.Values VALUES =
-      new PersistenceSettings.Values(32 << 20, 16 << 20, 32 << 20, 4 << 20);
+      new PersistenceSettings.Values(32 << 20, 8 << 20, 32 << 20, 4 << 20);
 
   static final int SEGMENT_BYTES = 64 << 10;
 
