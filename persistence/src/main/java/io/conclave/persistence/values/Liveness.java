@@ -24,6 +24,9 @@ final class Liveness {
   /** On a disk that is running out of space, more copying is the smaller harm. */
   private static final int LIVE_PERCENT_MIN_IF_TIGHT = 80;
 
+  /** A long rewrite returns its space in steps of at least this size, not only at its end. */
+  private static final long WAITING_BYTES_MIN = 256 << 20;
+
   /** Every start leaves short files behind. Above this number they are merged. */
   private static final int SHORT_FILES_MAX = 16;
 
@@ -195,6 +198,7 @@ final class Liveness {
     long worthwhile = Math.max(Math.max(fileBytes / 4, diskBytes / 10), snapshotBytes);
     long waiting = emptiedBytes + copiedBytes + dead.stream().mapToLong(ValueFile::size).sum();
     return repaired
+        || waiting >= Math.max(worthwhile, WAITING_BYTES_MIN)
         || moves.isEmpty() && (newestWaste - knownWaste >= worthwhile || waiting >= worthwhile);
   }
 }
