@@ -6,6 +6,7 @@ import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * Settings of the key space; each is explained at its key in {@code reference.conf}.
@@ -30,11 +31,16 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
         new HistoryLimits(
             reader.integer("history-events", 1, 10_000_000),
             reader.bytes("history-bytes-max", 0, 1L << 40));
+    long heap = Runtime.getRuntime().maxMemory();
+    long earlierHeap =
+        earlierHeapBytes(heap, ManagementFactory.getRuntimeMXBean().getInputArguments());
+    long heapForKeys =
+        Math.max(heap, earlierHeap); // what an earlier release accepted stays writable
     TreeLimit limit =
         new TreeLimit(
             reader.number("quota-bytes", Long.MIN_VALUE, Long.MAX_VALUE),
-            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40),
-            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40, earlierHeapBytes()));
+            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40, heapForKeys),
+            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40, earlierHeap));
     long historyHeap = reader.bytesOrShare("history-heap-max", 0, 1L << 40);
     CompactionPolicy compaction =
         new CompactionPolicy(retention(reader), limit, historyHeap, history.bytesMax());
@@ -44,14 +50,16 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
 
   /**
    * Returns the heap that an earlier release has with the same options. It obeyed {@code -Xmx} too,
-   * but did not derive a heap from the memory.
+   * but its launcher did not derive a heap from the memory. The result is at most one and a half
+   * times {@code heap}.
    */
-  private static long earlierHeapBytes() {
-    long heap = Runtime.getRuntime().maxMemory();
-    boolean isStated =
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-            .anyMatch(option -> option.startsWith("-Xmx") || option.startsWith("-XX:MaxHeapSize="));
-    return isStated ? heap : Math.min(heap, EARLIER_HEAP_BYTES);
+  static long earlierHeapBytes(long heap, List<String> jvmOptions) {
+    boolean isDerived =
+        jvmOptions.stream().anyMatch(option -> option.startsWith("-XX:ErgoHeapSizeLimit="))
+            && jvmOptions.stream()
+                .noneMatch(
+                    option -> option.startsWith("-Xmx") || option.startsWith("-XX:MaxHeapSize="));
+    return isDerived ? Math.min(heap + heap / 2, EARLIER_HEAP_BYTES) : heap;
   }
 
   private static Retention retention(SettingsReader reader) {

@@ -1,0 +1,23 @@
+package io.conclave.keyspace;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class EarlierHeapTest {
+  @ParameterizedTest
+  @CsvSource({
+    "7168, -XX:ErgoHeapSizeLimit=7g, 512",
+    "422, -XX:ErgoHeapSizeLimit=7g, 512",
+    "200, -XX:ErgoHeapSizeLimit=7g, 300",
+    "4096, -XX:ErgoHeapSizeLimit=7g -Xmx4g, 4096",
+    "4096, -XX:MaxRAMPercentage=25, 4096"
+  })
+  void onlyTheLauncherGaveEarlierReleasesAnotherHeap(long mib, String options, long earlierMib) {
+    assertEquals(
+        earlierMib << 20,
+        KeySpaceSettings.earlierHeapBytes(mib << 20, List.of(options.split(" "))));
+  }
+}
