@@ -42,6 +42,12 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
   /** Each this many damaged values prolong that pause by a tick. */
   private static final int VALUES_PER_TICK = 10_000;
 
+  /** So do each this many keys, because a survey visits them all. */
+  private static final int KEYS_PER_TICK = 20_000;
+
+  /** Each survey reads this many damaged values again, because a read error can pass. */
+  private static final int REREAD_VALUES = 256;
+
   private final TimerScheduler<Command> timers;
   private final Environment member;
   private final ValueStore store;
@@ -150,6 +156,7 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
 
   /** Reports the damage, and returns the damaged values that are still needed. */
   private List<DiskValue> survey() {
+    rereadSome();
     surveyedFindings = store.findings();
     List<DiskValue> damaged = store.damaged();
     DamageSurvey survey = new DamageSurvey(damaged, tree());
@@ -159,8 +166,16 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
       survey.compactedUsesEnd().ifPresent(member.discardHistory);
     }
     surveyed = damaged.size() - survey.unused().size();
-    ticksUntilRetry = RETRY_TICKS + surveyed / VALUES_PER_TICK;
+    ticksUntilRetry = RETRY_TICKS + surveyed / VALUES_PER_TICK + tree().keyCount() / KEYS_PER_TICK;
     return damaged.stream().filter(store::isDamaged).toList();
+  }
+
+  private void rereadSome() {
+    List<DiskValue> damaged = store.damaged();
+    int first = damaged.isEmpty() ? 0 : ThreadLocalRandom.current().nextInt(damaged.size());
+    for (int i = 0; i < Math.min(damaged.size(), REREAD_VALUES); i++) {
+      damaged.get((first + i) % damaged.size()).verify();
+    }
   }
 
   private Remedy remedy() {
