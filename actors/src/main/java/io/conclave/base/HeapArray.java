@@ -5,8 +5,8 @@ public final class HeapArray {
   private static final int HEADER_BYTES = 12;
 
   /**
-   * G1's region size for heaps up to 2 GiB. An array of at least half a region occupies whole
-   * regions.
+   * G1's region size, as {@code deploy/jvm.options} sets it. An array of at least half a region
+   * occupies whole regions.
    */
   private static final int REGION_BYTES = 1 << 20;
 

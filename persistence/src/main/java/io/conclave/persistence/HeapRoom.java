@@ -6,10 +6,12 @@ import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.HeapCount;
 import io.conclave.persistence.values.Handle;
 import java.io.IOException;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
 
 /**
- * Stops the loading of data shortly before it exhausts the heap. The heap is measured, not
- * estimated, so that no data is refused that would have fitted.
+ * Stops the loading of data shortly before it exhausts the heap. It measures the heap of the whole
+ * JVM, because an estimate would refuse data that fits.
  */
 final class HeapRoom {
   /** Room for the allocations between two checks, and for the rest of the start. */
@@ -36,8 +38,16 @@ final class HeapRoom {
     if (bytes <= unusedBytes()) {
       return true;
     }
+    long before = collections();
     System.gc();
-    return bytes <= unusedBytes();
+    // If the JVM ignores the request, garbage can't be told from data.
+    return bytes <= unusedBytes() || collections() == before;
+  }
+
+  private static long collections() {
+    return ManagementFactory.getGarbageCollectorMXBeans().stream()
+        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+        .sum();
   }
 
   /** Returns the room that is left even if no garbage is collected. */

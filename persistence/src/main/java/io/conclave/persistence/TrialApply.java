@@ -21,7 +21,10 @@ final class TrialApply {
 
   private static final int BATCH_ENTRIES = 16;
 
-  /** A large value, which the member will keep on disk. */
+  /**
+   * A large value, which the member will keep on disk. It reads as zeros, so a comparison with it
+   * may take the other branch; that only makes the trial less exact.
+   */
   private record Dropped(int length) implements Value {
     @Override
     public Bytes cachedOrNull() {
@@ -54,7 +57,7 @@ final class TrialApply {
       try {
         done += applied.apply(entries.subList(done, end)).outcomes().size();
       } catch (RuntimeException undecided) {
-        return; // an entry needs a dropped value, or has a fault that the member will report
+        return; // the entry has a fault that the member will report
       }
       HeapRoom.require(wastedBytes);
     }
