@@ -121,7 +121,10 @@ final class Snapshots {
    * may be applied until then.
    */
   void tick() {
-    if (ticksUntilRetry > 0 && member.diskHasSpace && --ticksUntilRetry == 0) {
+    if (ticksUntilRetry > 0 && member.diskHasSpace) {
+      // Writes wait while the log is full, so they would time out before an ordinary retry.
+      ticksUntilRetry =
+          Math.max(0, ticksUntilRetry - (isOverLimit() ? RETRY_ELECTION_TIMEOUTS : 1));
       takeIfDue();
     }
   }

@@ -350,4 +350,13 @@ final class LogLimitTest {
     assertFalse(holdsFirstEntryAfter(8, 1 << 30));
     assertFalse(holdsFirstEntryAfter(5, 1 << 20));
   }
+
+  @Test
+  void aFailedSnapshotIsRetriedSoonerWhileWritesWaitForIt() {
+    lead();
+    propose(100);
+    core.step(new Input.SnapshotFailed());
+    tick(OPTIONS.timing().electionTicks());
+    assertEquals(2, snapshotsAsked);
+  }
 }
