@@ -27,6 +27,11 @@ public final class PagedHistory extends ChangeHistory {
   /** With a small byte limit, a page is this fraction of it. */
   private static final int PAGE_DIVISOR = 16;
 
+  /**
+   * Only a page that ends with a mass delete, or with the replacement of huge values, is larger.
+   */
+  private static final long LARGE_PAGE_BYTES = 4 << 20;
+
   private static final long RECENT_BYTES_MAX = 4 << 20;
 
   /** {@link HistoryLimits#bytesMax}, which here bounds only what is kept as objects. */
@@ -293,7 +298,7 @@ public final class PagedHistory extends ChangeHistory {
 
   @Override
   public ChangeHistory compact(long revision, boolean allowsGap) {
-    long end = lastBefore(revision) + 1;
+    long end = endsLargePage(revision) ? revision + 1 : lastBefore(revision) + 1;
     long kept = firstAfterCompaction(Math.max(first, end), revision, allowsGap);
     Retention longer =
         new Retention(
@@ -301,6 +306,17 @@ public final class PagedHistory extends ChangeHistory {
     Pages rest = pages.compactedBefore(kept);
     return new PagedHistory(bytesMax, kept, revision, rest, open.compactedBefore(kept), longer)
         .releasedBefore(rest.releaseNeededBefore(bytesMax));
+  }
+
+  /**
+   * Whether the changes at {@code revision} are dropped by a compaction to that revision. Otherwise
+   * a mass delete and a compaction to the current revision would free nothing.
+   */
+  private boolean endsLargePage(long revision) {
+    long number = pageOf(revision);
+    return number < openPage()
+        && page(number).last() == revision
+        && page(number).size().bytes() > LARGE_PAGE_BYTES;
   }
 
   /** Drops the changes before {@code revision}, also from the open page, and retains none. */

@@ -96,10 +96,8 @@ final class KeyWrites {
   void begin(Stamp stampOfEntry, int version) {
     now = stampOfEntry;
     if (version != this.version) {
-      // Continue with the revision that a batch would have if it began with this entry.
       flushChanges();
-      revision = changes.revisionAt(index);
-      revisionEnd = index;
+      followHistory();
     }
     this.version = version;
     omitsEvents = false;
@@ -112,6 +110,12 @@ final class KeyWrites {
       changes = changes.paged(values);
     }
     events = List.of();
+  }
+
+  /** Continues with the revision that a batch would have if it began here. */
+  private void followHistory() {
+    revision = changes.revisionAt(index);
+    revisionEnd = index;
   }
 
   long index() {
@@ -210,6 +214,7 @@ final class KeyWrites {
     }
     flushChanges();
     changes = changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
+    followHistory();
     return new Outcome.Done(revision());
   }
 
@@ -219,6 +224,7 @@ final class KeyWrites {
     if (changes instanceof PagedHistory paged) {
       changes = paged.discardedBefore(Math.min(last, revision()) + 1);
     }
+    followHistory();
     history = history.discardedBefore(Math.min(last, index) + 1);
     return new Outcome.Done(revision());
   }

@@ -444,4 +444,24 @@ final class PagedHistoryTest {
             + "79".repeat(1_000),
         HexFormat.of().formatHex(disk.getLast().unsafeArray()));
   }
+
+  @Test
+  void aCompactionToAMassDeleteFreesItsValues() {
+    for (int key = 0; key < 10; key++) {
+      apply(put("k" + key, "x".repeat(1 << 20)));
+    }
+    var delete = new Command.Operate(new KeyOperation.DeleteRange(KeyRange.ALL, false));
+    KeySpaceBatch oneBatch = tree.batch(this::keep);
+    oneBatch.apply(delete, Stamp.ZERO);
+    long revision = apply(delete);
+    assertTrue(tree.storedBytes() >= 10 << 20);
+
+    Outcome inOneBatch = oneBatch.apply(new Command.Compact(revision), Stamp.ZERO).outcome();
+    apply(new Command.Compact(revision));
+
+    assertEquals(0, tree.storedBytes());
+    assertEquals(revision + 1, tree.changes().first());
+    assertTrue(tree.canReadAt(revision));
+    assertEquals(new Outcome.Done(tree.revision()), inOneBatch);
+  }
 }
