@@ -120,7 +120,7 @@ public final class SpaceAlarm {
     } else if (isWorse) {
       line.log("the keys use more than 80 % of {}: {}", name, use.kind().remedy());
     } else if (logged == Level.FULL) {
-      line.log("the store has space again: writes are accepted");
+      line.log("the store has space again: writes that fit are accepted");
     } else {
       line.log("the keys use less than 80 % of their limits again");
     }

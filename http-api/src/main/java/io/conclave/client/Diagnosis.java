@@ -243,9 +243,8 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     long damaged = status.get(Figure.DAMAGED_VALUES).orElse(0);
     if (damaged > 0) {
       findings.add(
-          ("%d values are damaged on the disk of %s (alarm CORRUPT): check that disk. Unless a peer"
-               + " repairs them, write or delete the keys that its log names, or restore a backup.")
-              .formatted(damaged, name));
+          "The disk of %s has damaged values (%d, alarm CORRUPT): check that disk. Unless a peer repairs them, write or delete the keys in its file member/damaged-keys and then compact to the current revision, or restore a backup."
+              .formatted(name, damaged));
     }
   }
 

@@ -206,6 +206,9 @@ final class Backups {
     try {
       return cluster.open(BACKUP, READ_TIMEOUT, READ_TIMEOUT, false);
     } catch (Failure unavailable) {
+      if (cluster.serverError().contains("value file")) { // a quorum would not help
+        throw new Failure(unavailable.status(), cluster.serverError());
+      }
       throw new Failure(
           unavailable.status(),
           unavailable.getMessage().strip()

@@ -1,5 +1,7 @@
 package io.conclave.ctl;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Credentials;
@@ -49,6 +51,7 @@ final class Cluster {
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration NO_LIMIT = Duration.ofDays(10_000);
   private static final int RESPONSE_BYTES_MAX = 1 << 30;
+  private static final int ERROR_BYTES_MAX = 1000;
   private static final int REDIRECTS_MAX = 10;
   private static final int BAD_REQUEST = 400;
   private static final int UNREADY = 503;
@@ -68,6 +71,7 @@ final class Cluster {
   private final Optional<Credentials> credentials;
   private final Optional<SSLContext> tls;
   private final List<Endpoint> endpoints;
+  private String serverError = "";
 
   /**
    * The endpoint that supplied the member list, if its URL is not in that list. It is tried first.
@@ -260,12 +264,28 @@ final class Cluster {
             throw failure(V2Off.MESSAGE);
           }
           if (exchange.status() >= 500) {
-            exchange.close();
+            serverError = errorText(exchange);
             throw attempts.unable(endpoint, "" + exchange.status());
           }
           prefer(endpoint);
           return exchange;
         });
+  }
+
+  private static String errorText(Exchange failed) {
+    try (failed) {
+      return new String(failed.body().readNBytes(ERROR_BYTES_MAX), UTF_8).strip();
+    } catch (IOException unreadable) {
+      return "";
+    }
+  }
+
+  /**
+   * Returns the body of the last response with a status of 500 or more that {@link #open} got, or
+   * "".
+   */
+  String serverError() {
+    return serverError;
   }
 
   /** Creates a failure with the format and exit status of the current command. */

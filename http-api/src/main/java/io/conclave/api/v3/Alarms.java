@@ -150,9 +150,11 @@ final class Alarms {
               .filter(damaged -> damaged > 0)
               .map(
                   damaged ->
-                      damaged
-                          + " values are damaged on disk: unless a peer repairs them, write or"
-                          + " delete the keys that the log names, or restore a backup");
+                      "damaged values on disk: "
+                          + damaged
+                          + "; unless a peer repairs them, write or delete the keys in"
+                          + " member/damaged-keys and then compact to the current revision, or"
+                          + " restore a backup");
     };
   }
 }

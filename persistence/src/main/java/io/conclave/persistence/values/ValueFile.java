@@ -164,7 +164,7 @@ final class ValueFile {
             "the value was compacted while the request was running; repeat the request")
         : new UnreadableValue(
             UnreadableValue.Reason.DAMAGED,
-            "value file %s %s; a member of a cluster repairs this by itself, otherwise write or delete the key, or restore a backup"
+            "value file %s %s; a member of a cluster repairs this by itself, otherwise write or delete the key and then compact, or restore a backup"
                 .formatted(name(), found));
   }
 
