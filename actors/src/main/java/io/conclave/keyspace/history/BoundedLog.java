@@ -145,7 +145,10 @@ final class BoundedLog<T> {
     return firstReaching(wanted, from, newest + 1, number -> keyOf.applyAsLong(at(number)));
   }
 
-  /** The same search among the numbers from {@code from} to just before {@code end}. */
+  /**
+   * Returns the first number from {@code from} on whose key is at least {@code wanted}, or {@code
+   * end} if there is none before it. The keys must be ascending.
+   */
   static long firstReaching(long wanted, long from, long end, LongUnaryOperator keyOf) {
     long low = from;
     long high = end;

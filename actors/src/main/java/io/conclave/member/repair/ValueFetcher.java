@@ -65,7 +65,7 @@ final class ValueFetcher {
   /** The id of the last request that timed out; 0 after its response has arrived. */
   private long overdueId;
 
-  /** What the fetcher needs from the member. */
+  /** Connects the fetcher to the member's tree, its peers and its report of damage. */
   interface Port {
     KeySpace tree();
 
