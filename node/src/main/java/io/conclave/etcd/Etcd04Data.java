@@ -9,6 +9,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
+import io.conclave.etcd.format.Message;
 import io.conclave.raft.core.LogPosition;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
+import io.conclave.etcd.format.Message;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

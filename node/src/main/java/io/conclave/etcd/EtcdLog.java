@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.READ;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.etcd.format.Message;
 import io.conclave.raft.core.LogPosition;
 import java.io.BufferedInputStream;
 import java.io.Closeable;

@@ -13,6 +13,7 @@ import io.conclave.base.MalformedData;
 import io.conclave.etcd.EtcdStore.Event;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.etcd.EtcdStore.View;
+import io.conclave.etcd.format.Message;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.raft.core.LogPosition;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.etcd.format.BoltFile;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.DurableFiles;

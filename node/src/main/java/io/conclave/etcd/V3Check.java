@@ -1,6 +1,7 @@
 package io.conclave.etcd;
 
 import io.conclave.base.MalformedData;
+import io.conclave.etcd.format.BoltFile;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,6 +2,8 @@ package io.conclave.etcd;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Message;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

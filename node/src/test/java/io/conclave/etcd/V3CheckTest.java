@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.etcd.format.BoltFile;
 import io.conclave.node.bootstrap.Restoring;
 import io.conclave.node.directory.DataDirectory.Content;
 import io.conclave.node.flags.CommandLine;

@@ -1,4 +1,4 @@
-package io.conclave.etcd;
+package io.conclave.etcd.format;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.file.StandardOpenOption.READ;
@@ -35,9 +35,9 @@ import java.util.Optional;
  * scan takes time linear in the size of the file and holds only the pages from the root to one
  * leaf.
  */
-final class BoltFile implements Closeable {
-  static final int MAGIC = 0xED0CDAED;
-  static final int VERSION = 2;
+public final class BoltFile implements Closeable {
+  public static final int MAGIC = 0xED0CDAED;
+  public static final int VERSION = 2;
 
   private static final int PAGE_BYTES_MIN = 1 << 10;
   private static final int PAGE_BYTES_MAX = 64 << 10;
@@ -60,7 +60,7 @@ final class BoltFile implements Closeable {
   private final Meta meta;
 
   /** Receives the entries of a bucket. */
-  interface Visitor {
+  public interface Visitor {
     void visit(Bytes key, Bytes value) throws IOException;
   }
 
@@ -76,7 +76,7 @@ final class BoltFile implements Closeable {
   }
 
   /** Whether {@code path} is a file that begins like a bbolt database. It may still be damaged. */
-  static boolean hasMagic(Path path) throws IOException {
+  public static boolean hasMagic(Path path) throws IOException {
     if (!Files.isRegularFile(path)) {
       return false;
     }
@@ -92,7 +92,7 @@ final class BoltFile implements Closeable {
    *
    * @throws IOException if the file is truncated or has no valid meta page
    */
-  static BoltFile open(Path path) throws IOException {
+  public static BoltFile open(Path path) throws IOException {
     FileChannel file = FileChannel.open(path, READ);
     try {
       return new BoltFile(path, file);
@@ -108,7 +108,7 @@ final class BoltFile implements Closeable {
    *
    * @throws IOException if a page is damaged; the visitor may have received entries before that
    */
-  void forEach(String bucket, Visitor visitor) throws IOException {
+  public void forEach(String bucket, Visitor visitor) throws IOException {
     Bytes name = Bytes.utf8(bucket);
     List<Bytes> found = new ArrayList<>();
     Visitor search =
@@ -135,7 +135,7 @@ final class BoltFile implements Closeable {
   }
 
   /** Returns the value of one key. This scans the bucket, so it is meant for small buckets. */
-  Optional<Bytes> get(String bucket, String key) throws IOException {
+  public Optional<Bytes> get(String bucket, String key) throws IOException {
     Bytes wanted = Bytes.utf8(key);
     List<Bytes> found = new ArrayList<>();
     forEach(
@@ -152,7 +152,7 @@ final class BoltFile implements Closeable {
    * Whether another process has committed since the file was opened. It may then have reused pages,
    * so that neither the results nor the errors of earlier scans are reliable.
    */
-  boolean hasChanged() throws IOException {
+  public boolean hasChanged() throws IOException {
     return !newestMeta().equals(meta);
   }
 
@@ -162,7 +162,7 @@ final class BoltFile implements Closeable {
   }
 
   /** The checksum of a meta record: 64-bit FNV-1a of the fields before it. */
-  static long checksum(ByteBuffer bytes, int metaOffset) {
+  public static long checksum(ByteBuffer bytes, int metaOffset) {
     long hash = 0xcbf29ce484222325L;
     for (int i = 0; i < CHECKED_META_BYTES; i++) {
       hash = (hash ^ bytes.get(metaOffset + i) & 0xFF) * 0x100000001b3L;

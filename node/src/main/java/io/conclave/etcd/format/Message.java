@@ -1,4 +1,4 @@
-package io.conclave.etcd;
+package io.conclave.etcd.format;
 
 import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
@@ -10,7 +10,7 @@ import java.util.List;
  * A protobuf message, decoded without a schema as a list of fields. As in protobuf, if a field
  * number repeats, the last value wins.
  */
-record Message(List<Field> fields) {
+public record Message(List<Field> fields) {
   private static final Field ABSENT = new Field(0, 0, Bytes.EMPTY);
 
   /**
@@ -19,10 +19,10 @@ record Message(List<Field> fields) {
    * @param value the value of a numeric field; otherwise 0
    * @param bytes the content of a string, bytes or message field; otherwise empty
    */
-  record Field(int number, long value, Bytes bytes) {}
+  public record Field(int number, long value, Bytes bytes) {}
 
   /** Reads a whole message, or throws {@link MalformedData}. */
-  static Message of(Bytes encoded) {
+  public static Message of(Bytes encoded) {
     var in = new BinaryReader(encoded);
     List<Field> fields = new ArrayList<>();
     while (in.remaining() > 0) {
@@ -42,31 +42,31 @@ record Message(List<Field> fields) {
     return new Message(fields);
   }
 
-  boolean has(int number) {
+  public boolean has(int number) {
     return last(number) != ABSENT;
   }
 
   /** Returns a numeric field, or 0 if it is absent. */
-  long number(int number) {
+  public long number(int number) {
     return last(number).value;
   }
 
-  boolean isTrue(int number) {
+  public boolean isTrue(int number) {
     return last(number).value != 0;
   }
 
   /** Returns the bytes of a field, which are empty if it is absent. */
-  Bytes bytes(int number) {
+  public Bytes bytes(int number) {
     return last(number).bytes;
   }
 
   /** The message in a field; it has no fields if the field is absent. */
-  Message message(int number) {
+  public Message message(int number) {
     return of(bytes(number));
   }
 
   /** All messages of a repeated field. */
-  List<Message> messages(int number) {
+  public List<Message> messages(int number) {
     return fields.stream()
         .filter(field -> field.number == number)
         .map(field -> of(field.bytes))
@@ -74,7 +74,7 @@ record Message(List<Field> fields) {
   }
 
   /** All texts of a repeated field. */
-  List<String> texts(int number) {
+  public List<String> texts(int number) {
     return fields.stream()
         .filter(field -> field.number == number)
         .map(field -> field.bytes.utf8())
