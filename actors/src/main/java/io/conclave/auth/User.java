@@ -9,7 +9,7 @@ import java.util.List;
  * A user account with a password and roles (spec v2-auth §3).
  *
  * @param passwordHash the salted bcrypt hash, which is never exposed. If the client computed the
- *     hash, a random secret is appended to it
+ *     hash, a random secret is appended to it. It is empty for an imported user without a password
  * @param roles the names of the user's roles, which need not exist
  */
 public record User(Bytes name, Bytes passwordHash, Names roles) {

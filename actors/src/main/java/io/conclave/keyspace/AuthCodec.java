@@ -18,7 +18,7 @@ import java.util.List;
  * Encodes and decodes users, roles and their changes, as part of commands and snapshots. Kinds are
  * never renumbered; adding one requires a new {@link CommandCodec} version.
  */
-final class AuthCodec {
+public final class AuthCodec {
   private static final int PUT_USER = 1;
   private static final int DELETE_USER = 2;
   private static final int PUT_ROLE = 3;
@@ -101,7 +101,7 @@ final class AuthCodec {
     };
   }
 
-  static void write(BinaryWriter out, AuthState state) {
+  public static void write(BinaryWriter out, AuthState state) {
     out.writeBoolean(state.isEnabled()).writeVarint(state.switches());
     out.writeVarint(state.users().size());
     for (User user : state.users()) {
@@ -117,7 +117,7 @@ final class AuthCodec {
     }
   }
 
-  static AuthState readState(BinaryReader in) {
+  public static AuthState readState(BinaryReader in) {
     boolean enabled = in.readBoolean();
     long switches = in.readNatural();
     List<User> users =

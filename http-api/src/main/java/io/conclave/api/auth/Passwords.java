@@ -265,7 +265,7 @@ public final class Passwords {
     if (meanwhile.isPresent()) {
       return caller(meanwhile.get().user());
     }
-    Optional<User> user = auth.user(given.name());
+    Optional<User> user = auth.user(given.name()).filter(known -> !known.passwordHash().isEmpty());
     Bytes expected = user.map(User::bcryptHash).orElse(unknownUserHash);
     boolean right =
         VERIFIER.verify(significantBytes(given.password()).toArray(), expected.toArray()).verified;

@@ -1,0 +1,153 @@
+package io.conclave.etcd.v3;
+
+import io.conclave.auth.Scope;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Message;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The content of etcd's buckets {@code auth}, {@code authUsers} and {@code authRoles}, in etcd's
+ * terms. The field numbers are those of etcd's {@code auth.proto}.
+ */
+final class AuthRecords {
+  private static final String AUTH = "auth";
+  private static final String USERS = "authUsers";
+  private static final String ROLES = "authRoles";
+  private static final String ENABLED = "authEnabled";
+  private static final String REVISION = "authRevision";
+  private static final Bytes TRUE = Bytes.adopt(new byte[] {1});
+  private static final Bytes FALSE = Bytes.adopt(new byte[] {0});
+
+  /** A field that etcd does not define and ignores. See {@link V3Auth} for its content. */
+  private static final int ORIGINAL = 100;
+
+  final NavigableMap<Bytes, UserRecord> users = new TreeMap<>();
+  final NavigableMap<Bytes, RoleRecord> roles = new TreeMap<>();
+  boolean isEnabled;
+
+  /** Counts the changes. etcd rejects a request that was authenticated at an older revision. */
+  long revision = 1;
+
+  /**
+   * A user.
+   *
+   * @param roles sorted, because etcd searches them by bisection
+   */
+  record UserRecord(Bytes hash, List<Bytes> roles, boolean noPassword, Bytes original) {
+    UserRecord withRoles(List<Bytes> others) {
+      return new UserRecord(hash, others, noPassword, original);
+    }
+
+    @Override
+    public String toString() {
+      return "UserRecord" + roles; // The hash must never be logged.
+    }
+  }
+
+  /**
+   * A role.
+   *
+   * @param permissions sorted by their first key
+   */
+  record RoleRecord(List<Permission> permissions, Bytes original) {}
+
+  /** The permission to read or write a key or a range of keys. */
+  record Permission(long type, Scope keys) {
+    static final long READ = 0;
+    static final long WRITE = 1;
+    static final long BOTH = 2;
+
+    static Permission of(Message encoded) {
+      return new Permission(encoded.number(1), new Scope(encoded.bytes(2), encoded.bytes(3)));
+    }
+
+    /** etcd sorts an empty key after all others, so a permission that starts there is void. */
+    boolean allows(boolean write) {
+      return !keys.key().isEmpty() && (type == BOTH || type == (write ? WRITE : READ));
+    }
+  }
+
+  static AuthRecords read(BoltFile database) throws IOException {
+    var records = new AuthRecords();
+    records.isEnabled = database.get(AUTH, ENABLED).filter(TRUE::equals).isPresent();
+    Bytes revision = database.get(AUTH, REVISION).orElse(number(1));
+    if (revision.length() != Long.BYTES) {
+      throw new MalformedData("the revision of the users and roles does not have 8 bytes");
+    }
+    records.revision = Math.max(1, revision.asBuffer().getLong());
+    database.forEach(USERS, (name, user) -> records.users.put(name, user(Message.of(user))));
+    database.forEach(ROLES, (name, role) -> records.roles.put(name, role(Message.of(role))));
+    return records;
+  }
+
+  private static UserRecord user(Message user) {
+    List<Bytes> roles =
+        user.fields().stream()
+            .filter(field -> field.number() == 3)
+            .map(Message.Field::bytes)
+            .toList();
+    return new UserRecord(user.bytes(2), roles, user.message(4).isTrue(1), user.bytes(ORIGINAL));
+  }
+
+  private static RoleRecord role(Message role) {
+    return new RoleRecord(
+        role.messages(2).stream().map(Permission::of).toList(), role.bytes(ORIGINAL));
+  }
+
+  /** Returns the entries of the three buckets, by the bucket's name. */
+  SortedMap<String, SortedMap<Bytes, Bytes>> buckets() {
+    SortedMap<String, SortedMap<Bytes, Bytes>> buckets = new TreeMap<>();
+    List.of(AUTH, USERS, ROLES).forEach(name -> buckets.put(name, new TreeMap<>()));
+    buckets.get(AUTH).put(Bytes.utf8(ENABLED), isEnabled ? TRUE : FALSE);
+    buckets.get(AUTH).put(Bytes.utf8(REVISION), number(revision));
+    users.forEach((name, user) -> buckets.get(USERS).put(name, encode(name, user)));
+    roles.forEach((name, role) -> buckets.get(ROLES).put(name, encode(name, role)));
+    return buckets;
+  }
+
+  private static Bytes encode(Bytes name, UserRecord user) {
+    var out = new BinaryWriter(128);
+    field(out, 1, name);
+    field(out, 2, user.hash);
+    user.roles.forEach(role -> out.writeVarint(3 << 3 | 2).writeBytes(role));
+    // Some releases of etcd fail on a user without options, so even empty ones are written.
+    out.writeVarint(4 << 3 | 2)
+        .writeBytes(user.noPassword ? Bytes.adopt(new byte[] {1 << 3, 1}) : Bytes.EMPTY);
+    field(out, ORIGINAL, user.original);
+    return out.finish();
+  }
+
+  private static Bytes encode(Bytes name, RoleRecord role) {
+    var out = new BinaryWriter(128);
+    field(out, 1, name);
+    for (Permission permission : role.permissions) {
+      var inner = new BinaryWriter(64);
+      if (permission.type != Permission.READ) {
+        inner.writeVarint(1 << 3).writeVarint(permission.type);
+      }
+      field(inner, 2, permission.keys.key());
+      field(inner, 3, permission.keys.end());
+      field(out, 2, inner.finish());
+    }
+    field(out, ORIGINAL, role.original);
+    return out.finish();
+  }
+
+  private static void field(BinaryWriter out, int number, Bytes value) {
+    if (!value.isEmpty()) {
+      out.writeVarint(number << 3 | 2).writeBytes(value);
+    }
+  }
+
+  private static Bytes number(long value) {
+    return Bytes.adopt(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
+  }
+}

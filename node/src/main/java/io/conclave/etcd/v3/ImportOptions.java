@@ -1,0 +1,23 @@
+package io.conclave.etcd.v3;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The operator's choices for an import from etcd.
+ *
+ * @param dropV3Data whether the v3 store is left out
+ * @param winner the store whose key or user is kept if the two differ; empty to refuse conflicts
+ * @param scratch an existing directory for temporary files, which are unlinked at once
+ * @param progress receives a line every few seconds while a long import runs
+ */
+public record ImportOptions(
+    boolean dropV3Data, Optional<Store> winner, Path scratch, Consumer<String> progress) {
+
+  /** One of etcd's two stores. */
+  public enum Store {
+    V2,
+    V3
+  }
+}
