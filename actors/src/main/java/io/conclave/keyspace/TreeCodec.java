@@ -24,6 +24,7 @@ import io.conclave.keyspace.state.StoredKeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -149,7 +150,23 @@ public final class TreeCodec {
     return tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION;
   }
 
+  /** Writes format 2 with a choice of the nodes, and optionally without the v3 history. */
+  static void writePartly(
+      KeySpace tree,
+      Iterator<StoredNode> nodes,
+      boolean withChanges,
+      ValueWriter values,
+      Consumer<Bytes> chunks) {
+    write(tree, nodes, withChanges, new Blocks(chunks, values), INLINE_VERSION);
+  }
+
   private static void write(KeySpace tree, Blocks blocks, int version) {
+    boolean hasChanges = tree.commandVersion() >= KeySpaceBatch.LEASE_VERSION;
+    write(tree, tree.storedNodes(), hasChanges, blocks, version);
+  }
+
+  private static void write(
+      KeySpace tree, Iterator<StoredNode> nodes, boolean withChanges, Blocks blocks, int version) {
     blocks.records.writeByte(HEADER).writeByte(version);
     StoredParts.write(blocks.records, tree.storedHeader());
     if (version > INLINE_VERSION) {
@@ -167,7 +184,7 @@ public final class TreeCodec {
       StoredParts.write(blocks.records.writeByte(STORAGE), tree.storage());
     }
     tree.allLeases().forEach(blocks::lease);
-    tree.storedNodes().forEachRemaining(blocks::node);
+    nodes.forEachRemaining(blocks::node);
     long newest = tree.history().newestIndex();
     for (long index = tree.history().oldestIndex(); index <= newest; index++) {
       Optional<KeyEvent> event = tree.history().eventAt(index);
@@ -175,7 +192,7 @@ public final class TreeCodec {
       event.ifPresent(visible -> StoredParts.write(blocks.records, visible, blocks.values));
       blocks.closeIfFull();
     }
-    if (tree.commandVersion() >= KeySpaceBatch.LEASE_VERSION) {
+    if (withChanges) {
       tree.changes().writeTo(blocks);
     }
     blocks.records.writeByte(END).writeVarint(blocks.nodes).writeVarint(tree.history().size());

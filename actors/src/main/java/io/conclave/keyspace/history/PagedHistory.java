@@ -276,6 +276,14 @@ public final class PagedHistory extends ChangeHistory {
     return after.open.isFull(pageBytes()) ? after.closed(values) : after;
   }
 
+  /**
+   * Closes the open page. A snapshot derives the last index of a revision in the open page from the
+   * number of its parts, which is wrong for revisions that were imported from etcd.
+   */
+  public PagedHistory sealed(ValueKeeper values) {
+    return open.isEmpty() ? this : closed(values);
+  }
+
   private int pageBytes() {
     return Math.clamp(bytesMax / PAGE_DIVISOR, HeapBytes.SHARED_VALUE_BYTES_MIN, PAGE_BYTES_MAX);
   }

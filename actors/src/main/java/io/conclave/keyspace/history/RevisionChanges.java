@@ -42,7 +42,8 @@ public final class RevisionChanges {
     this(revision, revision + parts.size() - 1, parts);
   }
 
-  RevisionChanges(long revision, long lastIndex, List<Part> parts) {
+  /** Only a closed page stores {@code lastIndex}: see {@link PagedHistory#sealed}. */
+  public RevisionChanges(long revision, long lastIndex, List<Part> parts) {
     this.revision = revision;
     this.lastIndex = lastIndex;
     this.parts = List.copyOf(parts);

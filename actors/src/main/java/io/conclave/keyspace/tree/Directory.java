@@ -134,6 +134,18 @@ public final class Directory extends Node {
     return loose ? with(deadline, ownOrNull, false) : this;
   }
 
+  /** Returns this directory with the children and the own key of {@code other}. */
+  Directory withContentOf(Directory other) {
+    return withOwn(other.ownOrNull)
+        .withChildren(
+            other.children,
+            other.childrenBytes,
+            other.childrenLargeBytes,
+            other.expiry,
+            other.keys,
+            other.leased);
+  }
+
   Directory withOwn(FileNode changedOrNull) {
     return with(deadline, changedOrNull, loose);
   }

@@ -141,6 +141,36 @@ public record StoredNode(
     return expires ? deadline : Deadline.NEVER;
   }
 
+  /** Returns this node for a cluster whose time begins at {@code clusterTime} of this one. */
+  public StoredNode withTimeFrom(long clusterTime) {
+    return with(content, expires, expires ? deadline - clusterTime : 0);
+  }
+
+  public StoredNode withoutTtl() {
+    return with(content, false, 0);
+  }
+
+  public StoredNode withoutValue() {
+    return with(Bytes.EMPTY, expires, deadline);
+  }
+
+  private StoredNode with(Value value, boolean hasTtl, long expiry) {
+    return new StoredNode(
+        depth, name, kind, value, createdIndex, modifiedIndex, hasTtl, expiry, revisions, lease);
+  }
+
+  /** Returns a file with the indexes and the TTL of this node, and all else of {@code v3Key}. */
+  public FileNode fileLike(FileNode v3Key) {
+    return FileNode.of(
+        name.unsafeArray(),
+        v3Key.content(),
+        createdIndex,
+        modifiedIndex,
+        v3Key.hasLease() ? Deadline.NEVER : deadlineOrNever(),
+        v3Key.revisions(),
+        v3Key.lease());
+  }
+
   public FileNode file() {
     return FileNode.of(
         name.unsafeArray(),

@@ -1,0 +1,76 @@
+package io.conclave.keyspace;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.Value;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.tree.StoredNode;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+
+/** Reduced forms of a snapshot, which do not contain the values of keys. */
+public final class TreeOutline {
+
+  private TreeOutline() {}
+
+  /**
+   * Writes what a key space has beyond its v3 store: directories, TTLs, indexes, v2 events, and
+   * users as v2 knows them. {@link TreeCodec.Reader} reads it as a key space with empty values.
+   * Keys whose indexes equal their revisions, and that have no TTL, are left out. Only the values
+   * of v2 events are read.
+   */
+  public static void write(KeySpace tree, Consumer<Bytes> chunks) {
+    Iterator<StoredNode> all = tree.storedNodes();
+    Iterator<StoredNode> needed =
+        new Iterator<>() {
+          private StoredNode nextOrNull;
+
+          @Override
+          public boolean hasNext() {
+            while (nextOrNull == null && all.hasNext()) {
+              StoredNode node = all.next();
+              nextOrNull = isImpliedByV3(node) ? null : node.withoutValue().withLease(0);
+            }
+            return nextOrNull != null;
+          }
+
+          @Override
+          public StoredNode next() {
+            if (!hasNext()) {
+              throw new NoSuchElementException();
+            }
+            StoredNode next = nextOrNull;
+            nextOrNull = null;
+            return next;
+          }
+        };
+    TreeCodec.writePartly(tree, needed, false, ValueWriter.INLINE, chunks);
+  }
+
+  private static boolean isImpliedByV3(StoredNode node) {
+    return !node.directory()
+        && !node.expires()
+        && node.createdIndex() == node.revisions().created()
+        && node.modifiedIndex() == node.revisions().modified();
+  }
+
+  /**
+   * Writes the whole replicated state for a digest. Equal key spaces give equal bytes, wherever
+   * their values are kept.
+   *
+   * @param checksum stands in for a large value
+   */
+  public static void writeForDigest(
+      KeySpace tree, ToIntFunction<Value> checksum, Consumer<Bytes> chunks) {
+    ValueWriter values =
+        (out, value) -> {
+          if (value.length() < ValueWriter.FIRST_REFERENCE) {
+            ValueWriter.INLINE.write(out, value);
+          } else {
+            out.writeVarint(value.length()).writeLong(checksum.applyAsInt(value));
+          }
+        };
+    TreeCodec.writePartly(tree, tree.storedNodes(), true, values, chunks);
+  }
+}
