@@ -8,6 +8,7 @@ import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.V3Check;
+import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.Backup;
@@ -36,7 +37,13 @@ final class EtcdBackups {
   void ofEtcd(EtcdDirectory etcd, Path copy, boolean dropV3Data) throws IOException {
     EtcdLockProbe use = new EtcdLockProbe(etcd);
     boolean runs = use.isUsed();
-    EtcdData data = etcd.read(dropV3Data);
+    EtcdData data =
+        etcd.read(
+            new ImportOptions(
+                dropV3Data,
+                Optional.empty(),
+                Path.of(System.getProperty("java.io.tmpdir")),
+                _ -> {}));
     Optional<String> survivor =
         runs
             ? Optional.of("etcd")

@@ -10,6 +10,8 @@ import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdStore.Event;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.etcd.EtcdStore.View;
+import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.V3Import;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.NodeView;
@@ -24,22 +26,29 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The contents of an etcd member's data directory, converted to a Conclave key space.
+ * The contents of an etcd member's data directory or snapshot file, converted to a Conclave key
+ * space.
  *
  * @param tree the keys, index, events, users and roles; its stamp is the time at which the log ends
  * @param position the position of the last log entry
  * @param version the cluster version
  * @param clusterId the cluster id, unsigned; 0 for etcd 0.4, which has none
  * @param memberId the member id, unsigned; 0 for etcd 0.4
- * @param members the cluster's members at the end of the log
+ * @param members the cluster's members at the end of the log; empty for a snapshot file
+ * @param hasV3Data whether {@code tree} includes a v3 store, and so must continue at its revision
+ * @param fingerprint with v3 data, a digest of {@code tree} that is equal for all members with the
+ *     same content; otherwise the member and its log position
+ * @param warnings sentences for the operator about what did not arrive unchanged
  */
 public record EtcdData(
     KeySpace tree,
@@ -48,7 +57,10 @@ public record EtcdData(
     long clusterId,
     long memberId,
     List<Member> members,
-    Counts counts) {
+    Counts counts,
+    boolean hasV3Data,
+    String fingerprint,
+    List<String> warnings) {
 
   /** A member of the old cluster. */
   public record Member(String name, List<String> peerUrls) {}
@@ -60,6 +72,53 @@ public record EtcdData(
     public String toString() {
       return "%d keys, %d with a TTL, %d users and %d roles".formatted(keys, withTtl, users, roles);
     }
+  }
+
+  /**
+   * Reads a file of {@code etcdctl snapshot save}, or a copy of {@code member/snap/db}. Such a file
+   * names neither a cluster nor a log position.
+   *
+   * @throws IOException if the file is damaged or not etcd's; the message is one sentence
+   */
+  public static EtcdData ofSnapshotFile(Path file, ImportOptions options) throws IOException {
+    return of(V3Import.ofSnapshotFile(file, options), new LogPosition(1, 1), "3", 0, 0, List.of());
+  }
+
+  /** Returns this data with the tree that results from joining it with a v3 store. */
+  EtcdData with(V3Import.Imported both) {
+    return of(both, position, version, clusterId, memberId, members);
+  }
+
+  private static EtcdData of(
+      V3Import.Imported imported,
+      LogPosition position,
+      String version,
+      long clusterId,
+      long memberId,
+      List<Member> members) {
+    KeySpace tree = imported.tree();
+    long withTtl = 0;
+    for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
+      withTtl += nodes.next().expires() ? 1 : 0;
+    }
+    AuthState auth = tree.auth();
+    Counts counts = new Counts(tree.keyCount(), withTtl, auth.users().size(), auth.roles().size());
+    return new EtcdData(
+        tree,
+        position,
+        version,
+        clusterId,
+        memberId,
+        members,
+        counts,
+        true,
+        imported.fingerprint(),
+        imported.warnings());
+  }
+
+  /** Whether there are neither keys nor users. */
+  boolean isEmpty() {
+    return counts.keys() == 0 && !tree.auth().hasBegun();
   }
 
   /** Returns the time at which the log ends, in milliseconds since 1970. */
@@ -106,7 +165,18 @@ public record EtcdData(
     for (long at = store.index - history + 1; at <= store.index; at++) {
       restore.event(event(store, at, keys));
     }
-    return new EtcdData(restore.finish(), position, version, clusterId, memberId, members, counts);
+    String fingerprint = "%x-%x-%x".formatted(memberId, position.term(), position.index());
+    return new EtcdData(
+        restore.finish(),
+        position,
+        version,
+        clusterId,
+        memberId,
+        members,
+        counts,
+        false,
+        fingerprint,
+        List.of());
   }
 
   /** Returns how many of the latest indexes the event history covers. */

@@ -1,6 +1,10 @@
 package io.conclave.etcd;
 
 import io.conclave.base.MalformedData;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.ImportRefused;
+import io.conclave.etcd.v3.V3Import;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,23 +59,22 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   }
 
   /**
-   * Reads all v2 keys with their indexes, TTLs and events, and the v2 users and roles.
+   * Reads both stores: keys with their indexes, revisions and histories, TTLs, leases, users and
+   * roles.
    *
-   * @param dropV3Data whether v3 keys, users and roles are left out instead of being refused
-   * @throws IOException if something is damaged or missing, if there is no v2 data, or if v3 data
-   *     would be lost
+   * @throws IOException if something is damaged or missing, if there is no data, or if the two
+   *     stores conflict
    */
-  public EtcdData read(boolean dropV3Data) throws IOException {
+  public EtcdData read(ImportOptions options) throws IOException {
     String before = "";
     for (int attempt = 1; ; attempt++) {
       try {
-        EtcdData data = isEtcd04() ? Etcd04Data.read(snapshots, log) : readLatest(dropV3Data);
-        if (data.counts().keys() == 0 && !data.tree().auth().hasBegun()) {
-          throw new IOException(
-              root + " has no keys of the v2 API; those of the v3 API can't be taken over");
+        EtcdData data = isEtcd04() ? Etcd04Data.read(snapshots, log) : readLatest(options);
+        if (data.isEmpty() && !data.hasV3Data()) {
+          throw new IOException(root + " has no keys of the v2 API");
         }
         return data;
-      } catch (V3Check.Refusal refusal) {
+      } catch (ImportRefused refusal) {
         throw refusal;
       } catch (IOException | MalformedData failure) {
         String problem = String.valueOf(failure.getMessage());
@@ -87,21 +90,21 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   /**
    * Reads from the newest intact snapshot. If one is damaged, more of the log is replayed instead.
    */
-  private EtcdData readLatest(boolean dropV3Data) throws IOException {
+  private EtcdData readLatest(ImportOptions options) throws IOException {
     IOException problem = null;
     for (Path file : snapshotFiles().reversed()) {
       try {
         EtcdSnapshot snapshot = EtcdSnapshot.check(file);
-        return read(Optional.of(snapshot), snapshot.position(), dropV3Data);
-      } catch (V3Check.Refusal refusal) {
+        return read(Optional.of(snapshot), snapshot.position(), options);
+      } catch (ImportRefused refusal) {
         throw refusal;
       } catch (IOException damaged) {
         problem = problem == null ? damaged : problem;
       }
     }
     try {
-      return read(Optional.empty(), LogPosition.ORIGIN, dropV3Data);
-    } catch (V3Check.Refusal refusal) {
+      return read(Optional.empty(), LogPosition.ORIGIN, options);
+    } catch (ImportRefused refusal) {
       throw refusal;
     } catch (IOException incomplete) {
       throw problem == null ? incomplete : problem;
@@ -118,7 +121,8 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     }
   }
 
-  private EtcdData read(Optional<EtcdSnapshot> snapshot, LogPosition position, boolean dropV3Data)
+  private EtcdData read(
+      Optional<EtcdSnapshot> snapshot, LogPosition position, ImportOptions options)
       throws IOException {
     try (EtcdLog entries = EtcdLog.read(log, position)) {
       requireMembers(entries);
@@ -129,23 +133,33 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
       EtcdStore.Node versionNode = store.find(EtcdEntries.VERSION);
       String before = versionNode == null ? "2.0.0" : versionNode.value.utf8();
       String version = EtcdEntries.version(entries.entries(), before);
-      if (!dropV3Data) {
-        new V3Check(this, entries, number(version) >= HAS_V3).refuseV3Data();
-      }
       store.setRules(rules(number(version)));
       var requests = new EtcdEntries(store);
       for (EtcdLog.Entry entry : entries.entries()) {
         requests.apply(entry);
       }
-      return EtcdData.of(
-          store,
-          "/1",
-          entries.end(),
-          version,
-          entries.clusterId(),
-          entries.memberId(),
-          store.end(lastWrite()));
+      EtcdData v2 =
+          EtcdData.of(
+              store,
+              "/1",
+              entries.end(),
+              version,
+              entries.clusterId(),
+              entries.memberId(),
+              store.end(lastWrite()));
+      return options.dropV3Data() ? v2 : withV3Store(v2, options);
     }
+  }
+
+  private EtcdData withV3Store(EtcdData v2, ImportOptions options) throws IOException {
+    Path file = snapshots.resolve("db");
+    if (Files.notExists(file) || Files.size(file) == 0) {
+      return v2;
+    }
+    V3Import v3 = V3Import.of(BoltFile.open(file), options);
+    return v3.hasData() || v2.isEmpty()
+        ? v2.with(v3.finish(Optional.of(v2.tree()), v2.endMillis()))
+        : v2;
   }
 
   /**

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.api.v2.V2Json;
+import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
@@ -53,9 +54,12 @@ class EtcdDirectoryTest {
         JsonNode own = expected.has("of") ? expected.path("of").path(name) : expected;
         EtcdDirectory directory = EtcdDirectory.at(member, Optional.empty()).orElseThrow();
         if (own.has("refused") || sample.equals("v3.4-etcdctl-backup")) {
-          assertThrows(IOException.class, () -> directory.read(false), name);
+          assertThrows(IOException.class, () -> directory.read(Samples.options(scratch)), name);
         } else {
-          EtcdData data = directory.read(sample.equals("v3.4-with-v3-keys"));
+          EtcdData data =
+              directory.read(
+                  new ImportOptions(
+                      sample.equals("v3.4-with-v3-keys"), Optional.empty(), scratch, _ -> {}));
           compare(name, own, data);
           if (sample.startsWith("v2.3")) { // others count some refusals in another way
             compareCounts(own.path("store-stats"), data.tree());

@@ -25,7 +25,10 @@ class EtcdShutdownCheckTest {
   @BeforeEach
   void read() throws Exception {
     Samples.unpack("v2.3-log", scratch);
-    data = EtcdDirectory.at(scratch.resolve("m1"), Optional.empty()).orElseThrow().read(false);
+    data =
+        EtcdDirectory.at(scratch.resolve("m1"), Optional.empty())
+            .orElseThrow()
+            .read(Samples.options(scratch));
   }
 
   @Test

@@ -89,6 +89,8 @@ class EtcdWriterTest {
   }
 
   private static EtcdData read(Path directory) throws Exception {
-    return EtcdDirectory.at(directory, Optional.empty()).orElseThrow().read(false);
+    return EtcdDirectory.at(directory, Optional.empty())
+        .orElseThrow()
+        .read(Samples.options(directory));
   }
 }

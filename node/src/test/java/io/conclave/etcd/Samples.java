@@ -1,8 +1,10 @@
 package io.conclave.etcd;
 
+import io.conclave.etcd.v3.ImportOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
@@ -30,5 +32,10 @@ final class Samples {
         Files.copy(in, file);
       }
     }
+  }
+
+  /** Returns the options of an import without flags. */
+  static ImportOptions options(Path scratch) {
+    return new ImportOptions(false, Optional.empty(), scratch, _ -> {});
   }
 }

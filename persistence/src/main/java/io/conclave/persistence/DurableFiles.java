@@ -145,7 +145,7 @@ public final class DurableFiles {
     }
   }
 
-  static void writeFully(FileChannel channel, ByteBuffer buffer) throws IOException {
+  public static void writeFully(FileChannel channel, ByteBuffer buffer) throws IOException {
     while (buffer.hasRemaining()) {
       channel.write(buffer);
     }

@@ -4,6 +4,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.file.StandardOpenOption.READ;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.HeapTooSmall;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -49,11 +50,15 @@ public final class BoltFile implements Closeable {
   private static final int LEAF = 2;
   private static final int BUCKET_FLAG = 1;
 
+  /** Stands for the id of a page that is stored in the header of its bucket. */
+  private static final long INLINE = -1;
+
   /** Every branch has at least two children, so no real tree comes near this depth. */
   private static final int DEPTH_MAX = 64;
 
   /** Limit on the pages from a root to a leaf. A leaf holds up to four values of any size. */
-  private static final int PATH_BYTES_MAX = 64 << 20;
+  private static final long PATH_BYTES_MAX =
+      Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 4);
 
   private final Path path;
   private final FileChannel file;
@@ -64,6 +69,13 @@ public final class BoltFile implements Closeable {
     void visit(Bytes key, Bytes value) throws IOException;
   }
 
+  /** Receives the entries of a bucket, each with the offset of its value in the file. */
+  public interface PlacedVisitor {
+    void visit(Bytes key, Bytes value, long offset) throws IOException;
+  }
+
+  private record Header(Bytes bytes, long offset) {}
+
   private record Meta(int pageBytes, long rootPage, long pageCount, long transaction) {}
 
   private BoltFile(Path path, FileChannel file) throws IOException {
@@ -71,7 +83,7 @@ public final class BoltFile implements Closeable {
     this.file = file;
     this.meta = newestMeta();
     if (meta.pageCount < 0 || meta.pageCount > file.size() / meta.pageBytes) {
-      throw damage("it ends before the last of its " + meta.pageCount + " pages");
+      throw damage("it is truncated, and ends before the last of its " + meta.pageCount + " pages");
     }
   }
 
@@ -109,17 +121,13 @@ public final class BoltFile implements Closeable {
    * @throws IOException if a page is damaged; the visitor may have received entries before that
    */
   public void forEach(String bucket, Visitor visitor) throws IOException {
-    Bytes name = Bytes.utf8(bucket);
-    List<Bytes> found = new ArrayList<>();
-    Visitor search =
-        (key, value) -> {
-          if (key.equals(name)) {
-            found.add(value);
-          }
-        };
-    new Scan(true, search).storedPage(meta.rootPage, 0, PATH_BYTES_MAX);
-    for (Bytes header : found) {
-      ByteBuffer bytes = header.asBuffer().order(LITTLE_ENDIAN);
+    forEachPlaced(bucket, (key, value, _) -> visitor.visit(key, value));
+  }
+
+  /** Like {@link #forEach}, for a visitor that reads values from the file again later. */
+  public void forEachPlaced(String bucket, PlacedVisitor visitor) throws IOException {
+    for (Header header : find(bucket)) {
+      ByteBuffer bytes = header.bytes.asBuffer().order(LITTLE_ENDIAN);
       if (bytes.limit() < BUCKET_BYTES) {
         throw damage("the header of bucket " + bucket + " is incomplete");
       }
@@ -127,11 +135,43 @@ public final class BoltFile implements Closeable {
       long root = bytes.getLong(0);
       if (root == 0) {
         ByteBuffer inline = bytes.slice(BUCKET_BYTES, bytes.limit() - BUCKET_BYTES);
-        scan.elements(inline.order(LITTLE_ENDIAN), "bucket " + bucket, 0, PATH_BYTES_MAX);
+        long offset = header.offset + BUCKET_BYTES;
+        scan.elements(inline.order(LITTLE_ENDIAN), INLINE, offset, 0, PATH_BYTES_MAX);
       } else {
         scan.storedPage(root, 0, PATH_BYTES_MAX);
       }
     }
+  }
+
+  public boolean hasBucket(String bucket) throws IOException {
+    return !find(bucket).isEmpty();
+  }
+
+  /** Returns the header of a top-level bucket, or nothing if it does not exist. */
+  private List<Header> find(String bucket) throws IOException {
+    Bytes name = Bytes.utf8(bucket);
+    List<Header> found = new ArrayList<>();
+    PlacedVisitor search =
+        (key, value, offset) -> {
+          if (key.equals(name)) {
+            found.add(new Header(value, offset));
+          }
+        };
+    new Scan(true, search).storedPage(meta.rootPage, 0, PATH_BYTES_MAX);
+    return found;
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  /** Returns the open file, which stays readable even if it is renamed or deleted. */
+  public FileChannel channel() {
+    return file;
+  }
+
+  public int pageBytes() {
+    return meta.pageBytes;
   }
 
   /** Returns the value of one key. This scans the bucket, so it is meant for small buckets. */
@@ -218,7 +258,8 @@ public final class BoltFile implements Closeable {
     return bytes.flip();
   }
 
-  private IOException damage(String finding) {
+  /** Returns the failure for a finding in this file, such as {@code page 7 is missing}. */
+  public IOException damage(String finding) {
     return new IOException(path + " is damaged: " + finding);
   }
 
@@ -227,52 +268,53 @@ public final class BoltFile implements Closeable {
     /** Whether the visitor receives the entries that are buckets, or the others. */
     private final boolean visitsBuckets;
 
-    private final Visitor visitor;
+    private final PlacedVisitor visitor;
 
     /** A tree contains each page at most once, so a cycle exhausts this budget. */
     private long pagesLeft = meta.pageCount;
 
     private Bytes previousKey = Bytes.EMPTY;
 
-    Scan(boolean visitsBuckets, Visitor visitor) {
+    Scan(boolean visitsBuckets, PlacedVisitor visitor) {
       this.visitsBuckets = visitsBuckets;
       this.visitor = visitor;
     }
 
     void storedPage(long id, int depth, long bytesLeft) throws IOException {
-      String name = "page " + Long.toUnsignedString(id);
       if (id < 2 || id >= meta.pageCount) {
-        throw damage(name + " is referenced but is not a data page");
+        throw damage(name(id) + " is referenced but is not a data page");
       }
       ByteBuffer page = read(file, id * meta.pageBytes, meta.pageBytes);
       long pages = 1 + unsigned(page, 12);
       if (page.getLong(0) != id || pages > meta.pageCount - id) {
-        throw damage(name + " has a wrong header");
+        throw damage(name(id) + " has a wrong header");
       }
       pagesLeft -= pages;
       if (pagesLeft < 0 || depth > DEPTH_MAX) {
-        throw damage("its pages do not form a tree at " + name);
+        throw damage("its pages do not form a tree at " + name(id));
       }
       long length = pages * meta.pageBytes;
       if (length > bytesLeft) {
         throw new IOException(
-            "%s of %s exceeds the limit of %d MiB".formatted(name, path, PATH_BYTES_MAX >> 20));
+            "%s of %s is larger than %d MiB: %s"
+                .formatted(name(id), path, PATH_BYTES_MAX >> 20, HeapTooSmall.REMEDY));
       }
       if (pages > 1) {
         page = read(file, id * meta.pageBytes, (int) length);
       }
-      elements(page, name, depth, bytesLeft - length);
+      elements(page, id, id * meta.pageBytes, depth, bytesLeft - length);
     }
 
-    void elements(ByteBuffer page, String name, int depth, long bytesLeft) throws IOException {
+    void elements(ByteBuffer page, long id, long offset, int depth, long bytesLeft)
+        throws IOException {
       int type = page.limit() < HEADER_BYTES ? 0 : page.getShort(8);
       if (type != BRANCH && type != LEAF) {
-        throw damage(name + " is neither a branch nor a leaf");
+        throw damage(name(id) + " is neither a branch nor a leaf");
       }
       int count = Short.toUnsignedInt(page.getShort(10));
       int elementsEnd = HEADER_BYTES + count * ELEMENT_BYTES;
       if (elementsEnd > page.limit() || type == BRANCH && count == 0) {
-        throw damage(name + " has a wrong number of elements");
+        throw damage(name(id) + " has a wrong number of elements");
       }
       long dataEnd = elementsEnd;
       for (int at = HEADER_BYTES; at < elementsEnd; at += ELEMENT_BYTES) {
@@ -284,19 +326,23 @@ public final class BoltFile implements Closeable {
         long valueStart = keyStart + unsigned(page, at + 8);
         long valueEnd = valueStart + unsigned(page, at + 12);
         if (keyStart < dataEnd || valueEnd > page.limit()) {
-          throw damage(name + " has an entry outside its bounds");
+          throw damage(name(id) + " has an entry outside its bounds");
         }
         dataEnd = valueEnd;
         Bytes key = copy(page, keyStart, valueStart);
         if (key.compareTo(previousKey) <= 0) {
-          throw damage(name + " has keys that are out of order");
+          throw damage(name(id) + " has keys that are out of order");
         }
         previousKey = key;
         if (visitsBuckets == ((page.getInt(at) & BUCKET_FLAG) != 0)) {
-          visitor.visit(key, copy(page, valueStart, valueEnd));
+          visitor.visit(key, copy(page, valueStart, valueEnd), offset + valueStart);
         }
       }
     }
+  }
+
+  private static String name(long page) {
+    return page == INLINE ? "an inline page" : "page " + Long.toUnsignedString(page);
   }
 
   private static long unsigned(ByteBuffer page, int offset) {

@@ -5,12 +5,14 @@ import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.V3Check;
+import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.Backup;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -37,13 +39,24 @@ final class EtcdTakeover {
     EtcdLockProbe probe = new EtcdLockProbe(directory);
     if (probe.isUsed()) {
       // Refuse unusable data now, rather than after etcd has stopped.
-      directory.read(settings.dropV3Data());
+      directory.read(
+          new ImportOptions(
+              settings.dropV3Data(),
+              Optional.empty(),
+              Path.of(System.getProperty("java.io.tmpdir")),
+              _ -> {}));
       log.info("etcd still runs on " + directory.root() + ": waiting for it to stop");
       while (probe.isUsed()) {
         pause();
       }
     }
-    EtcdData data = directory.read(settings.dropV3Data());
+    EtcdData data =
+        directory.read(
+            new ImportOptions(
+                settings.dropV3Data(),
+                Optional.empty(),
+                Path.of(System.getProperty("java.io.tmpdir")),
+                _ -> {}));
     refuseSurvivors(data, settings);
     Backup backup = EtcdShutdownCheck.backup(data, true);
     log.info(

@@ -1,0 +1,59 @@
+package io.conclave.etcd.v3;
+
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.keyspace.TreeCodec;
+import io.conclave.keyspace.TreeOutline;
+import io.conclave.keyspace.state.KeySpace;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * The bucket in which a snapshot file carries what only v2 has. etcd ignores the bucket but keeps
+ * it, so a later snapshot of that etcd can hold a bucket that is older than its keys.
+ *
+ * <p>This is a stored format. The entry {@code outline/N}, with N as eight big-endian bytes, is the
+ * next part of a {@link TreeOutline}. The entry {@code revision} is the revision of the file.
+ *
+ * @param revision the revision of the file when the bucket was written
+ */
+public record ConclaveBucket(KeySpace outline, long revision) {
+
+  public static final String NAME = "conclave";
+
+  private static final Bytes OUTLINE = Bytes.utf8("outline/");
+  private static final String REVISION = "revision";
+
+  /** Passes the entries of the bucket on, in the order of their keys. */
+  public static void write(KeySpace tree, BiConsumer<Bytes, Bytes> entries) {
+    long[] parts = {0};
+    TreeOutline.write(tree, part -> entries.accept(OUTLINE.concat(number(parts[0]++)), part));
+    entries.accept(Bytes.utf8(REVISION), number(tree.revision()));
+  }
+
+  private static Bytes number(long number) {
+    return new BinaryWriter(Long.BYTES).writeLong(number).finish();
+  }
+
+  /** Returns the bucket of a database; empty if Conclave did not write the database. */
+  static Optional<ConclaveBucket> read(BoltFile database) throws IOException {
+    if (!database.hasBucket(NAME)) {
+      return Optional.empty();
+    }
+    TreeCodec.Reader outline = new TreeCodec.Reader();
+    long[] revision = {0};
+    database.forEach(
+        NAME,
+        (key, value) -> {
+          if (key.startsWith(OUTLINE)) {
+            outline.accept(value);
+          } else if (key.equals(Bytes.utf8(REVISION))) {
+            revision[0] = new BinaryReader(value).readLong();
+          }
+        });
+    return Optional.of(new ConclaveBucket(outline.finish(), revision[0]));
+  }
+}

@@ -1,0 +1,174 @@
+package io.conclave.etcd.v3;
+
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.HeapTooSmall;
+import io.conclave.base.MalformedData;
+import io.conclave.base.Value;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Message;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.keyspace.state.KeySpaceImport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Reads the keys, their history and the leases from the database of etcd 3.
+ *
+ * <pre>
+ * bucket key    revision:8 '_' position in the revision:8, and 't' for a delete; a KeyValue
+ * bucket lease  id:8; a Lease
+ * bucket meta   scheduledCompactRev, finishedCompactRev; a revision as in bucket key
+ * </pre>
+ *
+ * Numbers in keys are big-endian. The messages are those of etcd's {@code kv.proto} and {@code
+ * lease.proto}.
+ */
+final class EtcdDatabase {
+
+  private static final int REVISION_BYTES = 17;
+
+  /** No store reaches this number of revisions, and sums of such numbers do not overflow. */
+  private static final long REVISION_MAX = 1L << 60;
+
+  /** The longest TTL that etcd grants. */
+  private static final long LEASE_SECONDS_MAX = 9_000_000_000L;
+
+  /** The keys may fill this share of the heap. Saving and loading them needs the rest. */
+  private static final int HEAP_PERCENT = 60;
+
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
+
+  private final BoltFile database;
+  private final KeySpaceImport store;
+  private final Consumer<String> progress;
+  private long bytesRead;
+  private long reportedAt = System.nanoTime();
+
+  private EtcdDatabase(BoltFile database, KeySpaceImport store, Consumer<String> progress) {
+    this.database = database;
+    this.store = store;
+    this.progress = progress;
+  }
+
+  /** Reads all revisions. Large values stay in the file. */
+  static KeySpaceImport readKeys(BoltFile database, ValueKeeper values, Consumer<String> progress)
+      throws IOException {
+    // etcd refuses reads below a compaction as soon as it is scheduled.
+    long compacted =
+        Math.max(
+            revision(database, "scheduledCompactRev"), revision(database, "finishedCompactRev"));
+    var reader = new EtcdDatabase(database, new KeySpaceImport(compacted, values), progress);
+    database.forEachPlaced("key", reader::readRecord);
+    reader.store.advanceTo(Math.max(1, compacted));
+    return reader.store;
+  }
+
+  /** Returns the granted TTL of each lease, in seconds. */
+  static Map<Long, Long> readLeases(BoltFile database) throws IOException {
+    Map<Long, Long> secondsById = new TreeMap<>();
+    database.forEach(
+        "lease",
+        (_, encoded) -> {
+          Message lease = Message.of(encoded);
+          if (lease.number(1) == 0) {
+            throw new MalformedData("a lease has no id");
+          }
+          secondsById.put(lease.number(1), Math.clamp(lease.number(2), 1, LEASE_SECONDS_MAX));
+        });
+    return secondsById;
+  }
+
+  private static long revision(BoltFile database, String name) throws IOException {
+    return database.get("meta", name).map(EtcdDatabase::revision).orElse(0L);
+  }
+
+  private static long revision(Bytes encoded) {
+    long revision = new BinaryReader(encoded).readLong();
+    if (revision < 0 || revision > REVISION_MAX) {
+      throw new MalformedData("a revision is out of range");
+    }
+    return revision;
+  }
+
+  private void readRecord(Bytes position, Bytes encoded, long offset) throws IOException {
+    boolean isDelete =
+        position.length() == REVISION_BYTES + 1 && position.at(REVISION_BYTES) == 't';
+    if (!isDelete && position.length() != REVISION_BYTES || position.at(Long.BYTES) != '_') {
+      throw new MalformedData("a record of bucket key is not named by a revision");
+    }
+    long revision = revision(position);
+    Message record = Message.of(encoded);
+    Bytes key = record.bytes(1);
+    if (key.isEmpty()) {
+      store.advanceTo(revision); // as written by etcdutl snapshot restore --bump-revision
+    } else if (isDelete) {
+      store.delete(key, revision);
+    } else {
+      store.put(key, value(record, encoded, offset), revisions(record, revision), record.number(6));
+    }
+    checkHeap();
+    report(encoded.length());
+  }
+
+  private static Revisions revisions(Message record, long revision) {
+    long created = record.number(2);
+    long version = record.number(4);
+    if (record.number(3) != revision
+        || created < 0
+        || created > revision
+        || version < 1
+        || version > REVISION_MAX) {
+      throw new MalformedData("the key at revision " + revision + " has impossible revisions");
+    }
+    return new Revisions(created, revision, version);
+  }
+
+  private Value value(Message record, Bytes encoded, long offset) {
+    Bytes value = record.bytes(5);
+    if (value.length() < HeapBytes.SHARED_VALUE_BYTES_MIN) {
+      return value;
+    }
+    // etcd writes the fields in order, so only the lease follows the value.
+    int leaseBytes =
+        record.has(6) ? 1 + new BinaryWriter(0).writeVarint(record.number(6)).length() : 0;
+    int end = encoded.length() - leaseBytes;
+    int start = end - value.length();
+    boolean isThere =
+        start >= 0
+            && Arrays.equals(
+                encoded.unsafeArray(), start, end, value.unsafeArray(), 0, value.length());
+    return isThere
+        ? FileValue.of(database.path(), database.channel(), offset + start, value)
+        : value;
+  }
+
+  private void checkHeap() throws IOException {
+    long heap = Runtime.getRuntime().maxMemory();
+    if (store.heapBytes() > heap / 100 * HEAP_PERCENT) {
+      long expected = (long) (store.heapBytes() * (database.channel().size() / (bytesRead + 1.0)));
+      throw new IOException(new HeapTooSmall(expected, 0, heap).getMessage());
+    }
+  }
+
+  private void report(int bytes) throws IOException {
+    bytesRead += bytes;
+    if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL.toNanos()) {
+      reportedAt = System.nanoTime();
+      progress.accept(
+          "reading %s: %d of at most %d MiB, at revision %d"
+              .formatted(
+                  database.path(),
+                  bytesRead >> 20,
+                  database.channel().size() >> 20,
+                  store.revision()));
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.conclave.etcd.v3;
+
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import io.conclave.base.Value;
+import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.persistence.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+
+/**
+ * A large value of an import, which stays in a file until the imported tree is saved. The file is
+ * closed when its last value is garbage collected.
+ *
+ * @param checksum detects that etcd has overwritten the place since the value was first read
+ */
+record FileValue(Path path, FileChannel file, long offset, int length, int checksum)
+    implements Value {
+
+  /** Refers to {@code bytes}, which are at {@code offset} of the file. */
+  static FileValue of(Path path, FileChannel file, long offset, Bytes bytes) {
+    return new FileValue(path, file, offset, bytes.length(), checksumOf(bytes));
+  }
+
+  /** Returns a keeper that appends values to an unlinked file in {@code directory}. */
+  static ValueKeeper keeperIn(Path directory) throws IOException {
+    Path path = Files.createTempFile(directory, "import", ".tmp");
+    FileChannel file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE);
+    return bytes -> {
+      try {
+        long offset = file.position();
+        DurableFiles.writeFully(file, bytes.asBuffer());
+        return of(path, file, offset, bytes);
+      } catch (IOException failed) {
+        throw new UncheckedIOException(
+            new IOException(
+                "a temporary file in %s can't be written: %s"
+                    .formatted(directory, failed.getMessage()),
+                failed));
+      }
+    };
+  }
+
+  static int checksumOf(Value value) {
+    if (value instanceof FileValue stored) {
+      return stored.checksum;
+    }
+    CRC32C crc = new CRC32C();
+    crc.update(value.read().unsafeArray());
+    return (int) crc.getValue();
+  }
+
+  @Override
+  public Bytes cachedOrNull() {
+    return null;
+  }
+
+  @Override
+  public Bytes read() {
+    ByteBuffer buffer = ByteBuffer.allocate(length);
+    try {
+      while (buffer.hasRemaining() && file.read(buffer, offset + buffer.position()) >= 0) {}
+    } catch (IOException failed) {
+      throw unreadable("can't be read: " + failed.getMessage());
+    }
+    Bytes bytes = Bytes.adopt(buffer.array());
+    if (checksumOf(bytes) != checksum) {
+      throw unreadable("changed while it was read: stop etcd, or use etcdctl snapshot save");
+    }
+    return bytes;
+  }
+
+  private UnreadableValue unreadable(String finding) {
+    return new UnreadableValue(UnreadableValue.Reason.DAMAGED, path + " " + finding);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Value that && that.length() == length && read().equals(that.read());
+  }
+
+  @Override
+  public int hashCode() {
+    return read().hashCode();
+  }
+}

@@ -1,0 +1,58 @@
+package io.conclave.etcd.v3;
+
+import io.conclave.etcd.format.BoltFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+
+/** The SHA-256 that {@code etcdctl snapshot save} appends to the pages of a database. */
+final class SnapshotHash {
+
+  static final int BYTES = 32;
+
+  /** Every page size is a multiple of this. */
+  private static final int SECTOR_BYTES = 512;
+
+  private static final int BUFFER_BYTES = 256 << 10;
+
+  private SnapshotHash() {}
+
+  static MessageDigest newDigest() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException("every JVM has SHA-256", impossible);
+    }
+  }
+
+  /**
+   * Verifies the hash of a file.
+   *
+   * @return false if the file has no hash, as is the case for a copy of {@code member/snap/db}
+   * @throws IOException if the hash is incomplete or wrong
+   */
+  static boolean verify(BoltFile database) throws IOException {
+    try (InputStream in = Files.newInputStream(database.path())) {
+      long size = database.channel().size();
+      if (size % SECTOR_BYTES == 0) {
+        return false;
+      }
+      if (size % SECTOR_BYTES != BYTES) {
+        throw database.damage(
+            "it is truncated or has extra bytes, because it does not end with a whole SHA-256");
+      }
+      MessageDigest digest = newDigest();
+      byte[] buffer = new byte[BUFFER_BYTES];
+      for (long left = size - BYTES; left > 0; left -= buffer.length) {
+        digest.update(buffer, 0, in.readNBytes(buffer, 0, (int) Math.min(left, buffer.length)));
+      }
+      if (!Arrays.equals(digest.digest(), in.readNBytes(BYTES))) {
+        throw database.damage("its content does not match the SHA-256 at its end");
+      }
+      return true;
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package io.conclave.etcd.v3;
+
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.conclave.auth.AuthState;
+import io.conclave.base.Bytes;
+import io.conclave.base.LaterVersion;
+import io.conclave.base.MalformedData;
+import io.conclave.base.UnreadableValue;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.keyspace.TreeOutline;
+import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceImport;
+import io.conclave.keyspace.state.V2Merge;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
+/**
+ * Imports the v3 store of etcd, and joins it with a v2 store. Large values stay in the database
+ * file, which therefore stays open as long as the result is in use.
+ */
+public final class V3Import {
+
+  private static final int KEY_BYTES_SHOWN = 200;
+
+  private final ImportOptions options;
+  private final KeySpaceImport store;
+  private final List<String> warnings = new ArrayList<>();
+  private Optional<ConclaveBucket> bucket = Optional.empty();
+
+  /**
+   * The result of an import.
+   *
+   * @param fingerprint a digest of {@code tree} without its wall time
+   * @param warnings sentences for the operator about what did not arrive unchanged
+   */
+  public record Imported(KeySpace tree, String fingerprint, List<String> warnings) {}
+
+  private V3Import(KeySpaceImport store, ImportOptions options) {
+    this.store = store;
+    this.options = options;
+  }
+
+  /** Begins with the empty store of a new etcd. */
+  public static V3Import empty(ImportOptions options) throws IOException {
+    KeySpaceImport store = new KeySpaceImport(0, FileValue.keeperIn(options.scratch()));
+    store.advanceTo(1);
+    return new V3Import(store, options);
+  }
+
+  /**
+   * Begins with the content of a database, which the caller must not close.
+   *
+   * @throws IOException if the database is damaged; the message is one sentence
+   */
+  public static V3Import of(BoltFile database, ImportOptions options) throws IOException {
+    try {
+      ValueKeeper values = FileValue.keeperIn(options.scratch());
+      V3Import read =
+          new V3Import(EtcdDatabase.readKeys(database, values, options.progress()), options);
+      long orphans = read.store.attachLeases(EtcdDatabase.readLeases(database));
+      if (orphans > 0) {
+        read.warnings.add(
+            orphans + " keys name a lease that no longer exists; they are kept without a lease");
+      }
+      read.bucket = ConclaveBucket.read(database);
+      return read;
+    } catch (LaterVersion later) {
+      throw new ImportRefused(
+          database.path() + " was written by a later version of Conclave: use that version");
+    } catch (MalformedData malformed) {
+      throw database.damage(malformed.getMessage());
+    } catch (UncheckedIOException unwritten) {
+      throw unwritten.getCause();
+    }
+  }
+
+  /**
+   * Imports a file of {@code etcdctl snapshot save}, or a copy of a member's database.
+   *
+   * @throws IOException if the file is damaged or not etcd's; the message is one sentence
+   */
+  public static Imported ofSnapshotFile(Path file, ImportOptions options) throws IOException {
+    BoltFile database = BoltFile.open(file);
+    try {
+      FutureTask<Boolean> hash = new FutureTask<>(() -> SnapshotHash.verify(database));
+      Thread.ofPlatform().name("snapshot-hash").daemon().start(hash);
+      V3Import read;
+      boolean hasHash;
+      try {
+        if (!database.hasBucket("key") || !database.hasBucket("meta")) {
+          throw new IOException(
+              file + " is a bbolt database of another program: it lacks etcd's buckets");
+        }
+        read = of(database, options);
+      } finally {
+        hasHash = await(hash); // A wrong hash explains any other failure, and so replaces it.
+      }
+      if (!hasHash) {
+        read.warnings.add(
+            file
+                + " has no SHA-256, so damaged values can't be detected. If it is a copy of"
+                + " member/snap/db, it may lack the last writes: use the whole data directory");
+      }
+      return read.finish(Optional.empty(), Files.getLastModifiedTime(file).toMillis());
+    } catch (IOException | RuntimeException failed) {
+      database.close();
+      throw failed;
+    }
+  }
+
+  private static boolean await(FutureTask<Boolean> hash) throws IOException {
+    try {
+      return hash.get();
+    } catch (ExecutionException failed) {
+      throw new IOException(failed.getCause().getMessage(), failed.getCause());
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the import was interrupted", stopped);
+    }
+  }
+
+  /** Returns the store, for applying the log entries that the database lacks. */
+  public KeySpaceImport store() {
+    return store;
+  }
+
+  /** Whether the v3 API was ever used for a key, or there are leases, users or roles. */
+  public boolean hasData() {
+    AuthState auth = store.auth();
+    return store.revision() > 1
+        || store.current().leaseCount() > 0
+        || !auth.users().isEmpty()
+        || !auth.roles().isEmpty()
+        || bucket.isPresent();
+  }
+
+  /**
+   * Ends the import.
+   *
+   * @param v2 the v2 store of the same member
+   * @param wallTime the time at which the source was written, in milliseconds since 1970
+   * @throws ImportRefused if the stores conflict, and the options name no winner
+   */
+  public Imported finish(Optional<KeySpace> v2, long wallTime) throws IOException {
+    try {
+      bucket.ifPresent(this::restore);
+      if (v2.isPresent()) {
+        merge(v2.get());
+      }
+      MessageDigest digest = SnapshotHash.newDigest();
+      TreeOutline.writeForDigest(
+          store.finish(0), FileValue::checksumOf, part -> digest.update(part.unsafeArray()));
+      String fingerprint = HexFormat.of().formatHex(digest.digest(), 0, 16);
+      return new Imported(store.finish(wallTime), fingerprint, List.copyOf(warnings));
+    } catch (UnreadableValue unreadable) {
+      throw new IOException(unreadable.getMessage(), unreadable);
+    } catch (UncheckedIOException unwritten) {
+      throw unwritten.getCause();
+    }
+  }
+
+  private void restore(ConclaveBucket saved) {
+    boolean isCurrent = store.revision() == Math.max(1, saved.revision());
+    store.restoreV2(saved.outline(), isCurrent);
+  }
+
+  private void merge(KeySpace v2) throws ImportRefused {
+    boolean v2Wins = options.winner().equals(Optional.of(ImportOptions.Store.V2));
+    V2Merge.Conflicts keys = store.mergeV2(v2, v2Wins);
+    List<String> conflicts = new ArrayList<>();
+    long count = conflicts.size() + keys.count();
+    keys.first().forEach(each -> conflicts.add(quoted(each.key()) + " " + each.finding()));
+    if (count == 0) {
+      return;
+    }
+    String list =
+        String.join("; ", conflicts)
+            + (count > conflicts.size() ? "; and " + (count - conflicts.size()) + " more" : "");
+    String number = count == 1 ? "1 conflict" : count + " conflicts";
+    if (options.winner().isEmpty()) {
+      throw new ImportRefused(
+          "etcd's v2 and v3 stores have %s (%s): resolve them in etcd, or name the store that wins"
+                  .formatted(number, list)
+              + " with --on-conflict=v2 or --on-conflict=v3");
+    }
+    warnings.add("%s decided for %s: %s".formatted(number, v2Wins ? "v2" : "v3", list));
+  }
+
+  private static String quoted(Bytes key) {
+    String shown = key.slice(0, Math.min(key.length(), KEY_BYTES_SHOWN)).utf8();
+    return "key \"" + new String(JsonStringEncoder.getInstance().quoteAsString(shown)) + '"';
+  }
+}
