@@ -150,29 +150,32 @@ public final class TreeCodec {
     return tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION;
   }
 
-  /** Writes format 2 with a choice of the nodes, and optionally without the v3 history. */
+  /**
+   * Writes format 2 with a choice of the nodes.
+   *
+   * @param isWhole whether users, leases and the v3 history are included
+   */
   static void writePartly(
       KeySpace tree,
       Iterator<StoredNode> nodes,
-      boolean withChanges,
+      boolean isWhole,
       ValueWriter values,
       Consumer<Bytes> chunks) {
-    write(tree, nodes, withChanges, new Blocks(chunks, values), INLINE_VERSION);
+    write(tree, nodes, isWhole, new Blocks(chunks, values), INLINE_VERSION);
   }
 
   private static void write(KeySpace tree, Blocks blocks, int version) {
-    boolean hasChanges = tree.commandVersion() >= KeySpaceBatch.LEASE_VERSION;
-    write(tree, tree.storedNodes(), hasChanges, blocks, version);
+    write(tree, tree.storedNodes(), true, blocks, version);
   }
 
   private static void write(
-      KeySpace tree, Iterator<StoredNode> nodes, boolean withChanges, Blocks blocks, int version) {
+      KeySpace tree, Iterator<StoredNode> nodes, boolean isWhole, Blocks blocks, int version) {
     blocks.records.writeByte(HEADER).writeByte(version);
     StoredParts.write(blocks.records, tree.storedHeader());
     if (version > INLINE_VERSION) {
       blocks.close(); // an older program must see the version before the first large value
     }
-    if (tree.auth().hasBegun()) {
+    if (isWhole && tree.auth().hasBegun()) {
       blocks.records.writeByte(AUTH);
       AuthCodec.write(blocks.records, tree.auth());
       blocks.closeIfFull();
@@ -183,7 +186,9 @@ public final class TreeCodec {
     if (!tree.storage().equals(StorageState.NONE)) {
       StoredParts.write(blocks.records.writeByte(STORAGE), tree.storage());
     }
-    tree.allLeases().forEach(blocks::lease);
+    if (isWhole) {
+      tree.allLeases().forEach(blocks::lease);
+    }
     nodes.forEachRemaining(blocks::node);
     long newest = tree.history().newestIndex();
     for (long index = tree.history().oldestIndex(); index <= newest; index++) {
@@ -192,7 +197,7 @@ public final class TreeCodec {
       event.ifPresent(visible -> StoredParts.write(blocks.records, visible, blocks.values));
       blocks.closeIfFull();
     }
-    if (withChanges) {
+    if (isWhole && tree.commandVersion() >= KeySpaceBatch.LEASE_VERSION) {
       tree.changes().writeTo(blocks);
     }
     blocks.records.writeByte(END).writeVarint(blocks.nodes).writeVarint(tree.history().size());

@@ -15,10 +15,9 @@ public final class TreeOutline {
   private TreeOutline() {}
 
   /**
-   * Writes what a key space has beyond its v3 store: directories, TTLs, indexes, v2 events, and
-   * users as v2 knows them. {@link TreeCodec.Reader} reads it as a key space with empty values.
-   * Keys whose indexes equal their revisions, and that have no TTL, are left out. Only the values
-   * of v2 events are read.
+   * Writes what a key space has beyond its v3 store: directories, TTLs, indexes and v2 events.
+   * {@link TreeCodec.Reader} reads it as a key space with empty values. Keys whose indexes equal
+   * their revisions, and that have no TTL, are left out. Only the values of v2 events are read.
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks) {
     Iterator<StoredNode> all = tree.storedNodes();

@@ -31,23 +31,30 @@ record FileValue(Path path, FileChannel file, long offset, int length, int check
     return new FileValue(path, file, offset, bytes.length(), checksumOf(bytes));
   }
 
-  /** Returns a keeper that appends values to an unlinked file in {@code directory}. */
-  static ValueKeeper keeperIn(Path directory) throws IOException {
-    Path path = Files.createTempFile(directory, "import", ".tmp");
-    FileChannel file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE);
-    return bytes -> {
+  /** Appends values to an unlinked file, which is created for the first of them. */
+  static final class Scratch implements ValueKeeper {
+    private final Path directory;
+    private FileChannel fileOrNull;
+
+    Scratch(Path directory) {
+      this.directory = directory;
+    }
+
+    @Override
+    public Value keep(Bytes bytes) {
       try {
-        long offset = file.position();
-        DurableFiles.writeFully(file, bytes.asBuffer());
-        return of(path, file, offset, bytes);
+        if (fileOrNull == null) {
+          Path path = Files.createTempFile(directory, "import", ".tmp");
+          fileOrNull = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE);
+        }
+        long offset = fileOrNull.position();
+        DurableFiles.writeFully(fileOrNull, bytes.asBuffer());
+        return of(directory, fileOrNull, offset, bytes);
       } catch (IOException failed) {
-        throw new UncheckedIOException(
-            new IOException(
-                "a temporary file in %s can't be written: %s"
-                    .formatted(directory, failed.getMessage()),
-                failed));
+        String problem = "a temporary file in %s can't be written: %s".formatted(directory, failed);
+        throw new UncheckedIOException(new IOException(problem, failed));
       }
-    };
+    }
   }
 
   static int checksumOf(Value value) {

@@ -51,8 +51,8 @@ public final class V3Import {
   }
 
   /** Begins with the empty store of a new etcd. */
-  public static V3Import empty(ImportOptions options) throws IOException {
-    KeySpaceImport store = new KeySpaceImport(0, FileValue.keeperIn(options.scratch()));
+  public static V3Import empty(ImportOptions options) {
+    KeySpaceImport store = new KeySpaceImport(0, new FileValue.Scratch(options.scratch()));
     store.advanceTo(1);
     return new V3Import(store, options);
   }
@@ -64,7 +64,7 @@ public final class V3Import {
    */
   public static V3Import of(BoltFile database, ImportOptions options) throws IOException {
     try {
-      ValueKeeper values = FileValue.keeperIn(options.scratch());
+      ValueKeeper values = new FileValue.Scratch(options.scratch());
       V3Import read =
           new V3Import(EtcdDatabase.readKeys(database, values, options.progress()), options);
       long orphans = read.store.attachLeases(EtcdDatabase.readLeases(database));
@@ -73,6 +73,7 @@ public final class V3Import {
             orphans + " keys name a lease that no longer exists; they are kept without a lease");
       }
       read.bucket = ConclaveBucket.read(database);
+      read.store.setAuth(V3Auth.read(database, read.warnings::add));
       return read;
     } catch (LaterVersion later) {
       throw new ImportRefused(
@@ -177,7 +178,10 @@ public final class V3Import {
   private void merge(KeySpace v2) throws ImportRefused {
     boolean v2Wins = options.winner().equals(Optional.of(ImportOptions.Store.V2));
     V2Merge.Conflicts keys = store.mergeV2(v2, v2Wins);
-    List<String> conflicts = new ArrayList<>();
+    AuthMerge.Merged users = AuthMerge.merge(v2.auth(), store.auth(), options.winner());
+    store.setAuth(users.auth());
+    warnings.addAll(users.warnings());
+    List<String> conflicts = new ArrayList<>(users.conflicts());
     long count = conflicts.size() + keys.count();
     keys.first().forEach(each -> conflicts.add(quoted(each.key()) + " " + each.finding()));
     if (count == 0) {
