@@ -42,13 +42,13 @@ public final class BoltFile implements Closeable {
 
   private static final int PAGE_BYTES_MIN = 1 << 10;
   private static final int PAGE_BYTES_MAX = 64 << 10;
-  private static final int HEADER_BYTES = 16;
-  private static final int ELEMENT_BYTES = 16;
-  private static final int BUCKET_BYTES = 16;
+  static final int HEADER_BYTES = 16;
+  static final int ELEMENT_BYTES = 16;
+  static final int BUCKET_BYTES = 16;
   private static final int CHECKED_META_BYTES = 56;
-  private static final int BRANCH = 1;
-  private static final int LEAF = 2;
-  private static final int BUCKET_FLAG = 1;
+  static final int BRANCH = 1;
+  static final int LEAF = 2;
+  static final int BUCKET_FLAG = 1;
 
   /** Stands for the id of a page that is stored in the header of its bucket. */
   private static final long INLINE = -1;
