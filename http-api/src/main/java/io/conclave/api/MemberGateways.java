@@ -38,6 +38,7 @@ import org.slf4j.event.Level;
  * @param logLevels sets the log level, for {@code /config/local/log}
  * @param hasDiskSpace false while writes are refused for lack of disk space
  * @param backups creates the files that {@code /v2/backup} sends
+ * @param snapshots creates the files that the v3 call {@code Snapshot} sends
  */
 public record MemberGateways(
     Publications published,
@@ -53,7 +54,8 @@ public record MemberGateways(
     Instant startedAt,
     Consumer<Level> logLevels,
     BooleanSupplier hasDiskSpace,
-    Backups backups) {
+    Backups backups,
+    SnapshotFile.Source snapshots) {
 
   /** Returns the latest command version that all members support. */
   public int commandVersion() {

@@ -31,7 +31,7 @@ public final class RunningBackup {
     Path directory = settings.directory();
     Path file = directory.resolve(UNSENT);
     DiskReserve reserve = DiskReserve.of(directory, settings.diskReserveBytes());
-    Runnable hold = ValueWorker.logOf(member).hold();
+    Runnable hold = holdValues(member);
     try {
       SnapshotHandle handle = Backup.handle(tree, position, HardState.INITIAL);
       SnapshotWriter.write(file, handle, Backup.spaceCheck(directory, reserve), false);
@@ -43,6 +43,11 @@ public final class RunningBackup {
     } finally {
       hold.run();
     }
+  }
+
+  /** Keeps the member's value files readable until the result is run, even if they are deleted. */
+  public static Runnable holdValues(ClassicActorSystemProvider member) {
+    return ValueWorker.logOf(member).hold();
   }
 
   /**

@@ -182,6 +182,7 @@ final class ModuleRulesTest {
         Map.of(
             ROOT + "api.keys.KeyGateway.newest", Set.of("Reads", "Writes"),
             ROOT + "api.keys.KeyGateway.linearizable", Set.of("Reads"),
+            ROOT + "api.keys.KeyGateway.latest", Set.of("Reads"),
             ROOT + "keyspace.Published.get", Set.of("WatchCalls"),
             ROOT + "member.MemberAccess.read", Set.of());
     // These return no keys: only members, users, the revision, and for root a hash.

@@ -103,6 +103,42 @@ public final class KeyGateway {
   }
 
   /**
+   * The newest tree that a member can obtain.
+   *
+   * @param isConfirmed whether a quorum has confirmed that it has every acknowledged write
+   */
+  public record Latest(KeySpace tree, LogPosition position, boolean isConfirmed) {}
+
+  /**
+   * Like {@link #linearizable}, but a member that has no leader returns its own tree, for a backup
+   * after the quorum is lost. It first waits long enough for an ordinary election.
+   */
+  public CompletionStage<MemberReply<Latest>> latest() {
+    long electedNanos = System.nanoTime() + 3 * gateways.electionTimeout().toNanos();
+    return gateways
+        .member()
+        .read(electedNanos)
+        .thenCompose(
+            reply ->
+                reply instanceof MemberReply.Failed && gateways.published().view().get().hasLeader()
+                    ? linearizable()
+                    : CompletableFuture.completedFuture(reply))
+        .thenApply(this::confirmedOrLocal);
+  }
+
+  private MemberReply<Latest> confirmedOrLocal(MemberReply<KeySpace> reply) {
+    MemberView view = gateways.published().view().get();
+    var applied = new LogPosition(view.term(), view.appliedIndex());
+    return switch (reply) {
+      case MemberReply.Done(KeySpace tree, LogPosition position) ->
+          new MemberReply.Done<>(new Latest(tree, position, true), position);
+      case MemberReply.Failed(Failure why) when view.hasLeader() -> new MemberReply.Failed<>(why);
+      case MemberReply.Failed<KeySpace> _ ->
+          new MemberReply.Done<>(new Latest(newest(), applied, false), applied);
+    };
+  }
+
+  /**
    * Runs a v1 or v2 read and builds its response: at once, or on another thread if there may be
    * much to read. The result has its values in the heap, unless it is for {@link LongListings}.
    */

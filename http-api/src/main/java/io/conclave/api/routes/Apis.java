@@ -38,6 +38,7 @@ import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.OldTrees;
 import io.conclave.api.v3.ReplyHeader;
 import io.conclave.api.v3.ResponseValues;
+import io.conclave.api.v3.SnapshotCalls;
 import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.WatchCalls;
 import io.conclave.cluster.StatusBoard;
@@ -189,6 +190,14 @@ public final class Apis {
             new ElectionCalls(gateway, limits, watchCalls, v3Access, header),
             new ClusterCalls(gateways, v3Access, header, settings.v3Api().strictRemoval()),
             maintenance,
+            new SnapshotCalls(
+                gateways,
+                gateway,
+                v3Access,
+                header,
+                responseBudget,
+                longResponses,
+                settings.idleTimeout()),
             new AuthCalls(gateways, v3Access, header),
             new ResponseValues(responseBudget, gateway::newest));
     this.v3 = settings.v3();

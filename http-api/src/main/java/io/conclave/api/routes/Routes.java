@@ -200,11 +200,8 @@ final class Routes extends HandlerDirectives {
                 EtcdApi.ofGateway(path)
                     .map(call -> serve((request, target) -> apis.gateway.handle(call, request)))
                     .orElseGet(this::reject));
-    RequestHandler snapshot =
-        now(() -> MessageErrors.of(501, EtcdApi.INSTEAD_OF_SNAPSHOT, List.of()));
-    Route all = concat(calls, at("maintenance/snapshot", serve(snapshot)));
     return apis.servesGateway
-        ? concat(below("v3", all), below("v3beta", all), below("v3alpha", all))
+        ? concat(below("v3", calls), below("v3beta", calls), below("v3alpha", calls))
         : reject();
   }
 

@@ -5,6 +5,7 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
 /** Counts the messages and the status of a streaming call at the JSON gateway. */
 final class CountedStream implements StreamedCall {
@@ -35,6 +36,16 @@ final class CountedStream implements StreamedCall {
   @Override
   public void clientEnds() {
     call.clientEnds();
+  }
+
+  @Override
+  public CompletionStage<Void> decided() {
+    return call.decided();
+  }
+
+  @Override
+  public boolean isFinite() {
+    return call.isFinite();
   }
 
   @Override

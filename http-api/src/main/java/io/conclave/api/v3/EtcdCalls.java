@@ -21,6 +21,7 @@ public record EtcdCalls(
     ElectionCalls elections,
     ClusterCalls cluster,
     MaintenanceCalls maintenance,
+    SnapshotCalls snapshots,
     AuthCalls auth,
     ResponseValues values)
     implements Calls {
@@ -32,6 +33,7 @@ public record EtcdCalls(
     return switch (call.service()) {
       case "Watch" -> values.loaded(watches.open(from, wakeUp), wakeUp);
       case "Lease" -> leases.open(call, from, wakeUp);
+      case "Maintenance" -> snapshots.open(from, wakeUp);
       case "Health" -> HealthCalls.watch();
       case "Election" -> values.loaded(elections.open(call, from, wakeUp), wakeUp);
       default -> throw new IllegalArgumentException(call.path() + " does not stream");

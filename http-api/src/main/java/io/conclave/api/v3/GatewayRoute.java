@@ -114,8 +114,7 @@ public final class GatewayRoute {
     Credentials from = credentials(request);
     try {
       if (call.streams()) {
-        return Responses.now(
-            stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from, opened));
+        return stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from, opened);
       }
       Message parsed = MessageJson.read(call.request(), body.get().bytes());
       if (parsed.encodedBytes() > requestBytesMax) {
@@ -166,13 +165,17 @@ public final class GatewayRoute {
     return Responses.now(error(new Status(code, message)));
   }
 
-  private HttpResponse stream(
+  private CompletionStage<HttpResponse> stream(
       EtcdApi.Call call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
     GatewayStream stream = new GatewayStream(budget, longResponses, open::remove);
     StreamedCall streamed =
         new CountedStream(calls.open(call, from, stream::wakeUp), counters.of(call));
     requests.forEach(streamed::receive);
     opened.accept(streamed);
+    return streamed.decided().thenApply(_ -> attach(stream, streamed));
+  }
+
+  private HttpResponse attach(GatewayStream stream, StreamedCall streamed) {
     Optional<Status> failure = stream.attach(streamed);
     if (failure.isPresent()) {
       streamed.close();

@@ -166,6 +166,9 @@ final class GatewayStream implements StreamedBody {
         && (stopped || longLine.get().hasBegun() && longLine.get().state() == State.BROKEN)) {
       return State.BROKEN;
     }
+    if (stopped && end.isEmpty() && call.isFinite()) {
+      return State.BROKEN;
+    }
     return stopped || end.isPresent() ? State.WHOLE : State.GOING_ON;
   }
 

@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.keys.KeyGateway.Latest;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
@@ -40,6 +41,12 @@ final class Reads {
     }
   }
 
+  /** Starts a read of the whole store. */
+  @FunctionalInterface
+  interface WholeRead {
+    void start(Latest latest) throws Refused;
+  }
+
   Reads(KeyGateway keys, V3Access access) {
     this.keys = keys;
     this.access = access;
@@ -62,6 +69,32 @@ final class Reads {
                   case MemberReply.Failed(Failure why) ->
                       Reply.now(new Reply.Failed(Writes.unavailable(why.cause())));
                 });
+  }
+
+  /**
+   * Starts a read from the {@linkplain KeyGateway#latest latest} tree, if the client is root in it.
+   *
+   * @return why the read was refused, or empty if it has started
+   */
+  CompletionStage<Optional<Status>> latestForRoot(Credentials from, WholeRead read) {
+    return keys.latest()
+        .thenApply(
+            reply ->
+                switch (reply) {
+                  case MemberReply.Done(Latest latest, _) ->
+                      access.rootRefusal(from, latest.tree()).or(() -> start(read, latest));
+                  case MemberReply.Failed(Failure why) ->
+                      Optional.of(Writes.unavailable(why.cause()));
+                });
+  }
+
+  private static Optional<Status> start(WholeRead read, Latest latest) {
+    try {
+      read.start(latest);
+      return Optional.empty();
+    } catch (Refused refused) {
+      return Optional.of(refused.status());
+    }
   }
 
   /** Reads from the newest tree of this member, which may be stale. */

@@ -14,10 +14,6 @@ import java.util.regex.Pattern;
 
 /** The messages and calls of etcd 3.5's API: one table for gRPC and for the JSON gateway. */
 public final class EtcdApi {
-  /** The advice for clients that call Snapshot, which is not served. */
-  public static final String INSTEAD_OF_SNAPSHOT =
-      "Conclave does not write etcd's snapshot files; use 'conclavectl backup FILE'";
-
   /** The enums, one a line: the name, then the values, numbered from 0. */
   private static final String ENUMS =
       """
@@ -115,6 +111,9 @@ public final class EtcdApi {
       HashResponse          1:header:ResponseHeader 2:hash:uint32
       HashKVRequest         1:revision:int64
       HashKVResponse        1:header:ResponseHeader 2:hash:uint32 3:compact_revision:int64
+      SnapshotRequest
+      SnapshotResponse      1:header:ResponseHeader 2:remaining_bytes:uint64 3:blob:bytes\
+                            4:version:string
       DowngradeRequest      1:action:DowngradeAction 2:version:string
       DowngradeResponse     1:header:ResponseHeader 2:version:string
       HealthCheckRequest    1:service:string
@@ -200,6 +199,7 @@ public final class EtcdApi {
       Maintenance/MoveLeader  maintenance/transfer-leadership
       Maintenance/Hash        maintenance/hash
       Maintenance/HashKV      maintenance/hashkv
+      Maintenance/Snapshot*   maintenance/snapshot
       Maintenance/Downgrade   maintenance/downgrade
       Auth/AuthEnable         auth/enable
       Auth/AuthDisable        auth/disable

@@ -157,14 +157,8 @@ final class GrpcCall implements StreamHandler {
     fail(
         Code.UNIMPLEMENTED,
         slash > 0 && EtcdApi.hasService(service)
-            ? unknownMethod(path.substring(slash + 1), service)
+            ? "unknown method %s for service %s".formatted(path.substring(slash + 1), service)
             : "unknown service " + service);
-  }
-
-  /** Returns gRPC's message, and for Snapshot the alternative. */
-  private static String unknownMethod(String method, String service) {
-    return "unknown method %s for service %s".formatted(method, service)
-        + (method.equals("Snapshot") ? ": " + EtcdApi.INSTEAD_OF_SNAPSHOT : "");
   }
 
   /** Returns false if the header is malformed. */

@@ -31,7 +31,16 @@ public final class LongResponses {
   private final ResponseBudget budget;
   private final Supplier<KeySpace> newest;
   private final long keptBytesMax;
-  private final Map<PiecewiseBody, Source> open = new ConcurrentHashMap<>();
+
+  /** The responses that keep a tree alive. */
+  private final Map<Evictable, Source> open = new ConcurrentHashMap<>();
+
+  /** A response that can be ended to release its tree. */
+  @FunctionalInterface
+  public interface Evictable {
+    /** May be called from any thread, and repeatedly. */
+    void evict();
+  }
 
   /**
    * The size of the tree that was current when a response began.
@@ -112,14 +121,22 @@ public final class LongResponses {
             });
   }
 
+  /**
+   * Counts a stream that keeps {@code tree} alive like a long response, until the result is run.
+   */
+  public Runnable track(KeySpace tree, Evictable stream) {
+    open.put(stream, Source.of(tree));
+    return () -> open.remove(stream);
+  }
+
   /** Evicts the responses whose trees take too much memory. To be called every second. */
   public void sweep() {
-    List<Map.Entry<PiecewiseBody, Source>> newestFirst = new ArrayList<>(open.entrySet());
+    List<Map.Entry<Evictable, Source>> newestFirst = new ArrayList<>(open.entrySet());
     newestFirst.sort(Comparator.comparingLong(each -> -each.getValue().releasedBytes));
     KeySpace tree = newest.get();
     Source later = Source.of(tree);
     long keptBytes = tree.treeHeapBytes();
-    for (Map.Entry<PiecewiseBody, Source> each : newestFirst) {
+    for (Map.Entry<Evictable, Source> each : newestFirst) {
       keptBytes += each.getValue().bytesBeside(later);
       later = each.getValue();
       if (keptBytes > Math.max(keptBytesMax, tree.treeHeapBytes())) {

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * waits whenever the connection has not taken the previous piece. So the memory does not depend on
  * the size of the message, and the event loop only copies finished pieces.
  */
-public final class PiecewiseBody implements StreamedBody {
+public final class PiecewiseBody implements StreamedBody, LongResponses.Evictable {
   /** The piece in the encoder and its copy, one in the queue, and one in the connection. */
   static final int PIECES_IN_MEMORY = 4;
 
@@ -103,7 +103,8 @@ public final class PiecewiseBody implements StreamedBody {
   }
 
   /** Ends the response because other requests need its memory. Safe for any thread. */
-  void evict() {
+  @Override
+  public void evict() {
     encoder.interrupt();
     fail(new Status(Code.INTERNAL, "etcdserver: the response was read too slowly"));
   }

@@ -2,6 +2,8 @@ package io.conclave.net.grpc;
 
 import io.conclave.net.grpc.Status.Code;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * The server side of a streaming call. Responses are pulled, not queued: the connection requests
@@ -14,6 +16,19 @@ public interface StreamedCall {
 
   /** Signals that the client has finished sending. It still reads responses. */
   void clientEnds();
+
+  /**
+   * Completes when the call has accepted or refused its request. The JSON gateway waits for this
+   * before it chooses the HTTP status. A call that completes it later must be thread-safe.
+   */
+  default CompletionStage<Void> decided() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /** Whether the responses are parts of one result, so that an early end must be an error. */
+  default boolean isFinite() {
+    return false;
+  }
 
   /**
    * Returns the next response, or empty if there is none now. The call then runs its wake-up

@@ -132,11 +132,4 @@ final class ClosedPathsTest {
   void theListIgnoresPortsAndBrackets(String listed, String host, boolean allowed) {
     assertEquals(allowed, HostWhitelist.of(List.of(listed)).allows(host));
   }
-
-  @Test
-  void theGatewayNamesTheAlternativeToASnapshot() throws IOException {
-    var response = Wire.ask(server.clientPort(), "POST", "/v3/maintenance/snapshot");
-    assertEquals(501, response.status());
-    assertTrue(response.body().contains("conclavectl backup"), response.body());
-  }
 }

@@ -4,6 +4,7 @@ import static io.conclave.base.Require.require;
 
 import com.typesafe.config.ConfigFactory;
 import io.conclave.api.MemberGateways;
+import io.conclave.api.SnapshotFile;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.cluster.StatusSampler;
 import io.conclave.keyspace.KeySpaceSettings;
@@ -58,6 +59,10 @@ public final class TestServer implements AutoCloseable {
   private final HttpServer client;
   private final HttpServer peer;
   private final HttpServer monitoring;
+  private volatile SnapshotFile.Source snapshots =
+      (_, _) -> {
+        throw new IOException("not in this test");
+      };
 
   private TestServer(
       String overrides, int clientPort, int peerPort, LongSupplier nanoTime, ValueKeeper values) {
@@ -94,7 +99,8 @@ public final class TestServer implements AutoCloseable {
             () -> true,
             (tree, position) -> {
               throw new IOException("not in this test");
-            });
+            },
+            (tree, position) -> snapshots.open(tree, position));
     var settings = HttpSettings.from(config);
     apis =
         new Apis(
@@ -155,6 +161,11 @@ public final class TestServer implements AutoCloseable {
     int port = Integer.parseInt(args[0]);
     new TestServer(
         args.length > 1 ? args[1] : "", port, port + 1, System::nanoTime, ValueKeeper.IN_HEAP);
+  }
+
+  /** Sets the source of the files that the call {@code Snapshot} sends. */
+  public void serveSnapshots(SnapshotFile.Source source) {
+    snapshots = source;
   }
 
   public int clientPort() {

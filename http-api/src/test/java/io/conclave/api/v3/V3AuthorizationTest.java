@@ -63,6 +63,7 @@ final class V3AuthorizationTest {
       Maintenance/MoveLeader     rights  {'targetID':1}
       Maintenance/Hash           rights  {}
       Maintenance/HashKV         rights  {}
+      Maintenance/Snapshot       rights  {}
       Maintenance/Downgrade      rights  {}
       Auth/AuthEnable            rights  {}
       Auth/AuthDisable           rights  {}

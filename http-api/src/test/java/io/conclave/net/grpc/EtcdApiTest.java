@@ -30,6 +30,7 @@ final class EtcdApiTest {
           "AuthUserAddRequest 4 hashedPassword string",
           "AuthUserChangePasswordRequest 3 hashedPassword string",
           "MemberListRequest 1 linearizable bool",
+          "SnapshotResponse 4 version string",
           "UserAddOptions 1 no_password bool",
           "CompareTarget LEASE 4",
           "AlarmType CORRUPT 2",
@@ -154,6 +155,6 @@ final class EtcdApiTest {
         }
       }
     }
-    assertEquals(44, known);
+    assertEquals(45, known);
   }
 }

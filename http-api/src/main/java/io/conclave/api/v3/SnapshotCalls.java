@@ -1,0 +1,174 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.api.SnapshotFile;
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.keys.KeyGateway.Latest;
+import io.conclave.base.UnreadableValue;
+import io.conclave.log.Causes;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.LongReply.Refused;
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements the call {@code Snapshot}, which {@code etcdctl snapshot save} makes. Each call has a
+ * thread that writes the file from an immutable tree while the client reads it, so writes continue
+ * and no copy of the file is stored.
+ */
+public final class SnapshotCalls {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotCalls.class);
+
+  /** Each snapshot takes a thread, and keeps a tree and its value files from being released. */
+  static final int CONCURRENT_MAX = 4;
+
+  /** The size of a blob if memory is short. It is the size that etcd uses. */
+  private static final int SMALL_BLOB_BYTES = 32 << 10;
+
+  private static final int BLOB_BYTES = 256 << 10;
+
+  /** One blob is being filled, and one waits for the connection, which counts its own copy. */
+  private static final int BLOBS_IN_MEMORY = 2;
+
+  private static final Status TOO_MANY =
+      new Status(
+          Code.RESOURCE_EXHAUSTED,
+          "etcdserver: this member is already sending %d snapshots; wait, or use another member"
+              .formatted(CONCURRENT_MAX));
+
+  private static final Status EVICTED =
+      new Status(
+          Code.RESOURCE_EXHAUSTED,
+          "etcdserver: the keys were rewritten while the snapshot was read, and their old versions"
+              + " no longer fit in memory; read it faster, or give the member a larger heap");
+
+  private final SnapshotFile.Source files;
+  private final Reads reads;
+  private final ReplyHeader header;
+  private final ResponseBudget budget;
+  private final LongResponses longResponses;
+  private final Duration stallTimeout;
+  private final Semaphore permits = new Semaphore(CONCURRENT_MAX);
+
+  /**
+   * @param stallTimeout the time after which a client that has stopped reading loses its snapshot
+   */
+  public SnapshotCalls(
+      MemberGateways gateways,
+      KeyGateway keys,
+      V3Access access,
+      ReplyHeader header,
+      ResponseBudget budget,
+      LongResponses longResponses,
+      Duration stallTimeout) {
+    this.files = gateways.snapshots();
+    this.reads = new Reads(keys, access);
+    this.header = header;
+    this.budget = budget;
+    this.longResponses = longResponses;
+    this.stallTimeout = stallTimeout;
+  }
+
+  StreamedCall open(Credentials from, Runnable wakeUp) {
+    return new SnapshotStream(stream -> admit(from, stream), wakeUp, stallTimeout);
+  }
+
+  private void admit(Credentials from, SnapshotStream stream) {
+    reads
+        .latestForRoot(from, latest -> start(from, latest, stream))
+        .exceptionally(bug -> Optional.of(internal(bug)))
+        .thenAccept(refusal -> refusal.ifPresentOrElse(stream::finish, stream::accept));
+  }
+
+  private void start(Credentials from, Latest latest, SnapshotStream stream) throws Refused {
+    if (stream.end().isPresent()) {
+      return;
+    }
+    if (!permits.tryAcquire()) {
+      throw new Refused(TOO_MANY);
+    }
+    var reserved = budget.reserve(BLOBS_IN_MEMORY * SMALL_BLOB_BYTES);
+    if (reserved.isEmpty()) {
+      permits.release();
+      throw new Refused(Status.TOO_MANY_REQUESTS);
+    }
+    String client = from.client().address().getHostAddress();
+    Thread.ofPlatform()
+        .name("conclave-snapshot-sender")
+        .daemon()
+        .start(() -> run(client, latest, stream, reserved.get()));
+  }
+
+  /** Releases everything before the call ends, so that the client can start another one at once. */
+  private void run(String client, Latest latest, SnapshotStream stream, Reservation memory) {
+    Status status = new Status(Code.INTERNAL, "etcdserver: the snapshot failed; see the log");
+    Runnable untrack = longResponses.track(latest.tree(), () -> stream.finish(EVICTED));
+    try {
+      boolean isLarge = memory.tryGrow(BLOBS_IN_MEMORY * (BLOB_BYTES - SMALL_BLOB_BYTES));
+      send(client, latest, stream, isLarge ? BLOB_BYTES : SMALL_BLOB_BYTES);
+      status = new Status(Code.OK, "");
+    } catch (IOException | RuntimeException failure) {
+      status = statusOf(failure, latest);
+      LOG.atWarn()
+          .addKeyValue("client", client)
+          .addKeyValue("reason", status.message())
+          .setCause(status.code() == Code.INTERNAL ? failure : null)
+          .log("a snapshot was not sent completely");
+    } finally {
+      untrack.run();
+      memory.release();
+      permits.release();
+      stream.finish(status);
+    }
+  }
+
+  private void send(String client, Latest latest, SnapshotStream stream, int blobBytes)
+      throws IOException {
+    long begunNanos = System.nanoTime();
+    long revision = latest.tree().revision();
+    if (!latest.isConfirmed()) {
+      LOG.atWarn()
+          .addKeyValue("revision", revision)
+          .log("this member has no leader, so its snapshot may lack the newest writes");
+    }
+    LOG.atInfo()
+        .addKeyValue("client", client)
+        .addKeyValue("revision", revision)
+        .log("sending a snapshot to a client");
+    try (SnapshotFile file = files.open(latest.tree(), latest.position())) {
+      var messages = new SnapshotMessages(stream, header.at(revision), file.sizeBytes(), blobBytes);
+      file.writeTo(messages);
+      messages.complete();
+      LOG.atInfo()
+          .addKeyValue("client", client)
+          .addKeyValue("revision", revision)
+          .addKeyValue("bytes", file.sizeBytes())
+          .addKeyValue("millis", Duration.ofNanos(System.nanoTime() - begunNanos).toMillis())
+          .log("sent a snapshot to a client");
+    }
+  }
+
+  private static Status statusOf(Exception failure, Latest latest) {
+    return switch (Causes.root(failure)) {
+      case UnreadableValue value -> Status.of(value, latest.tree());
+      case SnapshotStream.Ended ended -> ended.status();
+      case IOException cause ->
+          new Status(Code.UNAVAILABLE, "etcdserver: the snapshot failed: " + cause.getMessage());
+      default -> internal(failure);
+    };
+  }
+
+  private static Status internal(Throwable bug) {
+    return new Status(Code.INTERNAL, "etcdserver: " + Causes.unwrapped(bug));
+  }
+}

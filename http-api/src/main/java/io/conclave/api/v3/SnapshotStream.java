@@ -1,0 +1,163 @@
+package io.conclave.api.v3;
+
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Passes the messages of one {@code Snapshot} call from the thread that writes the file to the
+ * event loop of the connection, one at a time. The writer blocks while the client is behind, and
+ * the event loop serves other connections between two messages. Thread-safe.
+ */
+final class SnapshotStream implements StreamedCall {
+  private static final Status CANCELED = new Status(Code.CANCELED, "the call was canceled");
+
+  private final Consumer<SnapshotStream> start;
+  private final Runnable wakeUp;
+  private final Duration stallTimeout;
+  private final CompletableFuture<Void> decided = new CompletableFuture<>();
+  private boolean requested;
+  private Optional<Message> message = Optional.empty();
+
+  /** Whether the connection has {@link #message}, which it may still take back. */
+  private boolean taken;
+
+  private Optional<Status> end = Optional.empty();
+
+  /** Thrown at the writer when the call has ended. */
+  static final class Ended extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private final transient Status status;
+
+    Ended(Status status) {
+      super(status.message());
+      this.status = status;
+    }
+
+    Status status() {
+      return status;
+    }
+  }
+
+  /**
+   * @param start runs when the request has arrived
+   * @param stallTimeout the time for which the writer waits for the client to read one message
+   */
+  SnapshotStream(Consumer<SnapshotStream> start, Runnable wakeUp, Duration stallTimeout) {
+    this.start = start;
+    this.wakeUp = wakeUp;
+    this.stallTimeout = stallTimeout;
+  }
+
+  /** The call has one request, so further ones are ignored. */
+  @Override
+  public void receive(Message request) {
+    if (!requested) {
+      requested = true;
+      start.accept(this);
+    }
+  }
+
+  /** The request has no fields, so an empty JSON body counts as one. */
+  @Override
+  public void clientEnds() {
+    receive(Message.of("SnapshotRequest"));
+  }
+
+  @Override
+  public CompletionStage<Void> decided() {
+    return decided;
+  }
+
+  @Override
+  public boolean isFinite() {
+    return true;
+  }
+
+  /** Records that the client may have a snapshot, and that it is being written. */
+  void accept() {
+    decided.complete(null);
+  }
+
+  /** Blocks until the connection has sent the previous message, and then offers {@code next}. */
+  void send(Message next) throws IOException {
+    synchronized (this) {
+      awaitConnection(false);
+      message = Optional.of(next);
+    }
+    wakeUp.run();
+  }
+
+  /** Blocks until the connection has taken the last message. */
+  synchronized void flush() throws IOException {
+    awaitConnection(true);
+  }
+
+  private void awaitConnection(boolean takenSuffices) throws IOException {
+    long deadlineNanos = System.nanoTime() + stallTimeout.toNanos();
+    while (!takenSuffices || message.isPresent() && !taken) {
+      if (end.isPresent()) {
+        throw new Ended(end.get());
+      }
+      if (message.isEmpty()) {
+        return;
+      }
+      long nanos = deadlineNanos - System.nanoTime();
+      if (nanos <= 0) {
+        throw new IOException(
+            "the client has stopped reading for %d s".formatted(stallTimeout.toSeconds()));
+      }
+      try {
+        TimeUnit.NANOSECONDS.timedWait(this, nanos);
+      } catch (InterruptedException interrupted) {
+        throw new IOException("the writer was interrupted", interrupted);
+      }
+    }
+  }
+
+  /** Ends the call after the message that is waiting. Only the first status counts. */
+  void finish(Status status) {
+    setEnd(status);
+    decided.complete(null);
+    wakeUp.run();
+  }
+
+  private synchronized void setEnd(Status status) {
+    end = end.or(() -> Optional.of(status));
+    notifyAll();
+  }
+
+  @Override
+  public synchronized Optional<Message> next() {
+    if (taken) {
+      message = Optional.empty();
+    }
+    taken = message.isPresent();
+    notifyAll();
+    return message;
+  }
+
+  @Override
+  public synchronized void takeBack() {
+    taken = false;
+  }
+
+  @Override
+  public synchronized Optional<Status> end() {
+    return message.isPresent() ? Optional.empty() : end;
+  }
+
+  @Override
+  public void close() {
+    setEnd(CANCELED);
+  }
+}

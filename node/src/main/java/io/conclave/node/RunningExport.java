@@ -1,0 +1,54 @@
+package io.conclave.node;
+
+import io.conclave.api.SnapshotFile;
+import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.PersistenceSettings;
+import io.conclave.persistence.RunningBackup;
+import io.conclave.raft.core.LogPosition;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/** An {@link EtcdExport} of a running member, which holds the value files until it is closed. */
+final class RunningExport implements SnapshotFile {
+  private final EtcdExport export;
+  private final Runnable releaseValues;
+
+  private RunningExport(EtcdExport export, Runnable releaseValues) {
+    this.export = export;
+    this.releaseValues = releaseValues;
+  }
+
+  static SnapshotFile open(KeySpace tree, LogPosition position, ClassicActorSystemProvider member)
+      throws IOException {
+    Path scratch = PersistenceSettings.of(member).directory();
+    Runnable releaseValues = RunningBackup.holdValues(member);
+    try {
+      return new RunningExport(EtcdExport.of(tree, position, scratch), releaseValues);
+    } catch (IOException | RuntimeException | Error failure) {
+      releaseValues.run();
+      throw failure;
+    }
+  }
+
+  @Override
+  public long sizeBytes() {
+    return export.sizeBytes();
+  }
+
+  @Override
+  public void writeTo(OutputStream out) throws IOException {
+    export.writeTo(out);
+  }
+
+  @Override
+  public void close() throws IOException {
+    try {
+      export.close();
+    } finally {
+      releaseValues.run();
+    }
+  }
+}
