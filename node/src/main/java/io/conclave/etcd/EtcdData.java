@@ -116,6 +116,13 @@ public record EtcdData(
         imported.warnings());
   }
 
+  EtcdData withWarning(String warning) {
+    List<String> all = new ArrayList<>(warnings);
+    all.add(warning);
+    return new EtcdData(
+        tree, position, version, clusterId, memberId, members, counts, hasV3Data, fingerprint, all);
+  }
+
   /** Whether there are neither keys nor users. */
   boolean isEmpty() {
     return counts.keys() == 0 && !tree.auth().hasBegun();

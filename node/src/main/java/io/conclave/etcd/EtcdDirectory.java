@@ -1,10 +1,8 @@
 package io.conclave.etcd;
 
 import io.conclave.base.MalformedData;
-import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
-import io.conclave.etcd.v3.V3Import;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,6 +33,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   private static final int HAS_V3 = 3_000;
   private static final int LOGS_TIME_ONLY_WITH_TTLS = 3_001;
   private static final int KEEPS_TTL_OF_DIRECTORIES = 3_005;
+  private static final int HASHES_BEFORE_LOGGING = 3_005;
 
   /**
    * Returns the directory if it has the layout of an etcd data directory.
@@ -147,19 +146,12 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
               entries.clusterId(),
               entries.memberId(),
               store.end(lastWrite()));
-      return options.dropV3Data() ? v2 : withV3Store(v2, options);
+      boolean isOfEtcd3 = number(version) >= HAS_V3;
+      boolean isBefore35 = number(version) < HASHES_BEFORE_LOGGING;
+      return options.dropV3Data()
+          ? v2
+          : new V3Recovery(this, entries, isOfEtcd3, isBefore35, options).joinedWith(v2);
     }
-  }
-
-  private EtcdData withV3Store(EtcdData v2, ImportOptions options) throws IOException {
-    Path file = snapshots.resolve("db");
-    if (Files.notExists(file) || Files.size(file) == 0) {
-      return v2;
-    }
-    V3Import v3 = V3Import.of(BoltFile.open(file), options);
-    return v3.hasData() || v2.isEmpty()
-        ? v2.with(v3.finish(Optional.of(v2.tree()), v2.endMillis()))
-        : v2;
   }
 
   /**

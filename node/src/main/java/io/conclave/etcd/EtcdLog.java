@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 
 /**
  * Reads the write-ahead log of etcd 2 and 3, starting at a snapshot. The files stay open and an
@@ -45,7 +46,7 @@ final class EtcdLog implements Closeable {
   /** Size of a disk sector. A torn write may leave whole sectors of zeros. */
   private static final int SECTOR_BYTES = 512;
 
-  private static final int[] CRC_TABLE = crcTable();
+  private static final int CRC_POLYNOMIAL = 0x82F63B78;
 
   private final LogPosition snapshot;
   private final List<FileChannel> files = new ArrayList<>();
@@ -297,24 +298,18 @@ final class EtcdLog implements Closeable {
     }
   }
 
-  /** Continues a CRC-32C from an earlier value, which the JDK's implementation cannot do. */
+  /**
+   * Continues a CRC-32C from an earlier value. The JDK's implementation can't start at one, so it
+   * first gets the four bytes whose CRC is that value, found by running the shifts backwards.
+   */
   static int crc(int before, Bytes data) {
-    int crc = ~before;
-    for (byte each : data.unsafeArray()) {
-      crc = CRC_TABLE[(crc ^ each) & 0xFF] ^ crc >>> 8;
+    int state = ~before;
+    for (int bit = 0; bit < Integer.SIZE; bit++) {
+      state = state < 0 ? (state ^ CRC_POLYNOMIAL) << 1 | 1 : state << 1;
     }
-    return ~crc;
-  }
-
-  private static int[] crcTable() {
-    int[] table = new int[256];
-    for (int i = 0; i < table.length; i++) {
-      int crc = i;
-      for (int bit = 0; bit < Byte.SIZE; bit++) {
-        crc = (crc & 1) == 0 ? crc >>> 1 : crc >>> 1 ^ 0x82F63B78;
-      }
-      table[i] = crc;
-    }
-    return table;
+    CRC32C crc = new CRC32C();
+    crc.update(ByteBuffer.allocate(Integer.BYTES).putInt(Integer.reverseBytes(~state)).array());
+    crc.update(data.unsafeArray());
+    return (int) crc.getValue();
   }
 }

@@ -234,6 +234,11 @@ public final class Passwords {
     return queue.add(from, () -> Bytes.adopt(HASHER.hash(cost, significant.toArray())));
   }
 
+  /** Computes a bcrypt hash on the calling thread, with a given salt of 16 bytes. */
+  public static Bytes hash(Bytes password, int cost, byte[] salt) {
+    return Bytes.adopt(HASHER.hash(cost, salt, significantBytes(password).toArray()));
+  }
+
   /**
    * Returns what is stored for a hash that a client has computed, or empty if it is unusable. The
    * stored value is the key that signs the user's {@link SimpleTokens}, so a random secret is

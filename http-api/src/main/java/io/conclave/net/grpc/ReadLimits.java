@@ -13,7 +13,20 @@ final class ReadLimits {
 
   private static final int VALUES_MAX = 50_000;
 
-  private int left = VALUES_MAX;
+  private int left;
+
+  ReadLimits() {
+    this(VALUES_MAX);
+  }
+
+  private ReadLimits(int valuesMax) {
+    left = valuesMax;
+  }
+
+  /** Limits only the depth. */
+  static ReadLimits ofAnySize() {
+    return new ReadLimits(Integer.MAX_VALUE);
+  }
 
   void count() throws MalformedMessage {
     if (--left < 0) {

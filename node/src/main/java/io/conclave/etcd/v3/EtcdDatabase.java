@@ -39,7 +39,7 @@ final class EtcdDatabase {
   private static final long REVISION_MAX = 1L << 60;
 
   /** The longest TTL that etcd grants. */
-  private static final long LEASE_SECONDS_MAX = 9_000_000_000L;
+  static final long LEASE_SECONDS_MAX = 9_000_000_000L;
 
   /** The keys may fill this share of the heap. Saving and loading them needs the rest. */
   private static final int HEAP_PERCENT = 60;

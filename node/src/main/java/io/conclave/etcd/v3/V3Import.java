@@ -1,7 +1,6 @@
 package io.conclave.etcd.v3;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
@@ -18,9 +17,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
@@ -35,6 +36,8 @@ public final class V3Import {
   private final ImportOptions options;
   private final KeySpaceImport store;
   private final List<String> warnings = new ArrayList<>();
+  private final Set<V3Replay.Alarm> alarms = new HashSet<>();
+  private AuthRecords auth = new AuthRecords();
   private Optional<ConclaveBucket> bucket = Optional.empty();
 
   /**
@@ -73,7 +76,9 @@ public final class V3Import {
             orphans + " keys name a lease that no longer exists; they are kept without a lease");
       }
       read.bucket = ConclaveBucket.read(database);
-      read.store.setAuth(V3Auth.read(database, read.warnings::add));
+      read.auth = AuthRecords.read(database);
+      read.store.setAuth(V3Auth.state(read.auth, _ -> {})); // This detects malformed records.
+      read.alarms.addAll(V3Replay.readAlarms(database));
       return read;
     } catch (LaterVersion later) {
       throw new ImportRefused(
@@ -130,18 +135,21 @@ public final class V3Import {
     }
   }
 
-  /** Returns the store, for applying the log entries that the database lacks. */
-  public KeySpaceImport store() {
-    return store;
+  /**
+   * Returns the receiver of the log entries that the database lacks.
+   *
+   * @param isBefore35 whether the cluster's version is below 3.5
+   */
+  public V3Replay replay(boolean isBefore35) {
+    return new V3Replay(store, auth, alarms, isBefore35);
   }
 
   /** Whether the v3 API was ever used for a key, or there are leases, users or roles. */
   public boolean hasData() {
-    AuthState auth = store.auth();
     return store.revision() > 1
         || store.current().leaseCount() > 0
-        || !auth.users().isEmpty()
-        || !auth.roles().isEmpty()
+        || !auth.users.isEmpty()
+        || !auth.roles.isEmpty()
         || bucket.isPresent();
   }
 
@@ -154,6 +162,11 @@ public final class V3Import {
    */
   public Imported finish(Optional<KeySpace> v2, long wallTime) throws IOException {
     try {
+      store.setAuth(V3Auth.state(auth, warnings::add));
+      if (V3Replay.isCorrupt(alarms)) {
+        warnings.add(
+            "etcd has raised the alarm CORRUPT, so this member's keys may differ from the others'");
+      }
       bucket.ifPresent(this::restore);
       if (v2.isPresent()) {
         merge(v2.get());

@@ -1,0 +1,228 @@
+package io.conclave.etcd;
+
+import io.conclave.base.MalformedData;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.ImportRefused;
+import io.conclave.etcd.v3.V3Import;
+import io.conclave.etcd.v3.V3Replay;
+import io.conclave.raft.core.LogPosition;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Recovers the v3 store of a data directory as etcd does when it starts: it chooses the database
+ * file, and applies the log entries that this file lacks.
+ */
+final class V3Recovery {
+  /** A running etcd may commit to the database while it is read. */
+  private static final int ATTEMPTS = 5;
+
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
+
+  private static final String REMEDY =
+      ": use another member's directory or a snapshot file, or add --drop-v3-data to take over only"
+          + " the v2 data";
+
+  private final EtcdDirectory directory;
+  private final EtcdLog log;
+  private final boolean isOfEtcd3;
+  private final boolean isBefore35;
+  private final ImportOptions options;
+
+  /**
+   * @param log the log of {@code directory}, from its newest snapshot on
+   * @param isOfEtcd3 whether the cluster's version is 3.0 or later
+   * @param isBefore35 whether it is below 3.5
+   */
+  V3Recovery(
+      EtcdDirectory directory,
+      EtcdLog log,
+      boolean isOfEtcd3,
+      boolean isBefore35,
+      ImportOptions options) {
+    this.directory = directory;
+    this.log = log;
+    this.isOfEtcd3 = isOfEtcd3;
+    this.isBefore35 = isBefore35;
+    this.options = options;
+  }
+
+  /**
+   * Returns {@code v2} joined with the v3 store, or unchanged if that store was never used.
+   *
+   * @throws ImportRefused if the v3 store is damaged or incomplete, or if the stores conflict
+   */
+  EtcdData joinedWith(EtcdData v2) throws IOException {
+    Path file = database();
+    if (isMissing(file)) {
+      return withoutDatabase(file, v2);
+    }
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      Optional<EtcdData> both = readUnlessChanged(file, v2);
+      if (both.isPresent()) {
+        return both.get();
+      }
+    }
+    throw new ImportRefused(
+        file + " keeps changing while it is read: stop etcd, or use etcdctl snapshot save");
+  }
+
+  /**
+   * Returns the path of the database. A member that crashed while it installed its leader's
+   * snapshot has not renamed the received file yet.
+   */
+  private Path database() {
+    Path installed = directory.snapshots().resolve("db");
+    Path received = directory.snapshots().resolve("%016x.snap.db".formatted(log.start().index()));
+    if (Files.notExists(received)) {
+      return installed;
+    }
+    try (BoltFile database = BoltFile.open(installed)) {
+      return V3Replay.consistentIndex(database) >= log.start().index() ? installed : received;
+    } catch (IOException | MalformedData unusable) {
+      return received;
+    }
+  }
+
+  /** An inaccessible file is not missing: opening it reports the cause. */
+  private static boolean isMissing(Path file) throws IOException {
+    return Files.notExists(file) || Files.size(file) == 0;
+  }
+
+  /** Builds the store from the log alone. etcd 2 has no database, and a copy may leave it out. */
+  private EtcdData withoutDatabase(Path file, EtcdData v2) throws IOException {
+    V3Import v3 = V3Import.empty(options);
+    if (replayIfComplete(v3, 0)) {
+      return join(v3, v2);
+    }
+    for (EtcdLog.Entry entry : log.entries()) {
+      if (entry.type() == 0 && V3Replay.isV3Request(entry.data())) {
+        throw new ImportRefused(file + " is missing, and the log can't replace it" + REMEDY);
+      }
+    }
+    return isOfEtcd3
+        ? v2.withWarning(file + " is missing, so any v3 keys, users and roles are left out")
+        : v2;
+  }
+
+  /** Returns empty if etcd has committed meanwhile, and so may have reused pages. */
+  private Optional<EtcdData> readUnlessChanged(Path file, EtcdData v2) throws IOException {
+    BoltFile database;
+    try {
+      database = BoltFile.open(file);
+    } catch (IOException unreadable) {
+      throw refusal(unreadable);
+    }
+    boolean isInUse = false;
+    try {
+      EtcdData both = read(database, v2);
+      if (database.hasChanged() && both.hasV3Data()) {
+        return Optional.empty();
+      }
+      isInUse = both.hasV3Data(); // The tree reads its large values from the file.
+      return Optional.of(both);
+    } catch (IOException failed) {
+      if (database.hasChanged()) {
+        return Optional.empty();
+      }
+      throw failed;
+    } finally {
+      if (!isInUse) {
+        database.close();
+      }
+    }
+  }
+
+  private EtcdData read(BoltFile database, EtcdData v2) throws IOException {
+    V3Import v3;
+    long applied;
+    try {
+      applied = V3Replay.consistentIndex(database);
+      v3 = V3Import.of(database, options);
+    } catch (MalformedData malformed) {
+      throw refusal(database.damage(malformed.getMessage()));
+    } catch (IOException unreadable) {
+      throw refusal(unreadable);
+    }
+    if (!replayIfComplete(v3, applied)) {
+      if (applied != 0) { // etcd also accepts a database that has never stored an index.
+        throw new ImportRefused(
+            "%s ends at log index %d, but the log continues only after index %d%s"
+                .formatted(database.path(), applied, log.start().index(), REMEDY));
+      }
+      replay(v3, applied, log);
+    }
+    return join(v3, v2);
+  }
+
+  private static ImportRefused refusal(IOException cause) {
+    String message = String.valueOf(cause.getMessage());
+    return new ImportRefused(
+        message.contains(" is damaged: ") ? message + REMEDY.replace(':', ';') : message);
+  }
+
+  private EtcdData join(V3Import v3, EtcdData v2) throws IOException {
+    if (!v3.hasData() && !(v2.isEmpty() && isOfEtcd3)) {
+      return v2;
+    }
+    return v2.with(v3.finish(Optional.of(v2.tree()), v2.endMillis()));
+  }
+
+  /** Applies the entries after {@code applied}, or none if etcd has deleted some of them. */
+  private boolean replayIfComplete(V3Import v3, long applied) throws IOException {
+    if (applied >= log.start().index()) {
+      replay(v3, applied, log);
+      return true;
+    }
+    if (!isOfEtcd3 && applied == 0) {
+      return false;
+    }
+    EtcdLog whole;
+    try {
+      whole = EtcdLog.read(directory.log(), LogPosition.ORIGIN);
+    } catch (IOException incomplete) {
+      return false;
+    }
+    try (whole) {
+      // A received snapshot may have replaced the end of the older entries.
+      if (whole.end().index() < log.end().index()) {
+        return false;
+      }
+      replay(v3, applied, whole);
+      return true;
+    }
+  }
+
+  private void replay(V3Import v3, long applied, EtcdLog entries) throws IOException {
+    V3Replay replay = v3.replay(isBefore35);
+    long index = entries.start().index();
+    long reportedAt = System.nanoTime();
+    for (EtcdLog.Entry entry : entries.entries()) {
+      index++;
+      if (index <= applied || entry.type() != 0) {
+        continue;
+      }
+      try {
+        replay.apply(entry.data());
+      } catch (UncheckedIOException unwritten) {
+        throw new ImportRefused(unwritten.getCause().getMessage());
+      } catch (IOException | MalformedData unknown) {
+        throw new ImportRefused(
+            "entry %d of the log in %s can't be applied (%s): start etcd, and use etcdctl snapshot"
+                    .formatted(index, directory.log(), unknown.getMessage())
+                + " save");
+      }
+      if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL.toNanos()) {
+        reportedAt = System.nanoTime();
+        options
+            .progress()
+            .accept("applying etcd's log: entry %d of %d".formatted(index, entries.end().index()));
+      }
+    }
+  }
+}
