@@ -3,13 +3,16 @@ package io.conclave.testkit.bench;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.Message;
+import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
@@ -23,6 +26,9 @@ final class KubernetesClient implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofMinutes(15);
 
   private static final int WINDOW_BYTES = 4 << 20;
+  private static final int LOADERS = 4;
+  private static final int OBJECTS_PER_LOAD = 100;
+  private static final Duration START_POLL = Duration.ofMillis(20);
   private static final int PAGE_KEYS = 500;
   private static final int COMPARE_MOD = 2;
   private static final int OUT_OF_RANGE = 11;
@@ -49,6 +55,34 @@ final class KubernetesClient implements AutoCloseable {
     this.objects = objects;
   }
 
+  /** Starts the server, and returns a client that has made a linearizable read. */
+  static KubernetesClient start(MemberProcess server, List<String> flags, KubernetesObjects objects)
+      throws IOException, InterruptedException {
+    server.start(flags);
+    long begun = System.nanoTime();
+    KubernetesClient clientOrNull = null;
+    while (true) {
+      try {
+        if (clientOrNull == null) {
+          clientOrNull = new KubernetesClient(server.clientUrl(), objects, TIMEOUT);
+        }
+        clientOrNull.revision();
+        return clientOrNull;
+      } catch (IOException notReady) {
+        // A connection that works is kept, because handshakes would slow the start down.
+        if (clientOrNull != null && !(notReady instanceof GrpcClient.ErrorStatus)) {
+          clientOrNull.close();
+          clientOrNull = null;
+        }
+        if (!server.isAlive() || System.nanoTime() - begun > TIMEOUT.toNanos()) {
+          throw new IOException(
+              "the server did not start: " + notReady.getMessage() + server.logTail(), notReady);
+        }
+        Thread.sleep(START_POLL);
+      }
+    }
+  }
+
   private static EtcdApi.Call method(String path) {
     return EtcdApi.ofGrpc("etcdserverpb." + path).orElseThrow();
   }
@@ -58,8 +92,20 @@ final class KubernetesClient implements AutoCloseable {
     return revisionOf(grpc.call(RANGE, get(0)));
   }
 
+  /** Creates all objects, in several transactions at once. */
+  void createAll() throws IOException, InterruptedException {
+    AtomicInteger next = new AtomicInteger();
+    Tasks.Task loader =
+        () -> {
+          for (int first; (first = next.getAndAdd(OBJECTS_PER_LOAD)) < objects.count(); ) {
+            create(first, Math.min(first + OBJECTS_PER_LOAD, objects.count()));
+          }
+        };
+    Tasks.runAll(Collections.nCopies(LOADERS, loader));
+  }
+
   /** Creates the objects from {@code first} to before {@code end} in one transaction. */
-  void create(int first, int end) throws IOException {
+  private void create(int first, int end) throws IOException {
     List<Message> puts = IntStream.range(first, end).mapToObj(object -> put(object, 1)).toList();
     long revision = revisionOf(grpc.call(TXN, Message.of("TxnRequest").setAll("success", puts)));
     for (int object = first; object < end; object++) {
@@ -170,6 +216,15 @@ final class KubernetesClient implements AutoCloseable {
       remaining -= keys.size();
     } while (remaining > 0);
     return true;
+  }
+
+  /** Lists and checks every object. */
+  void listAll() throws IOException {
+    for (int resource = 0; resource < KubernetesObjects.RESOURCES.size(); resource++) {
+      if (!list(resource, new LatencyRecorder())) {
+        throw new IOException("the current revision was compacted during a list");
+      }
+    }
   }
 
   /** Starts a watch of a resource with previous values, for the changes after {@code revision}. */

@@ -1,12 +1,10 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.testkit.process.MemberProcess;
-import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -23,10 +21,7 @@ import java.util.stream.IntStream;
  */
 final class KubernetesRun {
   private static final int RESOURCES = KubernetesObjects.RESOURCES.size();
-  private static final int LOADERS = 4;
-  private static final int OBJECTS_PER_LOAD = 100;
   private static final int WRITERS = 32;
-  private static final Duration START_POLL = Duration.ofMillis(20);
   private static final Duration DISK_POLL = Duration.ofMillis(250);
   private static final double MB = 1e6;
 
@@ -71,7 +66,7 @@ final class KubernetesRun {
       long repeated;
       progress.accept(
           "loading %d objects, flags %s".formatted(objects.count(), plan.flags(isEtcd)));
-      try (KubernetesClient client = start()) {
+      try (KubernetesClient client = KubernetesClient.start(server, plan.flags(isEtcd), objects)) {
         load(client);
         update(client);
         repeated = client.repeated();
@@ -79,12 +74,12 @@ final class KubernetesRun {
       double peakBytes = usage().peakBytes();
       server.terminate();
       long begun = System.nanoTime();
-      try (KubernetesClient client = start()) {
+      try (KubernetesClient client = KubernetesClient.start(server, plan.flags(isEtcd), objects)) {
         report(Figure.RESTART, secondsSince(begun));
         // Listing everything checks the restart, and warms the server up again.
-        listAll(client);
+        client.listAll();
         reclaim(client);
-        listAll(client);
+        client.listAll();
         report(Figure.REPEATED, repeated + client.repeated());
       }
       report(Figure.RESIDENT_PEAK, Math.max(peakBytes, usage().peakBytes()) / MB);
@@ -94,43 +89,9 @@ final class KubernetesRun {
     }
   }
 
-  /** Starts the server, and returns a client that has made a linearizable read. */
-  private KubernetesClient start() throws IOException, InterruptedException {
-    server.start(plan.flags(isEtcd));
-    long begun = System.nanoTime();
-    KubernetesClient clientOrNull = null;
-    while (true) {
-      try {
-        if (clientOrNull == null) {
-          clientOrNull =
-              new KubernetesClient(server.clientUrl(), objects, KubernetesClient.TIMEOUT);
-        }
-        clientOrNull.revision();
-        return clientOrNull;
-      } catch (IOException notReady) {
-        // A connection that works is kept, because handshakes would slow the start down.
-        if (clientOrNull != null && !(notReady instanceof GrpcClient.ErrorStatus)) {
-          clientOrNull.close();
-          clientOrNull = null;
-        }
-        if (!server.isAlive() || secondsSince(begun) > KubernetesClient.TIMEOUT.toSeconds()) {
-          throw new IOException("the server did not start: " + notReady.getMessage(), notReady);
-        }
-        Thread.sleep(START_POLL);
-      }
-    }
-  }
-
   private void load(KubernetesClient client) throws IOException, InterruptedException {
-    AtomicInteger next = new AtomicInteger();
-    Tasks.Task loader =
-        () -> {
-          for (int first; (first = next.getAndAdd(OBJECTS_PER_LOAD)) < objects.count(); ) {
-            client.create(first, Math.min(first + OBJECTS_PER_LOAD, objects.count()));
-          }
-        };
     long begun = System.nanoTime();
-    Tasks.runAll(Collections.nCopies(LOADERS, loader));
+    client.createAll();
     report(Figure.DATA, megabytesOf(objects.count()));
     report(Figure.LOAD_RATE, megabytesOf(objects.count()) / secondsSince(begun));
     report(Figure.RESIDENT_LOADED, usage().residentBytes() / MB);
@@ -226,14 +187,6 @@ final class KubernetesRun {
     LatencyRecorder all = new LatencyRecorder();
     recorders.forEach(all::add);
     return all;
-  }
-
-  private void listAll(KubernetesClient client) throws IOException {
-    for (int resource = 0; resource < RESOURCES; resource++) {
-      if (!client.list(resource, new LatencyRecorder())) {
-        throw new IOException("the current revision was compacted during a list");
-      }
-    }
   }
 
   /**

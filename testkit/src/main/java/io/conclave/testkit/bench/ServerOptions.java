@@ -1,0 +1,118 @@
+package io.conclave.testkit.bench;
+
+import io.conclave.persistence.DurableFiles;
+import io.conclave.testkit.process.FreePorts;
+import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.MemberProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** The options of the commands that start their own servers and load them with objects. */
+final class ServerOptions {
+  @Option(
+      names = "--size",
+      paramLabel = "BYTES",
+      defaultValue = "200MB",
+      description = "total size of the values")
+  private String size;
+
+  @Option(
+      names = "--server",
+      paramLabel = "LAUNCHER",
+      description = "a launcher of Conclave, by default that of this build")
+  private Optional<String> server;
+
+  @Option(names = "--java-opts", paramLabel = "FLAGS", description = "JAVA_OPTS of the launchers")
+  private Optional<String> javaOptions;
+
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      defaultValue = "${sys:java.io.tmpdir}",
+      description = "where the data directories are created; it must be on a disk")
+  private Path directory;
+
+  @Option(
+      names = "--port",
+      paramLabel = "N",
+      description = "the client port, followed by the peer port; by default free ones")
+  private Optional<Integer> port;
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      defaultValue = "table",
+      description = "${COMPLETION-CANDIDATES}")
+  private Report format;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "show this text")
+  private boolean helpRequested;
+
+  /** A measurement whose servers keep their files below {@code home}. */
+  @FunctionalInterface
+  interface Measurement {
+    void run(Path home) throws IOException, InterruptedException;
+  }
+
+  long sizeBytes() {
+    return KubernetesPlan.bytes(size);
+  }
+
+  /**
+   * @throws IllegalArgumentException if the port is out of range
+   */
+  void check() {
+    if (port.filter(number -> number < 1 || number > 65_534).isPresent()) {
+      throw new IllegalArgumentException("--port must be 1 to 65534, not " + port.get());
+    }
+  }
+
+  String launcher() throws IOException {
+    return server.isPresent()
+        ? server.get()
+        : LaunchCommand.projectRoot().resolve("deploy/bin/conclave").toString();
+  }
+
+  /** Creates a server and its directory, without starting it. */
+  MemberProcess prepare(LaunchCommand command, Path home) throws IOException {
+    return MemberProcess.prepare(
+        command,
+        // The servers must not inherit the small heap of this client.
+        Map.of("JAVA_OPTS", javaOptions.orElse("")),
+        "bench",
+        Files.createDirectory(home),
+        port.map(FreePorts::from).orElseGet(FreePorts::take));
+  }
+
+  String render(List<List<String>> cells) {
+    return format.render(cells, column -> column == 0);
+  }
+
+  /** Runs a measurement in a temporary directory, and returns the exit code of the command. */
+  int runInDirectory(Measurement measurement) throws InterruptedException {
+    try {
+      Path home = Files.createTempDirectory(directory, "conclave-bench-");
+      System.err.println("the servers keep their files in " + home);
+      try {
+        measurement.run(home);
+      } finally {
+        DurableFiles.deleteTree(home);
+      }
+      return CommandLine.ExitCode.OK;
+    } catch (IOException e) {
+      System.err.println(
+          e instanceof NoSuchFileException ? "not found: " + e.getMessage() : e.getMessage());
+      return CommandLine.ExitCode.SOFTWARE;
+    }
+  }
+}
