@@ -21,9 +21,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DemoTest {
   private static final Path DEPLOY = ShellScript.root().resolve("deploy");
 
+  private static final Path KUBE_BIN =
+      Path.of(System.getenv().getOrDefault("KUBE_BIN", "/usr/local/bin")).toAbsolutePath();
+
   private static final Map<String, Path> NEEDED =
       Map.of(
           "move-from-etcd", Path.of("/usr/bin/etcd"),
+          "move-kubernetes", KUBE_BIN.resolve("kube-apiserver"),
           "from-v2-to-v3", Path.of("/usr/bin/patroni"));
 
   /** The ports that deploy/members.sh uses for five members, which are 100 apart. */
@@ -50,6 +54,7 @@ final class DemoTest {
         "bad-member-add",
         "discovery",
         "move-from-etcd",
+        "move-kubernetes",
         "from-v2-to-v3",
         "first-tutorial",
         "readme-of-etcd-2"
@@ -86,6 +91,8 @@ final class DemoTest {
         Map.of(
             "CLUSTER_PORT",
             Integer.toString(firstOfManyPorts()),
+            "KUBE_BIN",
+            KUBE_BIN.toString(),
             "LIMIT_MS",
             limitMillis,
             "JAVA_OPTS",
