@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.HeapTooSmall;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.AppliedTree;
+import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.raft.codec.EntryCodec;
@@ -25,6 +26,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * A backup of the whole key space, with users, roles, TTLs and indexes, from which a cluster can be
@@ -276,6 +278,12 @@ public record Backup(
    * @param journal the founder's journal directory, which must hold no events
    */
   public void restore(Membership founders, Path member, Path journal) throws IOException {
+    restore(founders, member, journal, _ -> {});
+  }
+
+  /** Like {@link #restore(Membership, Path, Path)}, and reports the progress of a long restore. */
+  public void restore(Membership founders, Path member, Path journal, Consumer<String> progress)
+      throws IOException {
     if (JournalFileCheck.read(journal, SegmentReader.EventVisitor.NONE).last() > 0) {
       throw new IOException(journal + " holds the journal of another member");
     }
@@ -284,6 +292,10 @@ public record Backup(
         endedCluster.isPresent() ? tree.continuedFor(founders) : tree.restoredFor(founders);
     SnapshotHandle handle =
         handle(restored, position, new HardState(position.term(), MemberId.NONE, position.index()));
-    write(handle, SnapshotName.of(handle.meta(), handle.owner()).in(snapshots));
+    if (TreeCodec.separatesValues(restored)) {
+      RestoredSnapshot.write(restored, handle, snapshots, progress);
+    } else {
+      write(handle, SnapshotName.of(handle.meta(), handle.owner()).in(snapshots));
+    }
   }
 }

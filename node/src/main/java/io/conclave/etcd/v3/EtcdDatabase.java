@@ -12,8 +12,8 @@ import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpaceImport;
+import io.conclave.persistence.Progress;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,18 +44,15 @@ final class EtcdDatabase {
   /** The keys may fill this share of the heap. Saving and loading them needs the rest. */
   private static final int HEAP_PERCENT = 60;
 
-  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
-
   private final BoltFile database;
   private final KeySpaceImport store;
-  private final Consumer<String> progress;
-  private long bytesRead;
-  private long reportedAt = System.nanoTime();
+  private final Progress progress;
 
-  private EtcdDatabase(BoltFile database, KeySpaceImport store, Consumer<String> progress) {
+  private EtcdDatabase(BoltFile database, KeySpaceImport store, Consumer<String> lines)
+      throws IOException {
     this.database = database;
     this.store = store;
-    this.progress = progress;
+    this.progress = new Progress("reading " + database.path(), database.channel().size(), lines);
   }
 
   /** Reads all revisions. Large values stay in the file. */
@@ -115,7 +112,7 @@ final class EtcdDatabase {
       store.put(key, value(record, encoded, offset), revisions(record, revision), record.number(6));
     }
     checkHeap();
-    report(encoded.length());
+    progress.add(encoded.length());
   }
 
   private static Revisions revisions(Message record, long revision) {
@@ -153,22 +150,9 @@ final class EtcdDatabase {
   private void checkHeap() throws IOException {
     long heap = Runtime.getRuntime().maxMemory();
     if (store.heapBytes() > heap / 100 * HEAP_PERCENT) {
-      long expected = (long) (store.heapBytes() * (database.channel().size() / (bytesRead + 1.0)));
+      long expected =
+          (long) (store.heapBytes() * (database.channel().size() / (progress.doneBytes() + 1.0)));
       throw new IOException(new HeapTooSmall(expected, 0, heap).getMessage());
-    }
-  }
-
-  private void report(int bytes) throws IOException {
-    bytesRead += bytes;
-    if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL.toNanos()) {
-      reportedAt = System.nanoTime();
-      progress.accept(
-          "reading %s: %d of at most %d MiB, at revision %d"
-              .formatted(
-                  database.path(),
-                  bytesRead >> 20,
-                  database.channel().size() >> 20,
-                  store.revision()));
     }
   }
 }
