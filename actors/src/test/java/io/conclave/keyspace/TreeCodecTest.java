@@ -8,6 +8,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.HostileCommands;
@@ -169,6 +170,15 @@ final class TreeCodecTest {
   void anImpossibleBlockLengthIsRefused() {
     Bytes length = Bytes.copyOf(new byte[] {0x7f, -1, -1, -1});
     assertThrows(MalformedData.class, () -> new TreeCodec.Reader().accept(length));
+  }
+
+  @Test
+  void aDirectoryThatV3CreatedKeepsItsTtl() {
+    var put = new KeyOperation.Put(Bytes.utf8("/d/k"), Bytes.EMPTY, false, false, false);
+    var ttl = new Command.Update(KeyPath.of("/d"), Bytes.EMPTY, true, new Ttl.Seconds(9), false);
+    KeySpace tree = KeySpace.initial(10).apply(new Command.Operate(put), STAMP).after();
+    tree = tree.apply(ttl, STAMP).after();
+    assertEquals(10_000, read(write(tree)).nextExpiry().orElseThrow());
   }
 
   private static KeySpace large(int keys) {

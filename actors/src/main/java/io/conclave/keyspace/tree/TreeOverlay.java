@@ -43,6 +43,7 @@ public final class TreeOverlay {
     Directory empty =
         stored.kind() == StoredNode.Kind.LOOSE_DIRECTORY
             ? Directory.loose(stored.name().unsafeArray(), stored.createdIndex())
+                .withDeadline(stored.deadlineOrNever())
             : Directory.empty(
                 stored.name().unsafeArray(), stored.createdIndex(), stored.deadlineOrNever());
     Directory filled =

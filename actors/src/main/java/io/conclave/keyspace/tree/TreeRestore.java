@@ -42,7 +42,8 @@ public final class TreeRestore {
       case FILE -> addToOpen(stored.file());
       case DIRECTORY ->
           push(Directory.empty(name, stored.createdIndex(), stored.deadlineOrNever()));
-      case LOOSE_DIRECTORY -> push(Directory.loose(name, stored.createdIndex()));
+      case LOOSE_DIRECTORY ->
+          push(Directory.loose(name, stored.createdIndex()).withDeadline(stored.deadlineOrNever()));
       case OWN_KEY -> {
         Level level = open.remove();
         require(
