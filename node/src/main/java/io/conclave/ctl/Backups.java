@@ -4,6 +4,7 @@ import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
 import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.etcd.EtcdDirectory;
+import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.V3Check;
 import io.conclave.node.flags.StartRefused;
@@ -119,12 +120,17 @@ final class Backups {
   private void forEtcd(String version, String data, String copy) throws Failure {
     Version etcd =
         Version.named(version)
-            .orElseThrow(() -> Failure.usage("--for-etcd takes 2.3 or 3, not " + version));
+            .orElseThrow(
+                () ->
+                    Failure.usage(
+                        "--for-etcd takes 2.3, 3 (for 3.0 to 3.5) or 3.6, not " + version));
     if (copy.isEmpty()) {
       throw Failure.usage("--for-etcd needs --backup-dir, the data directory for that etcd");
     }
     EtcdBackups backups = new EtcdBackups(console);
+    boolean isNew = Files.notExists(path(copy));
     try {
+      EtcdWriter.refuseExisting(path(copy));
       if (!data.isEmpty()) {
         Path member = path(data).resolve("member");
         backups.ofMember(member, journal().orElse(member.resolve("journal")), etcd, path(copy));
@@ -142,6 +148,10 @@ final class Backups {
       }
     } catch (IOException failed) {
       throw refused(failed);
+    } finally {
+      if (isNew) {
+        path(copy).toFile().delete(); // succeeds only if a failure has left it empty
+      }
     }
   }
 

@@ -9,14 +9,17 @@ import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.V3Check;
 import io.conclave.etcd.v3.ImportOptions;
-import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.etcd.v3.V3Auth;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.persistence.Backup;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
@@ -24,6 +27,9 @@ import java.util.Optional;
  * Converts etcd data directories to Conclave backups, and Conclave data to etcd data directories.
  */
 final class EtcdBackups {
+  /** The size of the database above which etcd refuses writes by default. */
+  private static final long ETCD_QUOTA_BYTES = 2L << 30;
+
   private final Console console;
 
   EtcdBackups(Console console) {
@@ -104,18 +110,65 @@ final class EtcdBackups {
   void write(Backup backup, boolean ended, EtcdWriter.Version version, Path target)
       throws IOException {
     KeySpace tree = backup.tree();
-    ClusterMember self =
-        EtcdWriter.write(
-            ended ? tree : tree.restoredFor(tree.membership()), backup.position(), version, target);
+    EtcdWriter.Written written =
+        new EtcdWriter(tree, backup.position(), version, !ended, console.err()::println)
+            .write(target);
+    String flags = version == EtcdWriter.Version.THREE ? " --enable-v2" : "";
+    if (written.databaseBytes() > ETCD_QUOTA_BYTES / 2) {
+      flags += " --quota-backend-bytes " + 2 * written.databaseBytes();
+    }
     String note = ended ? "" : ". The cluster still runs: its later writes are not included";
     console
         .out()
         .println(
             "etcd starts on it as its only member: etcd --name %s --data-dir %s%s%s"
-                .formatted(
-                    self.name(),
-                    target,
-                    version == EtcdWriter.Version.THREE ? " --enable-v2" : "",
-                    note));
+                .formatted(written.self().name(), target, flags, note));
+    if (version != EtcdWriter.Version.TWO) {
+      differences(tree, ended, version, written).forEach(console.out()::println);
+    }
+  }
+
+  /** Returns a sentence for each thing that clients will find changed on etcd 3. */
+  private static List<String> differences(
+      KeySpace tree, boolean ended, EtcdWriter.Version version, EtcdWriter.Written written) {
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "The v3 store has %s and %s, and continues at revision %d."
+            .formatted(
+                count(tree.keyCount(), "key"),
+                count(tree.leaseCount(), "lease"),
+                Math.max(1, written.revision())));
+    if (!ended) {
+      lines.add(
+          ("The revision has jumped from %d. If clients have seen later writes, run 'etcdctl"
+                  + " compact %d' on etcd, so that their watches fail and they read again.")
+              .formatted(tree.revision(), written.revision()));
+    }
+    lines.add(
+        version == EtcdWriter.Version.THREE
+            ? "The v2 store has a copy of the keys that v2 can name. From now on the two stores are"
+                + " separate: a write to one does not change the other. If no client needs v2,"
+                + " --for-etcd 3.6 leaves that copy out."
+            : "There is no v2 store: empty directories, v2 indexes and v2 events are left out.");
+    if (written.onlyInV3() > 0) {
+      lines.add(
+          "The v2 store lacks %s with a lease or with a value that is not UTF-8."
+              .formatted(count(written.onlyInV3(), "key")));
+    }
+    long withTtl = 0;
+    for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
+      withTtl += nodes.next().expires() ? 1 : 0;
+    }
+    if (withTtl > 0) {
+      lines.add(
+          "The v3 store can't expire the %s: its keys stay until a client deletes them."
+              .formatted(count(withTtl, "v2 TTL")));
+    }
+    V3Auth.exportWarnings(tree.auth()).forEach(warning -> lines.add(warning + "."));
+    return lines;
+  }
+
+  private static String count(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
   }
 }

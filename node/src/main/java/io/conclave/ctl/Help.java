@@ -45,7 +45,7 @@ final class Help {
                   "backup keys.backup",
                   "backup --every 1h --keep 24 /var/backups/conclave",
                   "backup --data-dir /var/lib/conclave --backup-dir /tmp/copy",
-                  "backup --for-etcd 2.3 --data-dir /var/lib/conclave --backup-dir /tmp/back")),
+                  "backup --for-etcd 3 --data-dir /var/lib/conclave --backup-dir /tmp/back")),
           Map.entry(Command.COMPARE, List.of("compare http://10.0.0.1:2379 http://10.0.0.2:2379")),
           Map.entry(
               Command.LOCK,

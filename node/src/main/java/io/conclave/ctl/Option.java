@@ -86,7 +86,7 @@ enum Option {
       "for-etcd",
       Kind.TEXT,
       "VERSION",
-      "2.3 or 3: --backup-dir becomes a data directory on which that etcd starts"),
+      "2.3, 3 or 3.6: --backup-dir becomes a data directory for that etcd"),
   EVERY(
       "every",
       Kind.DURATION,

@@ -7,6 +7,7 @@ import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
+import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.state.ClusterMember;
@@ -30,14 +31,20 @@ final class EtcdStoreJson {
   /** Key of a placeholder event that no client watches. etcd needs an event for every index. */
   private static final String PLACEHOLDER_KEY = "/0/conclave";
 
+  private static final int REPLACEMENT_CHARACTER = 0xFFFD;
+
   private final KeySpace tree;
+  private final Version version;
   private final JsonGenerator json;
 
   /** Paths of the directories that are being written, innermost first. */
   private final Deque<String> paths = new ArrayDeque<>();
 
-  private EtcdStoreJson(KeySpace tree, JsonGenerator json) {
+  private long onlyInV3;
+
+  private EtcdStoreJson(KeySpace tree, Version version, JsonGenerator json) {
     this.tree = tree;
+    this.version = version;
     this.json = json;
   }
 
@@ -45,16 +52,30 @@ final class EtcdStoreJson {
    * Writes the JSON of the store to {@code out}.
    *
    * @param self the only member of the cluster
-   * @param version the cluster version
+   * @return the number of keys that were left to the v3 store although v2 can name them
    */
-  static void write(KeySpace tree, ClusterMember self, String version, OutputStream out)
+  static long write(KeySpace tree, ClusterMember self, Version version, OutputStream out)
       throws IOException {
     try (JsonGenerator json = EtcdSnapshot.JSON.createGenerator(out)) {
-      new EtcdStoreJson(tree, json).write(self, version);
+      KeySpace content = version == Version.THREE_SIX ? KeySpace.initial(EtcdStore.HISTORY) : tree;
+      var writer = new EtcdStoreJson(content, version, json);
+      writer.write(self);
+      return writer.onlyInV3;
     }
   }
 
-  private void write(ClusterMember self, String version) throws IOException {
+  /** Returns a member as the database of etcd 3 stores it. */
+  static String member(ClusterMember member) throws IOException {
+    return text(
+        object -> {
+          object.writeFieldName("id");
+          object.writeNumber(Long.toUnsignedString(member.id().value()));
+          list(object, "peerURLs", member.peerUrls());
+          attributes(object, member);
+        });
+  }
+
+  private void write(ClusterMember self) throws IOException {
     json.writeStartObject();
     json.writeFieldName("Root");
     paths.push("");
@@ -66,7 +87,7 @@ final class EtcdStoreJson {
     leaf("raftAttributes", text(object -> list(object, "peerURLs", self.peerUrls())));
     close();
     close();
-    leaf("version", version);
+    leaf("version", version.clusterVersion);
     close();
     open("1");
     keys();
@@ -86,7 +107,10 @@ final class EtcdStoreJson {
     json.writeEndObject();
   }
 
-  /** Writes the keys depth first, and skips those that v2 cannot name. */
+  /**
+   * Writes the keys depth first, and skips those that v2 cannot name. If there is a v3 store, it
+   * also skips keys with a lease, which would never expire here, and values that JSON would change.
+   */
   private void keys() throws IOException {
     int top = paths.size() - 1;
     int depthMax = Integer.MAX_VALUE;
@@ -99,6 +123,12 @@ final class EtcdStoreJson {
       if (!node.hasV2Name()) {
         continue;
       }
+      Bytes bytes = node.value();
+      String value = bytes.utf8();
+      if (version == Version.THREE && (node.lease() != 0 || isLossy(value, bytes))) {
+        onlyInV3++;
+        continue;
+      }
       while (paths.size() > top + node.depth()) {
         close();
       }
@@ -109,7 +139,6 @@ final class EtcdStoreJson {
       String name = node.name().utf8();
       json.writeFieldName(name);
       String path = paths.element() + "/" + name;
-      String value = node.value().utf8();
       boolean directory = node.directory();
       node(path, node.createdIndex(), node.modifiedIndex(), expires, value, directory);
       if (directory) {
@@ -119,6 +148,10 @@ final class EtcdStoreJson {
     while (paths.size() > top + 1) {
       close();
     }
+  }
+
+  private static boolean isLossy(String decoded, Bytes bytes) {
+    return decoded.indexOf(REPLACEMENT_CHARACTER) >= 0 && !Bytes.utf8(decoded).equals(bytes);
   }
 
   private static String time(long millis) {

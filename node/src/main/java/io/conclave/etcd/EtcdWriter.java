@@ -1,10 +1,10 @@
 package io.conclave.etcd;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
-import io.conclave.etcd.format.BoltFile;
+import io.conclave.base.UnreadableValue;
+import io.conclave.etcd.format.BoltWriter.Bucket;
+import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.DurableFiles;
@@ -12,6 +12,7 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -19,87 +20,173 @@ import java.nio.ByteOrder;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * Writes a data directory on which an etcd starts as the only member of a cluster, with all keys,
- * indexes, events, TTLs, users and roles: one snapshot, and a log that begins with it.
+ * Writes a data directory on which an etcd starts as the only member of a cluster: one snapshot, a
+ * log that begins with it, and for etcd 3 the database. The snapshot is the v2 store, with indexes,
+ * events and TTLs. The database is the v3 store, with revisions, history and leases. Both have the
+ * users and roles.
  *
  * @see "etcd 2.3.8 store/store.go, snap/snapshotter.go, wal/wal.go; etcd 3.4 etcdserver/backend.go"
  */
 public final class EtcdWriter {
-  private static final int PAGE_BYTES = 4096;
+  private static final int BUFFER_BYTES = 256 << 10;
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
 
   private final KeySpace tree;
+
+  /** The source of the v2 store: {@link #tree}, after the jump of its index if there is one. */
+  private final KeySpace v2Tree;
+
   private final LogPosition position;
   private final Version version;
   private final ClusterMember self;
+  private final Consumer<String> progress;
+  private long reportedAt = System.nanoTime();
 
   /** The version of etcd for which the directory is written. */
   public enum Version {
-    TWO("2.3", "2.3.0"),
-    THREE("3", "3.0.0");
+    TWO("2.3.0"),
 
-    private final String name;
-    private final String clusterVersion;
+    /** Versions 3.0 to 3.5, which have both stores. */
+    THREE("3.0.0"),
 
-    Version(String name, String clusterVersion) {
-      this.name = name;
+    /** Version 3.6, which refuses to start if the v2 store has keys or users. */
+    THREE_SIX("3.0.0");
+
+    /** etcd raises the cluster version to its own when it starts. */
+    final String clusterVersion;
+
+    Version(String clusterVersion) {
       this.clusterVersion = clusterVersion;
     }
 
-    /** Parses a version as typed by the user: {@code 2}, {@code 2.3}, {@code 3}, or 3.0 to 3.5. */
+    /** Parses a version as typed by the user: {@code 2}, {@code 2.3}, {@code 3}, or 3.0 to 3.6. */
     public static Optional<Version> named(String text) {
-      return text.equals(TWO.name) || text.equals("2")
-          ? Optional.of(TWO)
-          : text.matches("3(\\.[0-5])?") ? Optional.of(THREE) : Optional.empty();
+      return switch (text) {
+        case "2", "2.3" -> Optional.of(TWO);
+        case "3", "3.0", "3.1", "3.2", "3.3", "3.4", "3.5" -> Optional.of(THREE);
+        case "3.6" -> Optional.of(THREE_SIX);
+        default -> Optional.empty();
+      };
     }
   }
 
-  private EtcdWriter(KeySpace tree, LogPosition position, Version version) {
-    this.tree = tree;
-    this.position = new LogPosition(Math.max(1, position.term()), Math.max(1, position.index()));
-    this.version = version;
-    this.self = tree.members().getFirst();
-  }
+  /**
+   * A finished data directory.
+   *
+   * @param self the member that the directory belongs to
+   * @param revision the revision at which the v3 store continues
+   * @param databaseBytes the size of the v3 store; 0 for etcd 2
+   * @param onlyInV3 the number of keys that v2 could read but that its store can't hold
+   */
+  public record Written(ClusterMember self, long revision, long databaseBytes, long onlyInV3) {}
 
   /**
-   * Writes the data directory.
-   *
    * @param position the position of the last entry applied to {@code tree}
-   * @param directory the target, which must not have a {@code member} directory yet
-   * @return the member that the directory belongs to
+   * @param jumps whether the index and the revision jump above any that clients may have seen
+   *     since. The v2 events are then dropped; the v3 history is kept
+   * @param progress receives a line every few seconds
    */
-  public static ClusterMember write(
-      KeySpace tree, LogPosition position, Version version, Path directory) throws IOException {
+  public EtcdWriter(
+      KeySpace tree,
+      LogPosition position,
+      Version version,
+      boolean jumps,
+      Consumer<String> progress) {
+    this.tree = tree;
+    this.v2Tree = jumps ? tree.restoredFor(tree.membership()) : tree;
+    this.position = new LogPosition(Math.max(1, position.term()), Math.max(1, position.index()));
+    this.version = version;
+    this.self = v2Tree.members().getFirst();
+    this.progress = progress;
+  }
+
+  /** Throws unless {@code directory} is without a {@code member} directory. */
+  public static void refuseExisting(Path directory) throws IOException {
     Path member = directory.resolve("member");
     if (Files.exists(member)) {
       throw new IOException(member + " exists already");
     }
-    var writer = new EtcdWriter(tree, position, version);
+  }
+
+  /** Writes the data directory. Its {@code member} directory appears only when it is complete. */
+  public Written write(Path directory) throws IOException {
+    refuseExisting(directory);
     Path unfinished = directory.resolve("member.tmp");
     DurableFiles.deleteTree(unfinished);
-    DurableFiles.createDirectories(unfinished.resolve("snap"));
-    DurableFiles.createDirectories(unfinished.resolve("wal"));
-    writer.writeSnapshot(unfinished.resolve("snap"));
-    writer.writeLog(unfinished.resolve("wal").resolve("%016x-%016x.wal".formatted(0, 0)));
-    DurableFiles.forceDirectory(unfinished);
-    DurableFiles.replace(unfinished, member);
-    return writer.self;
+    try {
+      Path snap = unfinished.resolve("snap");
+      DurableFiles.createDirectories(snap);
+      DurableFiles.createDirectories(unfinished.resolve("wal"));
+      long databaseBytes = version == Version.TWO ? 0 : writeDatabase(snap.resolve("db"));
+      long onlyInV3 = writeSnapshot(snap);
+      DurableFiles.forceDirectory(snap);
+      writeLog(unfinished.resolve("wal").resolve("%016x-%016x.wal".formatted(0, 0)));
+      DurableFiles.forceDirectory(unfinished);
+      DurableFiles.replace(unfinished, directory.resolve("member"));
+      return new Written(self, v2Tree.revision(), databaseBytes, onlyInV3);
+    } catch (UnreadableValue unreadable) {
+      throw new IOException(unreadable.getMessage(), unreadable);
+    } finally {
+      DurableFiles.deleteTree(unfinished);
+    }
+  }
+
+  /**
+   * Writes the v3 store and returns its size. It also lists the member, because etcd 3.5.0 and 3.6
+   * read the members from there.
+   */
+  private long writeDatabase(Path file) throws IOException {
+    Bytes member = Bytes.utf8(EtcdStoreJson.member(self));
+    Map<String, Bucket> cluster =
+        Map.of(
+            "members",
+            Bucket.of(Map.of(Bytes.utf8(self.id().toString()), member)),
+            "cluster",
+            Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8(version.clusterVersion))));
+    try (EtcdExport export =
+        EtcdExport.plan(tree, v2Tree.revision(), position, meta(), cluster, file.getParent())) {
+      String total = " of " + (export.sizeBytes() >> 20);
+      try (OutputStream out = open(file, "writing the v3 store: %d" + total + " MiB")) {
+        export.writeDatabaseTo(out);
+      }
+      DurableFiles.force(file);
+      return export.sizeBytes();
+    }
+  }
+
+  /** Returns the entries by which etcd 3.6 recognizes a database that it can upgrade. */
+  private Map<Bytes, Bytes> meta() {
+    String voters = "{\"voters\":[%s]}".formatted(Long.toUnsignedString(self.id().value()));
+    return version == Version.THREE_SIX
+        ? Map.of(
+            Bytes.utf8("term"),
+            EtcdExport.number(position.term()),
+            Bytes.utf8("confState"),
+            Bytes.utf8(voters))
+        : Map.of();
   }
 
   /**
    * Writes the snapshot. The JSON goes to a temporary file first, because its length and checksum
    * precede it.
+   *
+   * @return see {@link Written#onlyInV3}
    */
-  private void writeSnapshot(Path directory) throws IOException {
+  private long writeSnapshot(Path directory) throws IOException {
     String name = "%016x-%016x.snap".formatted(position.term(), position.index());
     Path json = directory.resolve("tmp" + name);
-    try (OutputStream out = open(json)) {
-      EtcdStoreJson.write(tree, self, version.clusterVersion, out);
+    long onlyInV3;
+    try (OutputStream out = open(json, "encoding the v2 store: %d MiB")) {
+      onlyInV3 = EtcdStoreJson.write(v2Tree, self, version, out);
     }
     Bytes voters = message().writeByte(0x08).writeVarint(self.id().value()).finish();
     Bytes metadata =
@@ -116,7 +203,8 @@ public final class EtcdWriter {
     var checked = new CheckedOutputStream(OutputStream.nullOutputStream(), new CRC32C());
     copy(before, json, after, checked);
     Path file = directory.resolve(name);
-    try (OutputStream out = open(file)) {
+    try (OutputStream out =
+        open(file, "writing the v2 store: %d of " + (Files.size(json) >> 20) + " MiB")) {
       Bytes head =
           message()
               .writeByte(0x08)
@@ -129,15 +217,30 @@ public final class EtcdWriter {
     }
     Files.delete(json);
     DurableFiles.force(file);
-    if (version == Version.THREE) {
-      DurableFiles.write(directory.resolve("db"), database(position.index()));
-    }
-    DurableFiles.forceDirectory(directory);
+    return onlyInV3;
   }
 
-  /** Opens a file that only its owner can read, because it holds password hashes. */
-  private static OutputStream open(Path file) throws IOException {
-    return new BufferedOutputStream(Channels.newOutputStream(DurableFiles.open(file)));
+  /**
+   * Opens a file that only its owner can read, because it holds password hashes.
+   *
+   * @param report the format of a line of progress, for the number of MiB written
+   */
+  private OutputStream open(Path file, String report) throws IOException {
+    OutputStream reporting =
+        new FilterOutputStream(Channels.newOutputStream(DurableFiles.open(file))) {
+          private long written;
+
+          @Override
+          public void write(byte[] bytes, int from, int length) throws IOException {
+            out.write(bytes, from, length);
+            written += length;
+            if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL.toNanos()) {
+              reportedAt = System.nanoTime();
+              progress.accept(report.formatted(written >> 20));
+            }
+          }
+        };
+    return new BufferedOutputStream(reporting, BUFFER_BYTES);
   }
 
   private static void copy(Bytes before, Path file, Bytes after, OutputStream out)
@@ -197,44 +300,5 @@ public final class EtcdWriter {
             .array());
     log.writeBytes(body.unsafeArray());
     return crc;
-  }
-
-  /**
-   * Builds the v3 database that etcd 3 requires beside a snapshot: a bbolt file with no keys that
-   * records the last applied index. Without that index etcd starts once, but cannot restart.
-   */
-  private static Bytes database(long index) {
-    ByteBuffer pages = ByteBuffer.allocate(4 * PAGE_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    for (int number = 0; number < 2; number++) {
-      int meta = number * PAGE_BYTES + 16;
-      pages.putLong(meta - 16, number).putShort(meta - 8, (short) 4);
-      pages.putInt(meta, BoltFile.MAGIC).putInt(meta + 4, BoltFile.VERSION);
-      pages.putInt(meta + 8, PAGE_BYTES);
-      pages.putLong(meta + 16, 3).putLong(meta + 32, 2).putLong(meta + 40, 4);
-      pages.putLong(meta + 48, number).putLong(meta + 56, BoltFile.checksum(pages, meta));
-    }
-    pages.putLong(2 * PAGE_BYTES, 2).putShort(2 * PAGE_BYTES + 8, (short) 16); // free pages
-    byte[] number = ByteBuffer.allocate(Long.BYTES).putLong(index).array();
-    byte[] entry = leaf(0, 0, "consistent_index", number);
-    byte[] bucket = ByteBuffer.allocate(16 + entry.length).put(16, entry).array(); // inline
-    pages.put(3 * PAGE_BYTES, leaf(3, 1, "meta", bucket));
-    return Bytes.adopt(pages.array());
-  }
-
-  /** Builds a leaf page with one element. {@code flags} is 1 if the element is a bucket. */
-  private static byte[] leaf(long page, int flags, String key, byte[] value) {
-    return ByteBuffer.allocate(32 + key.length() + value.length)
-        .order(ByteOrder.LITTLE_ENDIAN)
-        .putLong(page)
-        .putShort((short) 2)
-        .putShort((short) 1)
-        .putInt(0)
-        .putInt(flags)
-        .putInt(16)
-        .putInt(key.length())
-        .putInt(value.length)
-        .put(key.getBytes(US_ASCII))
-        .put(value)
-        .array();
   }
 }

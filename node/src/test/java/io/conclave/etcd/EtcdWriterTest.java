@@ -1,17 +1,28 @@
 package io.conclave.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
+import io.conclave.base.Value;
 import io.conclave.etcd.EtcdWriter.Version;
+import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.keyspace.tree.StoredNode;
+import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Stamp;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +37,8 @@ class EtcdWriterTest {
   private static final Membership.Member SELF =
       new Membership.Member(new MemberId(7), "m1", List.of("http://127.0.0.1:2380"), false);
 
+  private static final LogPosition POSITION = new LogPosition(2, 9);
+
   @TempDir Path scratch;
 
   @ParameterizedTest
@@ -34,9 +47,9 @@ class EtcdWriterTest {
     Samples.unpack(sample, scratch);
     EtcdData before = read(scratch.resolve("m1"));
     KeySpace tree = before.tree().continuedFor(Membership.of(List.of(SELF)));
-    for (Version version : Version.values()) {
+    for (Version version : List.of(Version.TWO, Version.THREE)) {
       Path directory = scratch.resolve(version.name());
-      ClusterMember self = EtcdWriter.write(tree, before.position(), version, directory);
+      ClusterMember self = write(tree, version, before.position(), directory).self();
       assertEquals("m1", self.name());
       EtcdData after = read(directory);
       assertEquals(before.position(), after.position());
@@ -64,8 +77,8 @@ class EtcdWriterTest {
       batch.apply(new Command.Operate(put), before.tree().stamp());
     }
     Path directory = scratch.resolve("back");
-    EtcdWriter.write(batch.seal(), before.position(), Version.THREE, directory);
-    KeySpace written = read(directory).tree();
+    write(batch.seal(), Version.THREE, before.position(), directory);
+    KeySpace written = readV2(directory);
     List<String> added = new ArrayList<>();
     for (var nodes = written.storedNodes(); nodes.hasNext(); ) {
       StoredNode node = nodes.next();
@@ -74,6 +87,89 @@ class EtcdWriterTest {
       }
     }
     assertEquals(List.of("1 zz", "2 below"), added);
+  }
+
+  /** The v2 store would change a binary value, and never expire a key with a lease. */
+  @Test
+  void binaryAndLeasedKeysAreOnlyInTheV3Store() throws Exception {
+    KeySpace tree = v3Keys();
+    Path directory = scratch.resolve("back");
+    assertEquals(2, write(tree, Version.THREE, POSITION, directory).onlyInV3());
+    assertEquals(1, readV2(directory).keyCount());
+    assertEquals(tree.keysHash(), read(directory).tree().keysHash());
+  }
+
+  @Test
+  void etcd36GetsNoV2Store() throws Exception {
+    KeySpace tree = v3Keys();
+    Path directory = scratch.resolve("back");
+    write(tree, Version.named("3.6").orElseThrow(), POSITION, directory);
+    assertEquals(tree.keysHash(), read(directory).tree().keysHash());
+    IOException empty = assertThrows(IOException.class, () -> readV2(directory));
+    assertTrue(empty.getMessage().contains("no keys"), empty.getMessage());
+  }
+
+  @Test
+  void aJumpKeepsTheV3History() throws Exception {
+    KeySpace tree = v3Keys();
+    Path directory = scratch.resolve("back");
+    new EtcdWriter(tree, POSITION, Version.THREE, true, _ -> {}).write(directory);
+    KeySpace back = read(directory).tree();
+    assertEquals(tree.index() + KeySpace.RESTORED_INDEX_JUMP, back.revision());
+    assertEquals(tree.changes().from(0), back.changes().from(0));
+  }
+
+  @Test
+  void aFailureLeavesNothingBehind() throws Exception {
+    Value damaged =
+        new Value() {
+          @Override
+          public int length() {
+            return 5000;
+          }
+
+          @Override
+          public Bytes cachedOrNull() {
+            return null;
+          }
+
+          @Override
+          public Bytes read() {
+            throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "a value is damaged");
+          }
+        };
+    KeySpaceImport store = new KeySpaceImport(0, ValueKeeper.IN_HEAP);
+    store.put(Bytes.utf8("k"), damaged, Revisions.first(2), 0);
+    KeySpace tree = store.finish(0).continuedFor(Membership.of(List.of(SELF)));
+    IOException failed =
+        assertThrows(IOException.class, () -> write(tree, Version.THREE, POSITION, scratch));
+    assertEquals("a value is damaged", failed.getMessage());
+    assertEquals(0, scratch.toFile().list().length);
+  }
+
+  private static KeySpace v3Keys() {
+    KeySpaceBatch batch = KeySpace.initial(1000).continuedFor(Membership.of(List.of(SELF))).batch();
+    batch.apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION), Stamp.ZERO);
+    batch.apply(new Command.Grant(5, 60), Stamp.ZERO);
+    batch.apply(put("/text", Bytes.utf8("\uFFFD is text too"), 0), Stamp.ZERO);
+    batch.apply(put("/binary", Bytes.adopt(new byte[] {-1}), 0), Stamp.ZERO);
+    batch.apply(put("/leased", Bytes.EMPTY, 5), Stamp.ZERO);
+    return batch.seal();
+  }
+
+  private static Command put(String key, Bytes value, long lease) {
+    return new Command.Operate(
+        new KeyOperation.Put(Bytes.utf8(key), value, lease, false, false, false));
+  }
+
+  private static KeySpace readV2(Path directory) throws IOException {
+    var options = new ImportOptions(true, Optional.empty(), directory, _ -> {});
+    return EtcdDirectory.at(directory, Optional.empty()).orElseThrow().read(options).tree();
+  }
+
+  private static EtcdWriter.Written write(
+      KeySpace tree, Version version, LogPosition position, Path directory) throws IOException {
+    return new EtcdWriter(tree, position, version, false, _ -> {}).write(directory);
   }
 
   private static StoredNode onWallClock(StoredNode node, EtcdData data) {

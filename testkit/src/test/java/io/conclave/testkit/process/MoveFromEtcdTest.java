@@ -81,7 +81,7 @@ class MoveFromEtcdTest {
     return "--backup-dir=" + directory;
   }
 
-  private static String command(String... words) {
+  static String command(String... words) {
     return command(0, words);
   }
 

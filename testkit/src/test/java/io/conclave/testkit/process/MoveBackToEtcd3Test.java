@@ -1,0 +1,149 @@
+package io.conclave.testkit.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Starts a real etcd on the output of {@code backup --for-etcd 3}, and compares the responses. */
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("slow")
+class MoveBackToEtcd3Test {
+  private static final Path ETCD = Path.of("/usr/bin/etcd");
+  private static final Path ETCDCTL = Path.of("/usr/bin/etcdctl");
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  @TempDir private Path home;
+
+  private MemberProcess server;
+  private String lease;
+  private long compacted;
+
+  @Test
+  void etcdServesTheSameAndGoesOn() throws Exception {
+    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
+    LaunchCommand theirs = LaunchCommand.installed(ETCD);
+    try (MemberProcess ours = MemberProcess.prepare(LaunchCommand.member(), "m", home("ours"));
+        MemberProcess etcd = MemberProcess.prepare(theirs, "m", home("etcd"))) {
+      start(ours, "--v3=on");
+      fill();
+      long revision = revision();
+      List<String> expected = responses();
+      ours.terminate();
+
+      String output =
+          MoveFromEtcdTest.command(
+              "backup",
+              "--for-etcd=3",
+              "--data-dir=" + ours.dataDirectory(),
+              "--backup-dir=" + etcd.dataDirectory());
+      assertTrue(output.contains("1 lease, and continues at revision " + revision), output);
+      assertTrue(output.contains("The v2 store lacks 1 key with a lease"), output);
+      assertTrue(output.contains("can't expire the 1 v2 TTL"), output);
+      etcdctl("snapshot", "status", etcd.dataDirectory().resolve("member/snap/db").toString());
+
+      start(etcd, "--enable-v2");
+      assertEquals(revision, revision());
+      assertEquals(expected, responses());
+      assertEquals(Optional.of("2"), Keys.of(etcd).quorumGet("v2"));
+
+      etcdctl("lease", "revoke", lease);
+      etcdctl("compact", "--physical", Long.toString(revision + 1));
+      etcdctl("defrag");
+      String keys = keysAt(0);
+      etcd.terminate();
+      start(etcd, "--enable-v2");
+      assertEquals(revision + 1, revision());
+      assertEquals(keys, keysAt(0));
+    }
+  }
+
+  private Path home(String name) throws IOException {
+    return Files.createDirectory(home.resolve(name));
+  }
+
+  private void start(MemberProcess member, String flag) throws Exception {
+    server = member;
+    member.start(List.of(flag));
+    member.awaitReady();
+  }
+
+  private void fill() throws Exception {
+    for (String key : List.of("kept", "/replaced", "/d/1", "/d/2")) {
+      etcdctl("put", key, key.repeat(2000));
+    }
+    Keys.of(server).set("v2", "1");
+    compacted = revision();
+    etcdctl("compact", Long.toString(compacted));
+    lease = etcdctl("lease", "grant", "3600").split(" ")[1];
+    etcdctl("put", "--lease", lease, "/replaced", "");
+    etcdctl("del", "--prefix", "/d/");
+    etcdctl("user", "add", "reader:secret");
+    etcdctl("role", "add", "readers");
+    etcdctl("role", "grant-permission", "readers", "read", "/d/", "--prefix");
+    etcdctl("user", "grant-role", "reader", "readers");
+    Keys.of(server).set("v2", "2");
+    // A directory takes a revision without changing a key.
+    MoveFromEtcdTest.command("--endpoints=" + server.clientUrl(), "mkdir", "--ttl=3600", "/empty");
+  }
+
+  private List<String> responses() throws Exception {
+    List<String> responses = new ArrayList<>(List.of(keysAt(0), keysAt(compacted)));
+    responses.add(etcdctl("lease", "timetolive", "--keys", lease).replaceAll("remaining\\S*", ""));
+    responses.add(etcdctl("user", "get", "reader", "--detail"));
+    Process watch = launch("watch", "", "--prefix", "--prev-kv", "--rev=" + (compacted + 1));
+    try (BufferedReader events = watch.inputReader()) {
+      do {
+        responses.add(events.readLine());
+      } while (!responses.getLast().equals("2"));
+    } finally {
+      watch.destroyForcibly();
+    }
+    return responses;
+  }
+
+  private long revision() throws Exception {
+    return json("get", "none").at("/header/revision").asLong();
+  }
+
+  private String keysAt(long revision) throws Exception {
+    return json("get", "", "--prefix", "--rev=" + revision).get("kvs").toString();
+  }
+
+  private JsonNode json(String... arguments) throws Exception {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    all.add("--write-out=json");
+    return JSON.readTree(etcdctl(all.toArray(String[]::new)));
+  }
+
+  private String etcdctl(String... arguments) throws Exception {
+    Process process = launch(arguments);
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertEquals(0, process.waitFor(), arguments[0] + ": " + output);
+    return output;
+  }
+
+  private Process launch(String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of(ETCDCTL.toString()));
+    command.addAll(List.of("--endpoints=" + server.clientUrl(), "--command-timeout=60s"));
+    command.addAll(List.of(arguments));
+    var builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+    builder.environment().put("ETCDCTL_API", "3");
+    return builder.start();
+  }
+}
