@@ -33,9 +33,9 @@ final class AuthReplay {
   private static final int USER_GRANT_ROLE = 1104;
   private static final int USER_REVOKE_ROLE = 1105;
   private static final int ROLE_ADD = 1200;
-  private static final int ROLE_GRANT_PERMISSION = 1201;
-  private static final int ROLE_REVOKE_PERMISSION = 1203;
-  private static final int ROLE_DELETE = 1204;
+  private static final int ROLE_DELETE = 1201;
+  private static final int ROLE_GRANT_PERMISSION = 1203;
+  private static final int ROLE_REVOKE_PERMISSION = 1204;
   private static final int CLUSTER_FIRST = 1300;
 
   /** etcd's default. The log does not record {@code --bcrypt-cost}. */
