@@ -35,7 +35,8 @@ public final class SnapshotCalls {
   /** The size of a blob if memory is short. It is the size that etcd uses. */
   private static final int SMALL_BLOB_BYTES = 32 << 10;
 
-  private static final int BLOB_BYTES = 256 << 10;
+  /** Just below 256 KiB, so that four encoded messages fit into one region of the heap. */
+  private static final int BLOB_BYTES = 252 << 10;
 
   /** One blob is being filled, and one waits for the connection, which counts its own copy. */
   private static final int BLOBS_IN_MEMORY = 2;

@@ -30,6 +30,10 @@ final class SnapshotMessages extends OutputStream {
   private long sentBytes;
   private byte[] blob;
   private int filled;
+
+  /** The blob of the last message. It can be filled again once the next message is offered. */
+  private byte[] offered = {};
+
   private long loggedNanos = System.nanoTime();
 
   /**
@@ -40,12 +44,12 @@ final class SnapshotMessages extends OutputStream {
     this.header = header;
     this.databaseBytes = databaseBytes;
     this.blobBytes = blobBytes;
-    this.blob = newBlob();
+    this.blob = new byte[nextBlobBytes()];
   }
 
-  private byte[] newBlob() {
+  private int nextBlobBytes() {
     long remaining = databaseBytes - sentBytes;
-    return new byte[remaining > 0 ? (int) Math.min(remaining, blobBytes) : SnapshotFile.HASH_BYTES];
+    return remaining > 0 ? (int) Math.min(remaining, blobBytes) : SnapshotFile.HASH_BYTES;
   }
 
   @Override
@@ -89,7 +93,9 @@ final class SnapshotMessages extends OutputStream {
             .set("remaining_bytes", Math.max(0, databaseBytes - sentBytes))
             .set("blob", Bytes.adopt(blob))
             .set("version", STORAGE_VERSION));
-    blob = newBlob();
+    byte[] free = offered;
+    offered = blob;
+    blob = free.length == nextBlobBytes() ? free : new byte[nextBlobBytes()];
     filled = 0;
   }
 

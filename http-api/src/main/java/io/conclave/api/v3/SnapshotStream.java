@@ -88,7 +88,7 @@ final class SnapshotStream implements StreamedCall {
     decided.complete(null);
   }
 
-  /** Blocks until the connection has sent the previous message, and then offers {@code next}. */
+  /** Blocks until the connection has encoded the previous message, and then offers {@code next}. */
   void send(Message next) throws IOException {
     synchronized (this) {
       awaitConnection(false);

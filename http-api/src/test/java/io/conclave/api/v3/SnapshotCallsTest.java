@@ -126,7 +126,7 @@ final class SnapshotCallsTest {
   @Test
   void grpcSendsTheDatabaseAndThenItsHash() throws Exception {
     Message put = V3.call("etcdserverpb.KV/Put", Message.of("PutRequest").set("key", "/a"));
-    for (int size : List.of(4096, 512 << 10, 1_000_000)) {
+    for (int size : List.of(4096, 504 << 10, 5_000_000)) {
       byte[] file = serveRandom(size);
       GrpcStream stream = request(V3.client(), true);
       assertEquals("0", stream.status());
@@ -140,7 +140,7 @@ final class SnapshotCallsTest {
 
   @Test
   void theGatewaySendsALineForEachMessage() throws Exception {
-    byte[] file = serveRandom(1_000_000);
+    byte[] file = serveRandom(2_000_000);
     List<Message> messages = new ArrayList<>();
     for (String line : Wire.ask(V3.server().clientPort(), "POST", PATH).body().split("\n")) {
       String result = line.substring("{\"result\":".length(), line.length() - 1);
