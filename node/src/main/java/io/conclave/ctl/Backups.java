@@ -4,9 +4,11 @@ import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
 import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.etcd.EtcdDirectory;
+import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.EtcdWriter.Version;
-import io.conclave.etcd.V3Check;
+import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.node.directory.DataLayout;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
 import io.conclave.persistence.DurableFiles;
@@ -60,9 +62,7 @@ final class Backups {
   }
 
   void run() throws Failure {
-    if (arguments.is(Option.DROP_V3_DATA) && !readsEtcd()) {
-      throw Failure.usage("--drop-v3-data applies only to the --data-dir of an etcd");
-    }
+    checkImportOptions();
     String every = arguments.text(Option.EVERY).orElse("");
     if (!every.isEmpty()) {
       arguments.require(1, "the directory for the backups is missing: backup --every 1h DIRECTORY");
@@ -76,11 +76,39 @@ final class Backups {
     }
   }
 
+  private void checkImportOptions() throws Failure {
+    Optional<String> winner = arguments.text(Option.ON_CONFLICT);
+    if (winner.filter(store -> !store.matches("v[23]")).isPresent()) {
+      throw Failure.usage("--on-conflict takes v2 or v3, not " + winner.get());
+    }
+    boolean drops = arguments.is(Option.DROP_V3_DATA);
+    if (drops && winner.isPresent()) {
+      throw Failure.usage("--drop-v3-data leaves no conflicts for --on-conflict: choose one");
+    }
+    if ((drops || winner.isPresent() || arguments.is(Option.BUMP_REVISION)) && !readsEtcd()) {
+      String option =
+          drops ? "--drop-v3-data" : winner.isPresent() ? "--on-conflict" : "--bump-revision";
+      throw Failure.usage(option + " applies only to the --data-dir of an etcd, with --backup-dir");
+    }
+  }
+
   private boolean readsEtcd() {
-    return arguments
-        .text(Option.DATA_DIR)
-        .flatMap(data -> EtcdDirectory.at(path(data), journal()))
-        .isPresent();
+    return arguments.positional().isEmpty()
+        && arguments.text(Option.FOR_ETCD).orElse("").isEmpty()
+        && arguments.text(Option.DATA_DIR).map(Backups::path).filter(this::isOfEtcd).isPresent();
+  }
+
+  private boolean isOfEtcd(Path data) {
+    return Files.isRegularFile(data)
+        || EtcdDirectory.at(data, journal()).isPresent()
+            && !DataLayout.of(data, journal()).isTakenOver();
+  }
+
+  /** Locates the files of a Conclave member, which may have taken over etcd's directory. */
+  private DataLayout layout(String data) throws IOException {
+    DataLayout layout = DataLayout.of(path(data), journal());
+    layout.requireEtcdUnchanged();
+    return layout;
   }
 
   private void ofDirectory() throws Failure {
@@ -96,13 +124,18 @@ final class Backups {
           "backup needs a FILE for the keys of a running cluster, or --data-dir and --backup-dir");
     }
     try {
-      V3Check.refuseSnapshotFile(path(data));
-      Optional<Path> journal = journal();
-      Optional<EtcdDirectory> etcd = EtcdDirectory.at(path(data), journal);
-      if (etcd.isPresent()) {
-        new EtcdBackups(console).ofEtcd(etcd.get(), path(copy), arguments.is(Option.DROP_V3_DATA));
+      if (isOfEtcd(path(data))) {
+        ImportOptions options =
+            EtcdImport.options(
+                arguments.is(Option.DROP_V3_DATA),
+                arguments.text(Option.ON_CONFLICT),
+                path(copy),
+                console.err()::println);
+        new EtcdBackups(console)
+            .ofEtcd(path(data), journal(), path(copy), options, arguments.is(Option.BUMP_REVISION));
       } else {
-        Backup.ofDirectory(path(data), journal, path(copy));
+        DataLayout layout = layout(data);
+        Backup.ofDirectory(layout.home(), layout.separateJournal(), path(copy));
       }
     } catch (IOException failed) {
       throw refused(failed);
@@ -132,8 +165,8 @@ final class Backups {
     try {
       EtcdWriter.refuseExisting(path(copy));
       if (!data.isEmpty()) {
-        Path member = path(data).resolve("member");
-        backups.ofMember(member, journal().orElse(member.resolve("journal")), etcd, path(copy));
+        DataLayout layout = layout(data);
+        backups.ofMember(layout.member(), layout.journal(), etcd, path(copy));
         return;
       }
       DurableFiles.createDirectories(path(copy));

@@ -3,6 +3,7 @@ package io.conclave.ctl;
 import static io.conclave.ctl.Option.AFTER_INDEX;
 import static io.conclave.ctl.Option.BACKUP_DIR;
 import static io.conclave.ctl.Option.BACKUP_WAL_DIR;
+import static io.conclave.ctl.Option.BUMP_REVISION;
 import static io.conclave.ctl.Option.CA_FILE;
 import static io.conclave.ctl.Option.CERT_FILE;
 import static io.conclave.ctl.Option.CLIENTS;
@@ -23,6 +24,7 @@ import static io.conclave.ctl.Option.IN_ORDER;
 import static io.conclave.ctl.Option.KEEP;
 import static io.conclave.ctl.Option.KEY_FILE;
 import static io.conclave.ctl.Option.NO_SYNC;
+import static io.conclave.ctl.Option.ON_CONFLICT;
 import static io.conclave.ctl.Option.OUTPUT;
 import static io.conclave.ctl.Option.PATH;
 import static io.conclave.ctl.Option.PEERS;
@@ -111,6 +113,8 @@ enum Command {
       WAL_DIR,
       BACKUP_WAL_DIR,
       DROP_V3_DATA,
+      ON_CONFLICT,
+      BUMP_REVISION,
       FOR_ETCD,
       EVERY,
       KEEP),

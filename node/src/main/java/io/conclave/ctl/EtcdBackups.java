@@ -4,10 +4,11 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
+import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.EtcdWriter;
-import io.conclave.etcd.V3Check;
+import io.conclave.etcd.SourceFile;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.V3Auth;
 import io.conclave.keyspace.state.KeySpace;
@@ -37,44 +38,56 @@ final class EtcdBackups {
   }
 
   /**
-   * Backs up an etcd data directory. If the whole etcd cluster has stopped, a new cluster can
-   * continue from the backup's indexes.
+   * Backs up a snapshot file or a data directory of etcd. A new cluster continues from the backup's
+   * indexes if it has v3 data, or if the whole etcd cluster has stopped.
+   *
+   * @param log etcd's {@code --wal-dir}
+   * @param bump whether the indexes jump in any case
    */
-  void ofEtcd(EtcdDirectory etcd, Path copy, boolean dropV3Data) throws IOException {
+  void ofEtcd(Path source, Optional<Path> log, Path copy, ImportOptions options, boolean bump)
+      throws IOException {
+    if (Files.isRegularFile(source)) {
+      if (SourceFile.of(source) == SourceFile.BACKUP) {
+        throw new IOException(source + " is a backup already: --restore-from takes it as it is");
+      }
+      EtcdImport imported = EtcdImport.ofFile(source, options);
+      save(imported, imported.continuing(0), copy, bump, Optional.empty());
+      return;
+    }
+    EtcdDirectory etcd = EtcdDirectory.at(source, log).orElseThrow();
     EtcdLockProbe use = new EtcdLockProbe(etcd);
     boolean runs = use.isUsed();
-    EtcdData data =
-        etcd.read(
-            new ImportOptions(
-                dropV3Data,
-                Optional.empty(),
-                Path.of(System.getProperty("java.io.tmpdir")),
-                _ -> {}));
+    EtcdImport imported = EtcdImport.of(etcd, options);
     Optional<String> survivor =
-        runs
+        runs || use.isUsed()
             ? Optional.of("etcd")
-            : EtcdShutdownCheck.findRunningMember(data.members(), url -> true);
-    boolean ended = survivor.isEmpty() && !use.isUsed();
-    Backup backup = EtcdShutdownCheck.backup(data, ended);
-    backup.writeTo(copy);
-    if (dropV3Data) {
-      console.err().println(V3Check.dropped(data));
+            : EtcdShutdownCheck.findRunningMember(imported.data().members(), url -> true);
+    save(imported, imported.backup(survivor.isEmpty()), copy, bump, survivor);
+  }
+
+  /** Writes a backup of etcd, and prints its contents and how a new cluster continues from it. */
+  private void save(
+      EtcdImport imported, Backup backup, Path copy, boolean bump, Optional<String> survivor)
+      throws IOException {
+    (bump ? backup.asCopy() : backup).writeTo(copy, console.err()::println);
+    imported.warnings().forEach(console.err()::println);
+    String follows;
+    if (bump) {
+      follows = "Indexes and revisions will jump";
+    } else if (backup.keepsRevisions()) {
+      follows =
+          "A new cluster continues from this revision"
+              + survivor
+                  .map(", but %s still runs: its later writes are not included"::formatted)
+                  .orElse("");
+    } else if (EtcdShutdownCheck.continues(backup)) {
+      follows = "Its cluster has stopped: a new cluster continues from this index";
+    } else {
+      follows =
+          survivor.map(name -> name + " still runs").orElse("It stopped more than an hour ago")
+              + ": this is a copy, and indexes will jump";
     }
-    String follows =
-        EtcdShutdownCheck.isRecent(backup)
-            ? "Its cluster has stopped: a new cluster continues from this index"
-            : (ended ? "It stopped more than an hour ago" : survivor.orElse("etcd") + " still runs")
-                + ": this is a copy, and indexes will jump";
-    console
-        .out()
-        .println(
-            "up to %d/%d: %s, index %d. %s"
-                .formatted(
-                    data.position().term(),
-                    data.position().index(),
-                    data.counts(),
-                    data.tree().index(),
-                    follows));
+    console.out().println(imported.summary() + ". " + follows);
   }
 
   /** Writes an etcd data directory from a Conclave member's data directory. */
@@ -83,7 +96,9 @@ final class EtcdBackups {
     Backup backup = Backup.ofMember(member, journal);
     List<EtcdData.Member> members =
         backup.tree().members().stream()
-            .map(known -> new EtcdData.Member(known.name(), known.peerUrls()))
+            .map(
+                known ->
+                    new EtcdData.Member(known.id().value(), known.name(), known.peerUrls(), false))
             .toList();
     boolean ended =
         !runs(member) && EtcdShutdownCheck.findRunningMember(members, url -> true).isEmpty();

@@ -82,6 +82,10 @@ enum Option {
   BACKUP_WAL_DIR("backup-wal-dir", Kind.TEXT, "DIRECTORY", "no effect: a backup has no journal"),
   DROP_V3_DATA(
       "drop-v3-data", Kind.SWITCH, "", "save an etcd without its v3 keys, users and roles"),
+  ON_CONFLICT(
+      "on-conflict", Kind.TEXT, "STORE", "v2 or v3: which store of an etcd wins where they differ"),
+  BUMP_REVISION(
+      "bump-revision", Kind.SWITCH, "", "save an etcd so that revisions jump at the restore"),
   FOR_ETCD(
       "for-etcd",
       Kind.TEXT,

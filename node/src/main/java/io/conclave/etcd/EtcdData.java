@@ -62,8 +62,8 @@ public record EtcdData(
     String fingerprint,
     List<String> warnings) {
 
-  /** A member of the old cluster. */
-  public record Member(String name, List<String> peerUrls) {}
+  /** A member of the old cluster, with its unsigned id. */
+  public record Member(long id, String name, List<String> peerUrls, boolean learner) {}
 
   /** The numbers of keys, nodes with a TTL, users and roles. */
   public record Counts(long keys, long withTtl, int users, int roles) {
@@ -298,13 +298,16 @@ public record EtcdData(
     if (known != null && known.isDirectory()) {
       for (Node member : known.childrenOrNull.values()) {
         String name = member.name.utf8();
+        long id = Long.parseUnsignedLong(name, 16);
+        boolean learner = false;
         List<String> urls = new ArrayList<>();
         for (Bytes value : values(member)) {
           JsonNode attributes = EtcdEntries.json(value);
           name = attributes.path("name").asText(name);
+          learner |= attributes.path("isLearner").asBoolean();
           attributes.path("peerURLs").forEach(url -> urls.add(url.asText()));
         }
-        members.add(new Member(name, urls));
+        members.add(new Member(id, name, urls, learner));
       }
     }
     return members;

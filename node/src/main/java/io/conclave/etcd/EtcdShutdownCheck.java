@@ -72,12 +72,14 @@ public final class EtcdShutdownCheck {
   }
 
   /**
-   * Returns whether a backup is the final state of a cluster, and recent enough to assume that no
-   * other cluster has continued from it.
+   * Returns whether a new cluster continues at a backup's index. The backup must keep etcd's
+   * revisions, or be the final state of a cluster and recent enough to assume that no other cluster
+   * has continued from it.
    */
-  public static boolean isRecent(Backup backup) {
+  public static boolean continues(Backup backup) {
     long age = System.currentTimeMillis() - backup.tree().stamp().wallTime();
-    return backup.endedCluster().isPresent() && Math.abs(age) < AGE_MAX.toMillis();
+    return backup.keepsRevisions()
+        || backup.endedCluster().isPresent() && Math.abs(age) < AGE_MAX.toMillis();
   }
 
   /**
@@ -92,6 +94,7 @@ public final class EtcdShutdownCheck {
         data.tree(),
         data.position(),
         mark,
-        ended ? Optional.of(data.clusterId()) : Optional.empty());
+        ended ? Optional.of(data.clusterId()) : Optional.empty(),
+        false);
   }
 }

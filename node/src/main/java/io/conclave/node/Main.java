@@ -86,7 +86,7 @@ public final class Main {
     boolean isProxy =
         switch (DataDirectory.contentOf(settings)) {
           case PROXY -> !values.startsAnew();
-          case MEMBER, BACKUP -> false;
+          case MEMBER, BACKUP, ETCD -> false;
           case NOTHING -> wantsProxy;
         };
     if (isProxy != wantsProxy && !values.startsAnew() && !values.isGiven(Flag.DISCOVERY)) {

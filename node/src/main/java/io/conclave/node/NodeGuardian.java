@@ -15,11 +15,14 @@ import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.http.RequestHandler;
+import io.conclave.net.http.Responses;
 import io.conclave.net.transport.MemberLoops;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Relocation;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.PeerUrls;
+import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.peerport.MessageStreams;
 import io.conclave.node.peerport.PeerPort;
@@ -47,6 +50,7 @@ import org.apache.pekko.actor.typed.javadsl.AbstractMatchingBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -163,7 +167,11 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
             member,
             http,
             new Listeners.Handlers(
-                handlers.clients(), handlers.peers(), handlers.monitoring(), apis.grpc(), messages),
+                handlers.clients(),
+                withTakeoverNote(handlers.peers()),
+                handlers.monitoring(),
+                apis.grpc(),
+                messages),
             new PeerPortEvents(actors.gateways().member())),
         (bound, failure) -> failure == null ? new Bound(bound) : new NotBound(failure));
   }
@@ -218,6 +226,23 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
                     .log(
                         "this member has restarted under another name, which replaces the old"
                             + " one"));
+  }
+
+  /** Adds the path at which the other members read this member's {@link TakeoverNote}. */
+  private RequestHandler withTakeoverNote(RequestHandler peers) {
+    Optional<TakeoverNote> note;
+    try {
+      note = TakeoverNote.read(member.directory().member());
+    } catch (IOException unreadable) {
+      LOG.warn("cannot read the note of the takeover", unreadable);
+      return peers;
+    }
+    return note.isEmpty()
+        ? peers
+        : (request, target) ->
+            target.pathText().equals(TakeoverNote.PATH)
+                ? Responses.now(HttpResponse.create().withEntity(note.get().encode()))
+                : peers.handle(request, target);
   }
 
   private static PeerUrls knownPeerUrls(DataDirectory directory) {

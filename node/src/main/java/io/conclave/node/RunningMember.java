@@ -6,6 +6,7 @@ import io.conclave.member.Founding;
 import io.conclave.member.PeerSetup;
 import io.conclave.member.Publications;
 import io.conclave.member.loop.Clocks;
+import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PeerAddress;
@@ -91,8 +92,7 @@ public final class RunningMember implements AutoCloseable {
   private volatile boolean closing;
 
   /**
-   * The actor system that was terminated to move to another address. Its end does not end the
-   * member.
+   * The actor system that was terminated for a {@link #restart}. Its end does not end the member.
    */
   private volatile Optional<ActorSystem<?>> replacedSystem = Optional.empty();
 
@@ -184,7 +184,7 @@ public final class RunningMember implements AutoCloseable {
     }
     DataDirectory directory = DataDirectory.open(settings);
     try {
-      settle(directory, restoring, bootstrap);
+      settle(directory, restoring, bootstrap, log);
       log.info(
           "%s, member %s (%s), data %s"
               .formatted(
@@ -192,7 +192,6 @@ public final class RunningMember implements AutoCloseable {
                   settings.name(),
                   directory.identity().orElseThrow().member(),
                   settings.dataDirectory()));
-      restoring.ifPresent(done -> log.warn(done.summary()));
       ArteryAddress address = address(directory, settings, log);
       levels.apply();
       var member =
@@ -205,6 +204,10 @@ public final class RunningMember implements AutoCloseable {
               exit,
               listening);
       member.begin(address);
+      if (DataDirectory.layoutOf(settings).isTakenOver()) {
+        var watch = new SuccessionWatch(member, settings, directory);
+        Thread.ofPlatform().name("succession").daemon().start(watch);
+      }
       return member;
     } catch (StartRefused | RuntimeException refused) {
       release(directory);
@@ -228,11 +231,14 @@ public final class RunningMember implements AutoCloseable {
 
   /** Initializes the data directory for this member, if it is being restored or bootstrapped. */
   private static void settle(
-      DataDirectory directory, Optional<Restoring> restoring, Optional<Bootstrap> bootstrap)
+      DataDirectory directory,
+      Optional<Restoring> restoring,
+      Optional<Bootstrap> bootstrap,
+      StartupLog log)
       throws StartRefused {
     try {
       if (restoring.isPresent()) {
-        restoring.get().initialize(directory, new SecureRandom());
+        restoring.get().initialize(directory, new SecureRandom(), log);
       }
       if (bootstrap.isPresent()) {
         bootstrap.get().initialize(directory, new SecureRandom());
@@ -347,6 +353,19 @@ public final class RunningMember implements AutoCloseable {
     LOG.atInfo()
         .addKeyValue("address", PeerAddress.forDisplay(to.toString()))
         .log("the peer URL of this member was updated: the member is moving to the new address");
+    restart(() -> address = to);
+  }
+
+  /** Work that is done while the member is stopped and its directory is still locked. */
+  interface WhileStopped {
+    void run() throws StartRefused;
+  }
+
+  /** Stops the member, does {@code work}, and starts the member again. */
+  synchronized void restart(WhileStopped work) {
+    if (closing) {
+      return;
+    }
     replacedSystem = Optional.of(system);
     stop();
     system.terminate();
@@ -356,7 +375,8 @@ public final class RunningMember implements AutoCloseable {
       return;
     }
     try {
-      begin(to);
+      work.run();
+      begin(address);
     } catch (StartRefused refused) {
       closing = true;
       exit.refuse(refused.getMessage());
@@ -441,6 +461,31 @@ public final class RunningMember implements AutoCloseable {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
   }
 
+  /** Returns whether a member has published itself; empty until the journal has been read. */
+  Optional<Boolean> hasClusterFormed() throws InterruptedException {
+    try {
+      Publications published = publications(STOP_MARGIN).toCompletableFuture().get();
+      return published.now().get().equals(ClusterNow.UNKNOWN)
+          ? Optional.empty()
+          : Optional.of(
+              published.tree().get().members().stream()
+                  .anyMatch(one -> !one.clientUrls().isEmpty()));
+    } catch (ExecutionException notRunning) {
+      return Optional.empty();
+    }
+  }
+
+  boolean isClosing() {
+    return closing || ended.isDone();
+  }
+
+  /** Ends the member for a reason that was found after it had started. */
+  void refuse(String reason) {
+    if (!isClosing()) {
+      exit.refuse(reason);
+    }
+  }
+
   /** Terminates the member without a graceful stop, which is as safe as {@code kill -9}. */
   void abandon() {
     closing = true;
@@ -448,7 +493,7 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Ends the member when its actor system terminates, except during a move. Unless the member is
+   * Ends the member when its actor system terminates, except during a restart. Unless the member is
    * closing, the cause is a bug or a decision of Pekko.
    */
   private void onTerminated(ActorSystem<?> terminated) {

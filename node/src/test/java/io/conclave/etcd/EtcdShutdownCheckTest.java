@@ -38,7 +38,7 @@ class EtcdShutdownCheckTest {
     Backup end = Backup.read(file);
     assertEquals(Optional.of(data.clusterId()), end.endedCluster());
     assertEquals(data.tree(), end.tree());
-    assertFalse(EtcdShutdownCheck.isRecent(end), "the sample is old");
+    assertFalse(EtcdShutdownCheck.continues(end), "the sample is old");
     end.asCopy().write(file);
     assertEquals(Optional.empty(), Backup.read(file).endedCluster());
   }
@@ -57,7 +57,7 @@ class EtcdShutdownCheckTest {
   void aMemberThatStillListensIsFound() throws Exception {
     try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String url = "http://127.0.0.1:" + socket.getLocalPort();
-      var living = List.of(new EtcdData.Member("m2", List.of(url)));
+      var living = List.of(new EtcdData.Member(2, "m2", List.of(url), false));
       assertEquals(
           Optional.of("m2 at " + url), EtcdShutdownCheck.findRunningMember(living, found -> true));
       assertTrue(EtcdShutdownCheck.findRunningMember(living, found -> false).isEmpty());

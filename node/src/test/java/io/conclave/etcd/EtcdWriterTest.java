@@ -54,7 +54,9 @@ class EtcdWriterTest {
       EtcdData after = read(directory);
       assertEquals(before.position(), after.position());
       assertEquals(before.counts(), after.counts());
-      assertEquals(List.of(new EtcdData.Member("m1", SELF.peerUrls())), after.members());
+      assertEquals(
+          List.of(new EtcdData.Member(after.memberId(), "m1", SELF.peerUrls(), false)),
+          after.members());
       assertEquals(before.tree().index(), after.tree().index());
       assertEquals(before.tree().auth(), after.tree().auth());
       assertEquals(before.tree().history(), after.tree().history());

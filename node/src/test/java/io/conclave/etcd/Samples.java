@@ -9,7 +9,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /** Data directories of real servers, each with the server's recorded responses. */
-final class Samples {
+public final class Samples {
   static final Path DIRECTORY = Path.of("src/test/resources/etcd");
 
   private Samples() {}
@@ -20,7 +20,7 @@ final class Samples {
   }
 
   /** Writes the cases that the script {@code etcd-v3/record} describes into {@code target}. */
-  static void unpackV3(Path target) throws IOException {
+  public static void unpackV3(Path target) throws IOException {
     unzip(DIRECTORY.resolveSibling("etcd-v3").resolve("samples.zip"), target);
   }
 

@@ -11,6 +11,7 @@ import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalDamage;
+import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.JournalFold;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
@@ -19,13 +20,16 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -39,9 +43,15 @@ import java.util.function.Consumer;
  * @param endedCluster present if the source cluster ended with this state, so that a new cluster
  *     continues from it: the id of that cluster, or 0 if it had none. Empty for a copy of a cluster
  *     that may have issued later indexes
+ * @param keepsRevisions whether a new cluster continues from it whatever its age, because it has
+ *     etcd's v3 data. {@code endedCluster} is then present
  */
 public record Backup(
-    KeySpace tree, LogPosition position, String mark, Optional<Long> endedCluster) {
+    KeySpace tree,
+    LogPosition position,
+    String mark,
+    Optional<Long> endedCluster,
+    boolean keepsRevisions) {
   /** File name of a backup that is stored as a data directory, relative to {@code member}. */
   public static final String FILE = "backup.snapshot";
 
@@ -49,6 +59,15 @@ public record Backup(
    * Maximum number of attempts to read the files of a running member, which may change meanwhile.
    */
   private static final int ATTEMPTS = 20;
+
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
+
+  /** Returns whether a file that begins with {@code head} is meant to be a backup. */
+  public static boolean hasMagic(byte[] head) {
+    int length = SnapshotFile.BEGIN - 1; // without the version
+    return head.length >= length
+        && SnapshotFile.magic().limit(length).equals(ByteBuffer.wrap(head, 0, length));
+  }
 
   /**
    * Reads a backup and verifies every byte.
@@ -67,7 +86,8 @@ public record Backup(
           isOfMember || end.equals(HardState.INITIAL)
               ? Optional.empty()
               : Optional.of(end.vote().value());
-      return new Backup(loaded.tree(), position, mark, ended);
+      return new Backup(
+          loaded.tree(), position, mark, ended, ended.isPresent() && end.commit() == 0);
     } catch (HeapTooSmall tooLarge) {
       throw new IOException(tooLarge.getMessage(), tooLarge);
     } catch (DamagedData damage) {
@@ -112,10 +132,22 @@ public record Backup(
     };
   }
 
-  private static void write(SnapshotHandle handle, Path target) throws IOException {
+  private static void write(SnapshotHandle handle, Path target, Consumer<String> progress)
+      throws IOException {
     Path directory = target.toAbsolutePath().getParent();
-    SnapshotWriter.save(
-        target, handle, spaceCheck(directory, DiskReserve.of(directory, 0)), Optional.empty());
+    SnapshotWriter.SpaceCheck space = spaceCheck(directory, DiskReserve.of(directory, 0));
+    Path temporary = target.resolveSibling(target.getFileName() + SnapshotName.TEMPORARY);
+    AtomicLong reported = new AtomicLong(System.nanoTime());
+    SnapshotWriter.SpaceCheck reporting =
+        bytes -> {
+          space.require(bytes);
+          if (System.nanoTime() - reported.get() >= PROGRESS_INTERVAL.toNanos()) {
+            reported.set(System.nanoTime());
+            progress.accept(
+                "written %d MiB to %s".formatted(Files.size(temporary) >> 20, directory));
+          }
+        };
+    SnapshotWriter.save(target, handle, reporting, Optional.empty());
   }
 
   /**
@@ -159,12 +191,13 @@ public record Backup(
       throw new IOException(dataDirectory + " is not the data directory of a member");
     }
     refuseExisting(copy);
-    ofMember(member, journal.orElse(member.resolve("journal"))).writeTo(copy);
+    ofMember(member, journal.orElse(member.resolve("journal"))).writeTo(copy, _ -> {});
   }
 
   private static void refuseExisting(Path copy) throws IOException {
     Path target = copy.resolve("member");
-    if (Files.exists(target)) {
+    Path unfinished = target.resolve(FILE + SnapshotName.TEMPORARY); // left by a killed attempt
+    if (Files.exists(target) && !DurableFiles.list(target).equals(List.of(unfinished))) {
       throw new IOException(target + " already exists");
     }
   }
@@ -173,14 +206,15 @@ public record Backup(
    * Saves this backup as a new data directory, from which a new cluster can start.
    *
    * @param copy the new data directory; it must not contain a {@code member} directory yet
+   * @param progress receives a line every few seconds
    * @throws IOException with a one-sentence message for the user
    */
-  public void writeTo(Path copy) throws IOException {
+  public void writeTo(Path copy, Consumer<String> progress) throws IOException {
     refuseExisting(copy);
     Path target = copy.resolve("member");
     DurableFiles.createDirectories(target);
     try {
-      write(target.resolve(FILE));
+      write(target.resolve(FILE), progress);
     } catch (IOException failed) {
       target.toFile().delete(); // the empty directory would block the next attempt
       throw failed;
@@ -238,12 +272,12 @@ public record Backup(
     if (applied.position().equals(LogPosition.ORIGIN)) {
       throw new IOException(member + " holds no data");
     }
-    return new Backup(applied.tree(), applied.position(), "", Optional.empty());
+    return new Backup(applied.tree(), applied.position(), "", Optional.empty(), false);
   }
 
   /** Returns this backup marked as a copy, whose source cluster may have kept running. */
   public Backup asCopy() {
-    return new Backup(tree, position, mark, Optional.empty());
+    return new Backup(tree, position, mark, Optional.empty(), false);
   }
 
   /** Describes the backup: {@code 43 keys (index 57, last change 2026-01-31T12:00:00Z)}. */
@@ -262,11 +296,16 @@ public record Backup(
 
   /** Saves this backup. The file is synced and verified before it is renamed to {@code target}. */
   public void write(Path target) throws IOException {
+    write(target, _ -> {});
+  }
+
+  private void write(Path target, Consumer<String> progress) throws IOException {
+    long commit = keepsRevisions ? 0 : position.index(); // the file has no other place for the flag
     HardState end =
         endedCluster
-            .map(id -> new HardState(position.term(), new MemberId(id), position.index()))
+            .map(id -> new HardState(position.term(), new MemberId(id), commit))
             .orElse(HardState.INITIAL);
-    write(handle(tree, position, end), target);
+    write(handle(tree, position, end), target, progress);
   }
 
   /**
@@ -276,12 +315,8 @@ public record Backup(
    * @param member the {@code member} subdirectory of the founder's data directory, without
    *     snapshots
    * @param journal the founder's journal directory, which must hold no events
+   * @param progress receives a line every few seconds
    */
-  public void restore(Membership founders, Path member, Path journal) throws IOException {
-    restore(founders, member, journal, _ -> {});
-  }
-
-  /** Like {@link #restore(Membership, Path, Path)}, and reports the progress of a long restore. */
   public void restore(Membership founders, Path member, Path journal, Consumer<String> progress)
       throws IOException {
     if (JournalFileCheck.read(journal, SegmentReader.EventVisitor.NONE).last() > 0) {
@@ -295,7 +330,29 @@ public record Backup(
     if (TreeCodec.separatesValues(restored)) {
       RestoredSnapshot.write(restored, handle, snapshots, progress);
     } else {
-      write(handle, SnapshotName.of(handle.meta(), handle.owner()).in(snapshots));
+      write(handle, SnapshotName.of(handle.meta(), handle.owner()).in(snapshots), progress);
     }
+  }
+
+  /**
+   * Returns whether a stopped member has stored an entry or received a snapshot since its journal
+   * began. If so, it may have helped to commit a write.
+   */
+  public static boolean hasAdvanced(Path journal) throws IOException {
+    AtomicLong votesOnly = new AtomicLong();
+    JournalFiles files =
+        JournalFileCheck.read(
+            journal,
+            new Replay(
+                1,
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                (seq, event) -> {
+                  if (EntryCodec.decodeEvent(Bytes.copyOf(event))
+                      instanceof JournalEvent.HardStateSaved) {
+                    votesOnly.incrementAndGet();
+                  }
+                }));
+    return votesOnly.get() < files.last();
   }
 }

@@ -2,12 +2,15 @@ package io.conclave.node.bootstrap;
 
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
+import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
-import io.conclave.etcd.V3Check;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.node.flags.ImportFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.node.flags.StorageFlags;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.Backup;
 import io.conclave.raft.core.MemberId;
@@ -18,15 +21,29 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads an etcd data directory as the initial state of a new cluster. If that etcd is still
- * running, the start waits for it to stop, with the code already warmed up, so clients see only a
- * short outage.
+ * Reads a snapshot file or a data directory of etcd as the initial state of a new cluster. If that
+ * etcd is still running, the start waits for it to stop, with the code already warmed up, so
+ * clients see only a short outage.
  */
 final class EtcdTakeover {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
 
+  /** How often a peer URL is asked, because another founder that is starting responds late. */
+  private static final int PROBES = 5;
+
   private EtcdTakeover() {}
+
+  /**
+   * Converts a snapshot file to a backup.
+   *
+   * @throws IOException if the file cannot be read; the message is one sentence
+   */
+  static Backup from(Path file, NodeSettings settings, StartupLog log) throws IOException {
+    EtcdImport imported = EtcdImport.ofFile(file, options(settings, log));
+    report(imported, settings, log);
+    return imported.continuing(0);
+  }
 
   /**
    * Waits until etcd has stopped, and converts its data to a backup.
@@ -36,49 +53,62 @@ final class EtcdTakeover {
    */
   static Backup from(EtcdDirectory directory, NodeSettings settings, StartupLog log)
       throws IOException, StartRefused {
+    awaitStop(directory, settings, log);
+    EtcdImport imported = EtcdImport.of(directory, options(settings, log));
+    EtcdData data = imported.data();
+    if (!data.hasV3Data() || !EtcdImport.isFreshRestore(data.position())) {
+      refuseSurvivors(data, settings);
+    }
+    Backup backup = imported.backup(true);
+    report(imported, settings, log);
+    if (!settings.importFlags().bumpRevision()) {
+      log.info(
+          EtcdShutdownCheck.continues(backup)
+              ? "clients can continue from their last index; the etcd of %s must not be started again"
+                  .formatted(directory.root())
+              : "etcd stopped more than an hour ago, so its data is treated as a copy: indexes"
+                  + " jump");
+    }
+    if (settings.initialCluster().members().size() > 1 && !settings.forceNewCluster()) {
+      log.info("the other initial members must start with the same data as " + directory.root());
+    }
+    return backup;
+  }
+
+  static ImportOptions options(NodeSettings settings, StartupLog log) {
+    ImportFlags flags = settings.importFlags();
+    return EtcdImport.options(
+        flags.dropV3Data(), flags.onConflict(), settings.dataDirectory(), log::info);
+  }
+
+  /** Returns when no etcd runs on the directory. */
+  static void awaitStop(EtcdDirectory directory, NodeSettings settings, StartupLog log)
+      throws IOException {
     EtcdLockProbe probe = new EtcdLockProbe(directory);
     if (probe.isUsed()) {
       // Refuse unusable data now, rather than after etcd has stopped.
-      directory.read(
-          new ImportOptions(
-              settings.dropV3Data(),
-              Optional.empty(),
-              Path.of(System.getProperty("java.io.tmpdir")),
-              _ -> {}));
+      directory.read(options(settings, log));
       log.info("etcd still runs on " + directory.root() + ": waiting for it to stop");
       while (probe.isUsed()) {
         pause();
       }
     }
-    EtcdData data =
-        directory.read(
-            new ImportOptions(
-                settings.dropV3Data(),
-                Optional.empty(),
-                Path.of(System.getProperty("java.io.tmpdir")),
-                _ -> {}));
-    refuseSurvivors(data, settings);
-    Backup backup = EtcdShutdownCheck.backup(data, true);
-    log.info(
-        "took over %s from etcd %s, up to index %d (log %d/%d)"
-            .formatted(
-                data.counts(),
-                data.version(),
-                data.tree().index(),
-                data.position().term(),
-                data.position().index()));
-    if (settings.dropV3Data()) {
-      log.warn("--drop-v3-data: " + V3Check.dropped(data));
-    }
-    log.info(
-        EtcdShutdownCheck.isRecent(backup)
-            ? "clients can continue from their last index; the etcd of %s must not be started again"
-                .formatted(directory.root())
-            : "etcd stopped more than an hour ago, so its data is treated as a copy: indexes jump");
-    if (settings.initialCluster().members().size() > 1 && !settings.forceNewCluster()) {
-      log.info("the other initial members must start with a copy of " + directory.root());
-    }
-    return backup;
+  }
+
+  /** Logs what was imported, what was left out, and whether the store can take writes. */
+  static void report(EtcdImport imported, NodeSettings settings, StartupLog log) {
+    EtcdData data = imported.data();
+    log.info("took over from etcd %s, %s".formatted(data.version(), imported.summary()));
+    imported.warnings().forEach(log::warn);
+    long bytes = data.tree().treeBytes();
+    StorageFlags.quota(settings)
+        .filter(quota -> bytes >= quota)
+        .ifPresent(
+            quota ->
+                log.warn(
+                    ("the imported keys take %d bytes, and --quota-backend-bytes is %d: writes that"
+                            + " add data are refused until the members restart with a larger quota")
+                        .formatted(bytes, quota)));
   }
 
   /**
@@ -86,21 +116,23 @@ final class EtcdTakeover {
    * the same keys would serve different clients.
    */
   private static void refuseSurvivors(EtcdData data, NodeSettings settings) throws StartRefused {
-    var client = new RemoteCluster.Client(RESPONSE_TIMEOUT, settings.peerTls(), ignored -> {});
     Optional<String> survivor =
-        EtcdShutdownCheck.findRunningMember(
-            data.members(),
-            url ->
-                client
-                    .members(List.of(url))
-                    .map(
-                        running ->
-                            isOld(running, data) || isRival(running, data.clusterId(), settings))
-                    .orElse(true));
+        EtcdShutdownCheck.findRunningMember(data.members(), url -> survives(url, data, settings));
     if (survivor.isPresent()) {
       throw StartRefused.because(
           "member %s of the same cluster still answers: stop all of them first", survivor.get());
     }
+  }
+
+  private static boolean survives(MemberUrl url, EtcdData data, NodeSettings settings) {
+    var client = new RemoteCluster.Client(RESPONSE_TIMEOUT, settings.peerTls(), ignored -> {});
+    for (int probe = 0; probe < PROBES; probe++) {
+      Optional<RemoteCluster> running = client.members(List.of(url));
+      if (running.isPresent()) {
+        return isOld(running.get(), data) || isRival(running.get(), data.clusterId(), settings);
+      }
+    }
+    return true;
   }
 
   /**

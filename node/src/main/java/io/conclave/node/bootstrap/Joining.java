@@ -82,6 +82,28 @@ final class Joining {
     refuseStarted(running.flatMap(cluster -> cluster.member(own.self())));
   }
 
+  /**
+   * Refuses a restore if the other founders have formed a cluster from other data. Before that it
+   * is not known whose data is the wrong one, so a difference causes only a warning.
+   */
+  static void refuseOtherData(NodeSettings settings, Bootstrap own, StartupLog log)
+      throws StartRefused {
+    Joining joining = new Joining(settings, BOOTSTRAP_TIMEOUT, ignored -> {});
+    for (MemberUrl url : joining.othersUrls()) {
+      Optional<RemoteCluster> other =
+          joining.client.members(List.of(url)).filter(one -> one.member(own.self()).isEmpty());
+      String problem =
+          ("the member at %s was not started from the same data: stop the members of the old"
+                  + " cluster, and give all new ones the same --restore-from and --initial-cluster"
+                  + " and an empty --data-dir")
+              .formatted(url);
+      if (other.filter(RemoteCluster::hasFormed).isPresent()) {
+        throw StartRefused.because("%s", problem);
+      }
+      other.ifPresent(_ -> log.warn(problem));
+    }
+  }
+
   private Bootstrap join() throws StartRefused {
     RemoteCluster running =
         client
@@ -176,7 +198,7 @@ final class Joining {
     }
   }
 
-  private static void refuseStarted(Optional<RemoteCluster.Member> self) throws StartRefused {
+  static void refuseStarted(Optional<RemoteCluster.Member> self) throws StartRefused {
     if (self.filter(RemoteCluster.Member::hasRun).isPresent()) {
       throw StartRefused.identity(
           "member " + self.get().id() + " has already been bootstrapped",

@@ -9,6 +9,7 @@ import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Failover;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
 import io.conclave.raft.core.MemberId;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
@@ -57,12 +59,17 @@ public record RemoteCluster(long clusterId, List<Member> members) {
 
     /** Returns the peer URLs of all members, from the first of {@code clientUrls} that responds. */
     Optional<List<MemberUrl>> peerUrls(List<MemberUrl> clientUrls) {
-      return first(clientUrls, "/v2/members", "members from ", RemoteCluster::peerUrls);
+      return first(clientUrls, "/v2/members", "members from ", RemoteCluster::listedPeerUrls);
     }
 
     /** Returns the cluster version that a member reports, which may be {@code not_decided}. */
     Optional<String> clusterVersion(List<MemberUrl> peerUrls) {
       return first(peerUrls, "/version", "the version of ", RemoteCluster::version);
+    }
+
+    /** Returns the body of the first response for {@code path}, whatever its status. */
+    Optional<String> text(List<MemberUrl> peerUrls, String path) {
+      return first(peerUrls, path, "a response from ", response -> response.body().utf8());
     }
 
     /**
@@ -150,7 +157,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   }
 
   /** Extracts the peer URLs of all members from a {@code /v2/members} response. */
-  private static List<MemberUrl> peerUrls(Response response) throws IOException {
+  private static List<MemberUrl> listedPeerUrls(Response response) throws IOException {
     var urls = new ArrayList<String>();
     json(response).path("members").forEach(member -> urls.addAll(texts(member.path("peerURLs"))));
     Optional<String> problem = MemberUrl.problemOf(urls);
@@ -179,6 +186,20 @@ public record RemoteCluster(long clusterId, List<Member> members) {
           "the response is not JSON: "
               + body.substring(0, Math.min(body.length(), QUOTED_CHARS_MAX)));
     }
+  }
+
+  /** Returns whether the cluster has committed an entry, since a member has published itself. */
+  boolean hasFormed() {
+    return members.stream().anyMatch(Member::hasRun);
+  }
+
+  /** Returns the valid peer URLs of the members. */
+  PeerUrls peerUrls() {
+    var byMember = new TreeMap<MemberId, List<String>>();
+    members.stream()
+        .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
+        .forEach(member -> byMember.put(member.id(), member.peerUrls()));
+    return new PeerUrls(byMember);
   }
 
   Optional<Member> member(MemberId id) {

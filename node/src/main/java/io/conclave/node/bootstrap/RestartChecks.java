@@ -12,8 +12,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * Runs the startup checks of a member whose data directory already has an identity. It determines
@@ -160,20 +158,12 @@ public final class RestartChecks {
   private PeerUrls refreshPeerUrls(PeerUrls known) throws IOException {
     Optional<PeerUrls> fetched =
         fetchFromOthers(known)
-            .map(RestartChecks::peerUrls)
+            .map(RemoteCluster::peerUrls)
             .filter(urls -> !urls.of(identity.member()).isEmpty());
     if (fetched.isPresent()) {
       fetched.get().write(directory);
     }
     return fetched.orElse(known);
-  }
-
-  private static PeerUrls peerUrls(RemoteCluster cluster) {
-    SortedMap<MemberId, List<String>> byMember = new TreeMap<>();
-    cluster.members().stream()
-        .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
-        .forEach(member -> byMember.put(member.id(), member.peerUrls()));
-    return new PeerUrls(byMember);
   }
 
   /**

@@ -2,11 +2,15 @@ package io.conclave.node.bootstrap;
 
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdShutdownCheck;
-import io.conclave.etcd.V3Check;
+import io.conclave.etcd.SourceFile;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
+import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.flags.ImportFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
@@ -21,25 +25,32 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Founds a new cluster from a backup. Every founder must be given the same backup. The member ids
- * and the cluster id are derived from it, so neither a member of the old cluster nor a founder
- * started without the backup can join. A cluster that takes over from a stopped one keeps that
- * cluster's id.
+ * Founds a new cluster from a backup or from etcd's data. Every founder must be given the same
+ * data. The member ids are derived from it, so neither a member of the old cluster nor a founder
+ * with other data can join. A cluster that takes over from a stopped one keeps that cluster's id.
  *
  * @param file the file or etcd data directory that the backup was read from
- * @param backup the backup, already read and verified
+ * @param backup the backup, already read and verified; empty if this member receives the data from
+ *     another one, see {@link Succession}
+ * @param note present if etcd's directory is taken over in place
  */
-public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
+public record Restoring(
+    Path file, Optional<Backup> backup, Bootstrap bootstrap, Optional<TakeoverNote> note) {
 
   /**
-   * Reads the backup that the flags name, before anything is written.
+   * Reads the backup that the flags name, or etcd's files in the data directory, before anything is
+   * written.
    *
-   * @return empty if the flags name no backup, or the data directory already holds a member
+   * @return empty if there is nothing to read, or the data directory already holds a member
    * @throws StartRefused if the backup cannot be read, or conflicts with the other flags
    */
   public static Optional<Restoring> begin(NodeSettings settings, Content content, StartupLog log)
       throws StartRefused {
     Optional<Path> given = settings.restoreFrom();
+    ImportFlags flags = settings.importFlags();
+    if (content == Content.ETCD) {
+      return Optional.of(inPlace(settings, log));
+    }
     if (content == Content.BACKUP && given.isEmpty()) {
       if (!settings.forceNewCluster()) {
         throw StartRefused.because(
@@ -49,21 +60,47 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
       }
       return Optional.of(read(settings.dataDirectory(), settings, log));
     }
-    if (given.isPresent() && content == Content.MEMBER) {
-      log.info("--restore-from is ignored: the data directory has a member already");
+    if (content == Content.MEMBER) {
+      given.ifPresent(
+          _ -> log.info("--restore-from is ignored: the data directory has a member already"));
+      if (!flags.text().isEmpty()) {
+        log.warn(flags.text() + " has no effect: the data directory has a member already");
+      }
       return Optional.empty();
     }
-    if (given.isEmpty() && settings.dropV3Data()) {
+    if (given.isEmpty() && (flags.bumpRevision() || flags.onConflict().isPresent())) {
+      throw StartRefused.because(
+          "%s needs data to import, but %s holds none of etcd: add --restore-from, or check"
+              + " --data-dir",
+          flags.text(), settings.dataDirectory());
+    }
+    if (given.isEmpty() && flags.dropV3Data()) {
       log.warn("--drop-v3-data has no effect without --restore-from");
     }
     return given.isPresent() ? Optional.of(read(given.get(), settings, log)) : Optional.empty();
   }
 
+  private static Restoring inPlace(NodeSettings settings, StartupLog log) throws StartRefused {
+    Path root = settings.dataDirectory();
+    try {
+      Optional<Path> given = settings.restoreFrom();
+      if (given.isPresent() && !Files.isSameFile(given.get(), root)) {
+        throw StartRefused.because(
+            "%s holds data of etcd, and --restore-from names other data: leave the flag out, or"
+                + " choose an empty --data-dir",
+            root);
+      }
+      return InPlaceTakeover.begin(settings, log);
+    } catch (IOException e) {
+      throw StartRefused.because("etcd's data can't be taken over: %s", StartRefused.problemOf(e));
+    }
+  }
+
   /**
    * Reads a backup and derives the new cluster's ids.
    *
-   * @param source a backup file, a directory created by {@code conclavectl backup}, or an etcd data
-   *     directory
+   * @param source a backup file, a directory created by {@code conclavectl backup}, or a snapshot
+   *     file or data directory of etcd
    */
   private static Restoring read(Path source, NodeSettings settings, StartupLog log)
       throws StartRefused {
@@ -78,64 +115,105 @@ public record Restoring(Path file, Backup backup, Bootstrap bootstrap) {
       Bootstrap.verify(settings);
       founders.putAll(settings.initialCluster().members());
     }
-    Path file = Files.isDirectory(source) ? source.resolve("member").resolve(Backup.FILE) : source;
+    Path inside = source.resolve("member").resolve(Backup.FILE);
+    Path file = Files.exists(inside) ? inside : source;
+    Backup given;
     try {
-      V3Check.refuseSnapshotFile(source);
-      Optional<EtcdDirectory> etcd =
-          Files.exists(file) ? Optional.empty() : EtcdDirectory.at(source, Optional.empty());
-      if (etcd.isEmpty() && Files.isDirectory(source) && Files.notExists(file)) {
-        throw new IOException(
-            source + " holds neither a backup (conclavectl backup makes one) nor keys of an etcd");
-      }
-      if (etcd.isEmpty() && settings.dropV3Data()) {
-        throw StartRefused.because(
-            "--drop-v3-data applies only to a data directory of etcd, which %s is not: leave the"
-                + " flag out",
-            source);
-      }
-      Backup given =
-          etcd.isPresent() ? EtcdTakeover.from(etcd.get(), settings, log) : Backup.read(file);
-      boolean continues = EtcdShutdownCheck.isRecent(given);
-      Backup backup = continues ? given : given.asCopy();
-      // Founders that disagree on whether the backup is recent must not form one cluster.
-      String token =
-          settings.clusterToken() + (continues ? "/continued/" : "/restored/") + backup.mark();
-      Bootstrap bootstrap = Bootstrap.of(founders, settings.name(), token);
-      return new Restoring(
-          etcd.isPresent() ? source : file,
-          backup,
-          backup
-              .endedCluster()
-              .filter(id -> id != 0)
-              .map(bootstrap::withClusterId)
-              .orElse(bootstrap));
+      given =
+          Files.isDirectory(file) ? ofDirectory(file, settings, log) : ofFile(file, settings, log);
     } catch (IOException e) {
       throw StartRefused.because("the backup can't be used: %s", StartRefused.problemOf(e));
     }
+    boolean continues =
+        EtcdShutdownCheck.continues(given) && !settings.importFlags().bumpRevision();
+    Backup backup = continues ? given : given.asCopy();
+    // Founders that disagree on whether the indexes continue must not form one cluster.
+    String token =
+        settings.clusterToken() + (continues ? "/continued/" : "/restored/") + backup.mark();
+    Bootstrap bootstrap = Bootstrap.of(founders, settings.name(), token);
+    if (given.keepsRevisions()) {
+      // This is the id that etcd's restore gives. As it does not depend on the data, founders with
+      // different files get the refusal that names --restore-from.
+      long id = Bootstrap.of(founders, settings.name(), settings.clusterToken()).clusterId();
+      bootstrap = bootstrap.withClusterId(id);
+    }
+    bootstrap =
+        backup.endedCluster().filter(id -> id != 0).map(bootstrap::withClusterId).orElse(bootstrap);
+    if (given.keepsRevisions() && !settings.forceNewCluster()) {
+      Joining.refuseOtherData(settings, bootstrap, log);
+    }
+    return new Restoring(file, Optional.of(backup), bootstrap, Optional.empty());
   }
 
-  /** Returns a one-line description of the restore, for the log. */
-  public String summary() {
-    return "restored %s from %s".formatted(backup.summary(), file);
+  private static Backup ofDirectory(Path source, NodeSettings settings, StartupLog log)
+      throws IOException, StartRefused {
+    Files.newDirectoryStream(source).close(); // reports a missing permission
+    if (DataLayout.of(source, Optional.empty()).isTakenOver()) {
+      throw StartRefused.because(
+          "Conclave has taken over %s, so etcd's files in it may be out of date: use a backup"
+              + " (conclavectl backup makes one), or --restore-from=%s for etcd's data",
+          source, source.resolve("member"));
+    }
+    Optional<EtcdDirectory> etcd = EtcdDirectory.at(source, Optional.empty());
+    if (etcd.isEmpty()) {
+      throw new IOException(
+          source + " holds neither a backup (conclavectl backup makes one) nor keys of an etcd");
+    }
+    return EtcdTakeover.from(etcd.get(), settings, log);
+  }
+
+  private static Backup ofFile(Path file, NodeSettings settings, StartupLog log)
+      throws IOException, StartRefused {
+    if (SourceFile.of(file) == SourceFile.ETCD_DATABASE) {
+      return EtcdTakeover.from(file, settings, log);
+    }
+    ImportFlags flags = settings.importFlags();
+    if (flags.dropV3Data() || flags.onConflict().isPresent()) {
+      throw StartRefused.because(
+          "%s applies only to data of etcd, and %s is a backup of Conclave: leave the flag out",
+          flags.dropV3Data() ? "--drop-v3-data" : "--on-conflict", file);
+    }
+    return Backup.read(file);
   }
 
   /**
    * Initializes the data directory with this founder's identity, and with the backup as the start
-   * of its log.
+   * of its log. The identity is written last, so the same start can be repeated after a failure.
    */
-  public void initialize(DataDirectory directory, RandomGenerator random)
-      throws IOException, StartRefused {
-    directory.discardUnformed();
-    backup.restore(bootstrap.founders().orElseThrow(), directory.member(), directory.journal());
-    bootstrap.peerUrls().write(directory);
-    directory.write(
-        new Identity(
-            bootstrap.self(),
-            bootstrap.clusterId(),
-            Identity.newIncarnation(random),
-            0,
-            false,
-            true));
-    Files.deleteIfExists(directory.member().resolve(Backup.FILE));
+  public void initialize(DataDirectory directory, RandomGenerator random, StartupLog log)
+      throws StartRefused {
+    try {
+      directory.discardUnformed();
+      if (backup.isPresent()) {
+        restore(backup.get(), directory, log);
+      }
+      if (note.isPresent()) {
+        note.get().write(directory.member());
+      }
+      if (backup.isEmpty()) {
+        bootstrap.initialize(directory, random);
+        return;
+      }
+      bootstrap.peerUrls().write(directory);
+      String incarnation = Identity.newIncarnation(random);
+      directory.write(
+          new Identity(bootstrap.self(), bootstrap.clusterId(), incarnation, 0, false, true));
+      Files.deleteIfExists(directory.member().resolve(Backup.FILE));
+    } catch (IOException e) {
+      throw StartRefused.because(
+          "cannot restore into %s (%s): correct that, and start with the same command again",
+          directory.member(), StartRefused.problemOf(e));
+    }
+  }
+
+  private void restore(Backup data, DataDirectory directory, StartupLog log) throws IOException {
+    data.restore(
+        bootstrap.founders().orElseThrow(), directory.member(), directory.journal(), log::info);
+    log.warn("restored %s from %s".formatted(data.summary(), file));
+    if (data.keepsRevisions()) {
+      log.info("revisions continue at %d, with etcd's history".formatted(data.tree().revision()));
+    } else if (data.endedCluster().isEmpty()) {
+      log.info("indexes and revisions jump by " + KeySpace.RESTORED_INDEX_JUMP);
+    }
   }
 }

@@ -34,24 +34,28 @@ import java.util.regex.Pattern;
  *                 peer-urls    the members' last known peer URLs, see {@link PeerUrls}
  *                 journal/     or --wal-dir
  *                 snapshots/
+ *                 values/      the files of large values
  *                 damaged-keys the keys whose values are damaged, while there are any
  *                 witness      how far the journal was synced
+ *                 takeover     if it took over etcd's directory in place, see {@link TakeoverNote}
  *                 backup.snapshot  in a backup, instead of all others
  *          fixtures/           self-signed certificates, which do not count as content
  *          discovery           where this member has registered, until its cluster has formed
  * </pre>
  *
  * <p>A journal outside the data directory has its own lock, and a file {@code owner} with the
- * incarnation that it belongs to.
+ * incarnation that it belongs to. In a data directory of etcd 3, the paths are those of {@link
+ * DataLayout}.
  */
 public final class DataDirectory implements AutoCloseable {
   private static final Predicate<String> SEGMENT = Pattern.compile("\\d{10}").asMatchPredicate();
   private static final String WITNESS = "witness";
   private static final String IDENTITY = "identity";
-  private static final String LOCK = "lock";
+  private static final String LOCK = DataLayout.LOCK;
   private static final String OWNER = "owner";
   private static final Collection<FileChannel> LEFT_OPEN = new ConcurrentLinkedQueue<>();
   private static final String SNAPSHOTS = "snapshots";
+  private static final String VALUES = "values";
 
   private final Path member;
   private final Path journal;
@@ -66,6 +70,8 @@ public final class DataDirectory implements AutoCloseable {
     MEMBER,
     /** A backup made by {@code conclavectl backup}; the start must specify how to restore it. */
     BACKUP,
+    /** The data of an etcd 3 member, which has not been taken over yet. */
+    ETCD,
     /** The data of an etcd proxy. */
     PROXY
   }
@@ -81,11 +87,16 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /** Locates the files of the member with these settings. */
+  public static DataLayout layoutOf(NodeSettings settings) {
+    return DataLayout.of(settings.dataDirectory(), settings.journalDirectory());
+  }
+
   /**
    * Determines what the data directory holds, without changing anything.
    *
-   * @throws StartRefused if the path is not a readable directory, it holds etcd's data, or the
-   *     identity is damaged
+   * @throws StartRefused if the path is not a readable directory, it holds data of etcd that cannot
+   *     be taken over in place or has changed since, or the identity is damaged
    */
   public static Content contentOf(NodeSettings settings) throws StartRefused {
     Path root = settings.dataDirectory();
@@ -94,6 +105,10 @@ public final class DataDirectory implements AutoCloseable {
       throw StartRefused.because("invalid datadir. Both member and proxy directories exist.");
     }
     Set<String> memberNames = names(root.resolve("member"));
+    DataLayout layout = layoutOf(settings);
+    if (layout.isBesideEtcd()) {
+      return contentBesideEtcd(layout);
+    }
     boolean isOfEtcd2 =
         !memberNames.contains(LOCK) // only Conclave has it; --wal-dir may be member/wal
             && (memberNames.contains("wal") || memberNames.contains("snap"));
@@ -119,6 +134,18 @@ public final class DataDirectory implements AutoCloseable {
     return memberNames.contains(Backup.FILE) ? Content.BACKUP : Content.NOTHING;
   }
 
+  private static Content contentBesideEtcd(DataLayout layout) throws StartRefused {
+    if (!hasFormedOrJoined(readIdentity(layout.member()))) {
+      return Content.ETCD;
+    }
+    try {
+      layout.requireEtcdUnchanged();
+      return Content.MEMBER;
+    } catch (IOException e) {
+      throw StartRefused.because("%s", StartRefused.problemOf(e));
+    }
+  }
+
   private static boolean hasFormedOrJoined(Optional<Identity> identity) {
     return identity.filter(known -> known.formed() || known.joined()).isPresent();
   }
@@ -131,8 +158,9 @@ public final class DataDirectory implements AutoCloseable {
    */
   public static DataDirectory open(NodeSettings settings) throws StartRefused {
     Path root = settings.dataDirectory();
-    Path member = root.resolve("member");
-    Path journal = settings.journalDirectory().orElse(member.resolve("journal"));
+    DataLayout layout = layoutOf(settings);
+    Path member = layout.member();
+    Path journal = layout.journal();
     List<FileChannel> locks = new ArrayList<>();
     try {
       DurableFiles.createDirectories(member);
@@ -140,7 +168,7 @@ public final class DataDirectory implements AutoCloseable {
       try {
         DurableFiles.createDirectories(journal);
         DurableFiles.createDirectories(member.resolve(SNAPSHOTS));
-        if (settings.journalDirectory().isPresent()) {
+        if (layout.separateJournal().isPresent()) {
           locks.add(lock(journal.resolve(LOCK)));
         }
         return new DataDirectory(member, journal, locks);
@@ -192,7 +220,7 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StartRefused if a process uses the directory
    */
   public static void refuseIfUsed(NodeSettings settings) throws StartRefused {
-    Path member = settings.dataDirectory().resolve("member");
+    Path member = layoutOf(settings).member();
     try {
       lock(member.resolve(LOCK)).close();
     } catch (IOException e) {
@@ -207,7 +235,7 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StartRefused if a process uses the directory, or the journal is outside it
    */
   public static void clear(NodeSettings settings) throws StartRefused {
-    Path member = settings.dataDirectory().resolve("member");
+    Path member = layoutOf(settings).member();
     if (settings.journalDirectory().isPresent()) {
       throw StartRefused.because(
           "-i does not delete a journal outside of the data directory: delete %s and %s yourself",
@@ -297,7 +325,26 @@ public final class DataDirectory implements AutoCloseable {
     DurableFiles.forceDirectory(member);
     identity = Optional.empty();
     DurableFiles.deleteTree(member.resolve(SNAPSHOTS));
+    DurableFiles.deleteTree(member.resolve(VALUES)); // of a restore that was killed
     DurableFiles.createDirectories(member.resolve(SNAPSHOTS));
+  }
+
+  /**
+   * Deletes the data of a stopped member whose cluster has never committed an entry. After a crash
+   * meanwhile, the directory counts as one in which no member has formed a cluster.
+   */
+  public void abandon() throws IOException, StartRefused {
+    Identity known = identity.orElseThrow();
+    write(
+        new Identity(
+            known.member(), known.clusterId(), known.incarnation(), known.boot(), false, false));
+    for (String name : names(member)) {
+      Path entry = member.resolve(name);
+      if (!Set.of(LOCK, IDENTITY, TakeoverNote.FILE).contains(name) && !entry.equals(journal)) {
+        delete(entry);
+      }
+    }
+    discardUnformed();
   }
 
   /** Atomically and durably replaces a file in the {@code member} directory. */

@@ -251,13 +251,26 @@ public enum Flag {
       OBEYED,
       TEXT,
       "",
-      "A backup from which a new cluster starts; the same for all its members."),
+      "A backup, or a snapshot file or data directory of etcd, from which a new cluster starts; the"
+          + " same for all its members."),
   DROP_V3_DATA(
       Section.CLUSTERING,
       OBEYED,
       BOOLEAN,
       "false",
-      "Lets --restore-from leave out the v3 data of an etcd."),
+      "Leaves out the v3 data when a data directory of etcd is taken over."),
+  ON_CONFLICT(
+      Section.CLUSTERING,
+      OBEYED,
+      CHOICE,
+      "refuse,v2,v3",
+      "Which of etcd's two stores wins on import where a key or a user differs."),
+  BUMP_REVISION(
+      Section.CLUSTERING,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Lets revisions jump on import, for data that is older than what clients have seen."),
   STRICT_RECONFIG_CHECK(
       Section.CLUSTERING,
       OBEYED,
@@ -811,7 +824,9 @@ public enum Flag {
           V3,
           WATCH_HISTORY,
           RESTORE_FROM,
-          DROP_V3_DATA ->
+          DROP_V3_DATA,
+          ON_CONFLICT,
+          BUMP_REVISION ->
           true;
       default -> section == Section.SECURITY;
     };

@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  * @param clusterToken distinguishes clusters with equal URLs
  * @param joinsCluster whether a member with an empty data directory joins an existing cluster
  * @param restoreFrom the backup from which an empty data directory is initialized
- * @param dropV3Data whether an etcd directory is taken over without its v3 keys and users
+ * @param importFlags how etcd's data is imported
  * @param forceNewCluster whether the member continues alone with the data it has
  */
 public record NodeSettings(
@@ -68,7 +68,7 @@ public record NodeSettings(
     String clusterToken,
     boolean joinsCluster,
     Optional<Path> restoreFrom,
-    boolean dropV3Data,
+    ImportFlags importFlags,
     boolean forceNewCluster,
     boolean strictReconfigCheck,
     TlsSettings peerTls,
@@ -141,7 +141,7 @@ public record NodeSettings(
         values.text(Flag.INITIAL_CLUSTER_TOKEN),
         values.text(Flag.INITIAL_CLUSTER_STATE).equals("existing"),
         path(values, Flag.RESTORE_FROM),
-        values.isOn(Flag.DROP_V3_DATA),
+        ImportFlags.of(values),
         values.isOn(Flag.FORCE_NEW_CLUSTER),
         values.isOn(Flag.STRICT_RECONFIG_CHECK),
         peerTls,
@@ -185,7 +185,7 @@ public record NodeSettings(
         token,
         joinsCluster,
         restoreFrom,
-        dropV3Data,
+        importFlags,
         forceNewCluster,
         strictReconfigCheck,
         peerTls,

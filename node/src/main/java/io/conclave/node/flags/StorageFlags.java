@@ -12,8 +12,9 @@ import java.util.Optional;
  * Translates the flags of the quota and of automatic compaction into {@link KeySpaceSettings}.
  * Earlier releases accepted any value for them, so an invalid one causes only a warning.
  */
-final class StorageFlags {
+public final class StorageFlags {
   private static final String SECTION = "conclave.keyspace.";
+  private static final String QUOTA = SECTION + "quota-bytes";
 
   private StorageFlags() {}
 
@@ -21,7 +22,7 @@ final class StorageFlags {
   static Map<String, Object> settings(FlagValues values, StartupLog log) {
     Map<String, Object> settings = new HashMap<>();
     if (values.isGiven(Flag.QUOTA_BACKEND_BYTES)) {
-      settings.put(SECTION + "quota-bytes", values.number(Flag.QUOTA_BACKEND_BYTES));
+      settings.put(QUOTA, values.number(Flag.QUOTA_BACKEND_BYTES));
     }
     String retention = values.text(Flag.AUTO_COMPACTION_RETENTION);
     if (!values.isGiven(Flag.AUTO_COMPACTION_RETENTION) || retention.isEmpty()) {
@@ -41,6 +42,13 @@ final class StorageFlags {
                             ? "a number of revisions, or use --auto-compaction-mode=periodic"
                             : "a number of hours, or a time with its unit, such as 30m")));
     return settings;
+  }
+
+  /** Returns the quota in bytes, if {@code --quota-backend-bytes} sets a limit. */
+  public static Optional<Long> quota(NodeSettings settings) {
+    return settings.v3Settings().get(QUOTA) instanceof Long bytes && bytes > 0
+        ? Optional.of(bytes)
+        : Optional.empty();
   }
 
   private static Optional<Long> count(String text) {

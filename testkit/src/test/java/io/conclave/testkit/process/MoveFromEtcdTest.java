@@ -66,11 +66,12 @@ class MoveFromEtcdTest {
     unpack(V3_SAMPLES);
     Path moved = home.resolve("moved");
     String etcd = "--data-dir=" + home.resolve("auth");
-    String refused = command(1, "backup", etcd, to(moved));
-    assertTrue(refused.contains("(1 user, authentication enabled)"), refused);
-    assertTrue(Files.notExists(moved));
-    String file = command(1, "backup", "--data-dir=" + home.resolve("snapshot.db"), to(moved));
-    assertTrue(file.contains("etcdctl snapshot save"), file);
+    String whole = command("backup", etcd, to(home.resolve("whole")));
+    assertTrue(
+        whole.contains("authentication on. A new cluster continues from this revision"), whole);
+    String file =
+        command("backup", "--data-dir=" + home.resolve("snapshot.db"), to(home.resolve("saved")));
+    assertTrue(file.contains("62 keys at revision 63"), file);
     String taken = command("backup", "--drop-v3-data", etcd, to(moved));
     assertTrue(taken.contains("every client may read and write"), taken);
     String misplaced = command(1, "backup", "--drop-v3-data", home.resolve("file").toString());

@@ -1,0 +1,248 @@
+package io.conclave.node.bootstrap;
+
+import io.conclave.etcd.EtcdImport;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.DataLayout;
+import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.PeerUrls;
+import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.flags.NodeSettings;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.persistence.Backup;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.MemberIds;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * Decides whose data a cluster continues from when each member takes over its own directory of etcd
+ * (ADR 16). Member ids are derived from the data, so only members with equal data vote for each
+ * other. A member gives up its data, and joins another one with an empty log, if
+ *
+ * <ul>
+ *   <li>the other's cluster has <i>formed</i>, which means that it has committed an entry; or
+ *   <li>the other's etcd log is more up to date, and this member has not stored an entry yet.
+ * </ul>
+ *
+ * <p>So the members of the first majority had etcd logs that were at most as up to date as that of
+ * their data. This is the condition of a Raft election (§5.4.1): the data has every write that etcd
+ * acknowledged.
+ */
+public final class Succession {
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  /** Orders logs as Raft does. The token breaks ties in the same way on all members. */
+  private static final Comparator<TakeoverNote> UP_TO_DATE =
+      Comparator.<TakeoverNote>comparingLong(note -> note.position().term())
+          .thenComparingLong(note -> note.position().index())
+          .thenComparing(TakeoverNote::token);
+
+  private final NodeSettings settings;
+  private final TakeoverNote own;
+  private final long clusterId;
+  private final List<MemberUrl> ownUrls;
+  private final RemoteCluster.Client client;
+
+  /**
+   * The response of another member.
+   *
+   * @param note empty if that member has not taken over a directory in place
+   */
+  record Peer(List<MemberUrl> urls, Optional<TakeoverNote> note, RemoteCluster cluster) {}
+
+  /**
+   * A member from whose data this one should continue.
+   *
+   * @param self this member's id in that member's cluster
+   */
+  public record Source(
+      List<MemberUrl> urls, TakeoverNote note, RemoteCluster cluster, MemberId self) {
+    Bootstrap joining() {
+      return new Bootstrap(self, cluster.clusterId(), Optional.empty(), cluster.peerUrls());
+    }
+  }
+
+  Succession(NodeSettings settings, TakeoverNote own, long clusterId, List<MemberUrl> ownUrls) {
+    this.settings = settings;
+    this.own = own;
+    this.clusterId = clusterId;
+    this.ownUrls = ownUrls;
+    this.client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), ignored -> {});
+  }
+
+  /**
+   * Asks the other members of a running member. Blocks for up to two seconds for each of them.
+   *
+   * @param hasEntries whether this member is known to have stored an entry
+   * @throws StartRefused if a cluster has formed that this member cannot join
+   */
+  public static Optional<Source> find(
+      NodeSettings settings, DataDirectory directory, boolean hasEntries)
+      throws IOException, StartRefused {
+    PeerUrls known = PeerUrls.read(directory).orElse(PeerUrls.NONE);
+    MemberId self = directory.identity().orElseThrow().member();
+    Succession succession = of(settings, directory);
+    List<List<MemberUrl>> others =
+        known.byMember().keySet().stream().filter(id -> !id.equals(self)).map(known::of).toList();
+    return succession
+        .choose(succession.ask(others))
+        .filter(source -> !hasEntries || source.cluster().hasFormed());
+  }
+
+  /**
+   * Replaces the data of a stopped member with an empty log in the cluster of {@code source}.
+   *
+   * @return the explanation for the log; empty if the member keeps its data, because it has stored
+   *     an entry that may be committed
+   */
+  public static Optional<String> follow(
+      Source source, NodeSettings settings, DataDirectory directory, RandomGenerator random)
+      throws IOException, StartRefused {
+    if (!source.cluster().hasFormed() && Backup.hasAdvanced(directory.journal())) {
+      return Optional.empty();
+    }
+    Succession before = of(settings, directory);
+    directory.abandon();
+    before.own.following(source.note()).write(directory.member());
+    source.joining().initialize(directory, random);
+    return Optional.of(before.explanation(source));
+  }
+
+  private static Succession of(NodeSettings settings, DataDirectory directory) throws IOException {
+    Identity identity = directory.identity().orElseThrow();
+    return new Succession(
+        settings,
+        TakeoverNote.read(directory.member())
+            .orElseThrow(() -> new IOException("the note of the takeover is damaged")),
+        identity.clusterId(),
+        PeerUrls.read(directory).orElse(PeerUrls.NONE).of(identity.member()));
+  }
+
+  /**
+   * Asks the other members before this one has written anything.
+   *
+   * @throws StartRefused if etcd still runs, or a cluster has formed that this member cannot join
+   */
+  Optional<Source> atFirstStart(List<List<MemberUrl>> others) throws StartRefused {
+    List<Peer> peers = ask(others);
+    for (Peer peer : peers) {
+      if (settings.forceNewCluster() && peer.cluster().clusterId() == clusterId) {
+        throw StartRefused.because(
+            "--force-new-cluster removes all other members, but the one at %s still runs: start"
+                + " without the flag, or stop it first",
+            MemberUrl.join(peer.urls()));
+      }
+      if (!settings.forceNewCluster() && peer.note().isEmpty() && !hasOwnData(peer)) {
+        throw StartRefused.because(
+            "the member at %s still answers, and has not taken over its own directory: stop all"
+                + " members of etcd first. If Conclave has replaced them, add this member to its"
+                + " cluster with an empty --data-dir",
+            MemberUrl.join(peer.urls()));
+      }
+      if (hasOwnData(peer)) {
+        Joining.refuseStarted(peer.cluster().member(idWith(own)));
+      }
+    }
+    return settings.forceNewCluster() ? Optional.empty() : choose(peers);
+  }
+
+  private List<Peer> ask(List<List<MemberUrl>> others) {
+    List<Peer> peers = new ArrayList<>();
+    for (List<MemberUrl> urls : others) {
+      client
+          .text(urls, TakeoverNote.PATH)
+          .map(TakeoverNote::decode)
+          .flatMap(note -> client.members(urls).map(cluster -> new Peer(urls, note, cluster)))
+          .ifPresent(peers::add);
+    }
+    return peers;
+  }
+
+  /**
+   * Returns the member to follow, or empty if this one keeps its data.
+   *
+   * @throws StartRefused if a cluster has formed that this member cannot join
+   */
+  Optional<Source> choose(List<Peer> peers) throws StartRefused {
+    if (peers.stream().anyMatch(peer -> hasOwnData(peer) && peer.cluster().hasFormed())) {
+      return Optional.empty();
+    }
+    List<Source> sources = new ArrayList<>();
+    for (Peer peer : peers) {
+      if (peer.note().isEmpty()) {
+        continue;
+      }
+      TakeoverNote note = peer.note().get();
+      var source = new Source(peer.urls(), note, peer.cluster(), idWith(note));
+      Optional<String> obstacle = obstacle(source);
+      if (peer.cluster().hasFormed() && !note.token().equals(own.token())) {
+        if (obstacle.isPresent()) {
+          throw refusal(source, obstacle.get());
+        }
+        Joining.refuseStarted(peer.cluster().member(source.self()));
+        return Optional.of(source);
+      }
+      if (obstacle.isEmpty() && UP_TO_DATE.compare(note, own) > 0) {
+        sources.add(source);
+      }
+    }
+    return sources.stream()
+        .max(Comparator.comparing(Source::note, UP_TO_DATE))
+        .filter(best -> !best.note().token().equals(own.token()));
+  }
+
+  /** Returns why this member cannot continue from the data of {@code source}. */
+  private Optional<String> obstacle(Source source) {
+    TakeoverNote note = source.note();
+    if (source.cluster().clusterId() != clusterId) {
+      return Optional.of("its directory is of another etcd cluster");
+    }
+    if (!note.options().equals(own.options())) {
+      return Optional.of(
+          "it was started with \"%s\", and this member with \"%s\""
+              .formatted(note.options(), own.options()));
+    }
+    // Restored directories all have the same short log, which does not order their data.
+    boolean isRestored =
+        EtcdImport.isFreshRestore(note.position()) || EtcdImport.isFreshRestore(own.position());
+    if (isRestored && !note.token().equals(own.token())) {
+      return Optional.of("the two directories were not restored from the same snapshot");
+    }
+    return source.cluster().member(source.self()).isEmpty()
+        ? Optional.of("it has no member at " + MemberUrl.join(ownUrls))
+        : Optional.empty();
+  }
+
+  private StartRefused refusal(Source source, String obstacle) {
+    DataLayout layout = DataDirectory.layoutOf(settings);
+    return StartRefused.because(
+        "this member can't join the cluster that runs at %s, because %s: correct that%s, or add the"
+            + " member to that cluster with an empty --data-dir",
+        MemberUrl.join(source.urls()),
+        obstacle,
+        layout.isTakenOver() ? " and run " + layout.commandToRedo() : "");
+  }
+
+  private boolean hasOwnData(Peer peer) {
+    return peer.cluster().clusterId() == clusterId
+        && peer.cluster().member(idWith(own)).isPresent();
+  }
+
+  private MemberId idWith(TakeoverNote note) {
+    return MemberIds.ofFounder(ownUrls.stream().map(MemberUrl::toString).toList(), note.token());
+  }
+
+  String explanation(Source source) {
+    LogPosition theirs = source.note().position();
+    return ("the cluster continues from the etcd data of the member at %s (log %d/%d), which"
+            + " differs from this member's: this member joins it and receives that data")
+        .formatted(MemberUrl.join(source.urls()), theirs.term(), theirs.index());
+  }
+}

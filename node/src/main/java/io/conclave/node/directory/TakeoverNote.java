@@ -1,0 +1,82 @@
+package io.conclave.node.directory;
+
+import io.conclave.base.Bytes;
+import io.conclave.persistence.DurableFiles;
+import io.conclave.raft.core.LogPosition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Records from which data a member began that took over etcd's data directory in place. The member
+ * stores the note, and serves it to the other members at {@value #PATH} on its peer URLs.
+ *
+ * @param etcdFiles the {@link DataLayout#etcdFilesDigest} at the takeover
+ * @param token identifies the data and the founders; the member ids are derived from it
+ * @param position the end of the etcd log that the data comes from; the origin for a learner's log
+ * @param options the flags that changed the data on import, which all founders must share
+ */
+public record TakeoverNote(String etcdFiles, String token, LogPosition position, String options) {
+  public static final String PATH = "/takeover";
+
+  static final String FILE = "takeover";
+
+  private static final String VERSION = "conclave-takeover 1";
+  private static final int LINES = 6;
+  private static final int DIGEST_BYTES = 16;
+
+  /** Returns a short hash of {@code content}, in hex digits. */
+  public static String digest(Bytes content) {
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(content.toArray());
+      return HexFormat.of().formatHex(hash, 0, DIGEST_BYTES);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has SHA-256", e);
+    }
+  }
+
+  /** Reads the note in a {@code member} directory. Returns empty if it is missing or damaged. */
+  public static Optional<TakeoverNote> read(Path member) throws IOException {
+    return CheckedLines.read(member.resolve(FILE)).flatMap(TakeoverNote::decode);
+  }
+
+  /** Parses the output of {@link #encode}. Returns empty for any other text. */
+  public static Optional<TakeoverNote> decode(String text) {
+    return CheckedLines.open(text)
+        .filter(lines -> lines.size() >= LINES && lines.getFirst().equals(VERSION))
+        .map(lines -> lines.stream().map(line -> line.substring(line.indexOf(' ') + 1)).toList())
+        .filter(values -> values.get(3).matches("\\d{1,18}") && values.get(4).matches("\\d{1,18}"))
+        .map(
+            values ->
+                new TakeoverNote(
+                    values.get(1),
+                    values.get(2),
+                    new LogPosition(Long.parseLong(values.get(3)), Long.parseLong(values.get(4))),
+                    values.get(5)));
+  }
+
+  public String encode() {
+    return CheckedLines.seal(
+        List.of(
+            VERSION,
+            "etcd-files " + etcdFiles,
+            "token " + token,
+            "term " + position.term(),
+            "index " + position.index(),
+            "options " + options));
+  }
+
+  /** Saves the note in a {@code member} directory. It is durable when the method returns. */
+  public void write(Path member) throws IOException {
+    DurableFiles.write(member.resolve(FILE), Bytes.utf8(encode()));
+  }
+
+  /** Returns this member's note for when it continues from the data of {@code source}. */
+  public TakeoverNote following(TakeoverNote source) {
+    return new TakeoverNote(etcdFiles, source.token, source.position, options);
+  }
+}

@@ -1,0 +1,222 @@
+package io.conclave.node.bootstrap;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.etcd.EtcdData;
+import io.conclave.etcd.Samples;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.DataDirectory.Content;
+import io.conclave.node.directory.DataLayout;
+import io.conclave.node.flags.CommandLine;
+import io.conclave.node.flags.CommandLine.Request;
+import io.conclave.node.flags.NodeSettings;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.node.log.CapturedLog;
+import io.conclave.persistence.Backup;
+import io.conclave.raft.core.LogPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The first start from a snapshot file and from a directory, both written by a real etcd 3.4. */
+final class RestoringTest {
+  private static final long REVISION = 63;
+  private static final String A = "http://127.0.0.1:1";
+  private static final String B = "http://127.0.0.1:2";
+
+  private final CapturedLog log = new CapturedLog();
+  @TempDir private Path home;
+  private Path data;
+  private Path snapshot;
+
+  @BeforeEach
+  void unpack() throws IOException {
+    Samples.unpackV3(home);
+    try (Stream<Path> files = Files.walk(home)) {
+      for (Path file : files.toList()) {
+        Files.setLastModifiedTime(file, FileTime.fromMillis(1_000_000_000_000L));
+      }
+    }
+    data = home.resolve("new");
+    snapshot = home.resolve("snapshot.db");
+  }
+
+  @Test
+  void anOldSnapshotContinuesAtItsRevision() throws Exception {
+    assertEquals(REVISION, start("--restore-from=" + snapshot).revision());
+    assertLogged("62 keys at revision 63, 1 lease, 0 users, 0 roles, authentication off");
+  }
+
+  @Test
+  void revisionsJumpOnRequest() throws Exception {
+    KeySpace tree = start("--restore-from=" + snapshot, "--bump-revision");
+    assertTrue(tree.revision() >= REVISION + KeySpace.RESTORED_INDEX_JUMP);
+  }
+
+  @Test
+  void aBackupOfEtcdKeepsItsRevisions() throws Exception {
+    Path file = home.resolve("backup");
+    begin("--restore-from=" + snapshot).backup().orElseThrow().write(file);
+    assertEquals(REVISION, start("--restore-from=" + file).revision());
+  }
+
+  @Test
+  void onlyFoundersWithTheSameDataGetTheSameIds() throws Exception {
+    Path copy = Files.copy(snapshot, home.resolve("copy.db"));
+    Bootstrap first = begin("--restore-from=" + snapshot).bootstrap();
+    assertEquals(first, begin("--restore-from=" + copy).bootstrap());
+    Bootstrap other = begin("--restore-from=" + home.resolve("users/member/snap/db")).bootstrap();
+    assertNotEquals(first.self(), other.self());
+  }
+
+  @Test
+  void aQuotaBelowTheDataIsReported() throws Exception {
+    begin("--restore-from=" + snapshot, "--quota-backend-bytes=1000");
+    assertLogged("--quota-backend-bytes is 1000");
+  }
+
+  @Test
+  void badFilesAreNamedAndLeaveNothingBehind() throws Exception {
+    byte[] whole = Files.readAllBytes(snapshot);
+    try (var out = new GZIPOutputStream(Files.newOutputStream(home.resolve("packed")))) {
+      out.write(whole);
+    }
+    assertRefused("gzip", "--restore-from=" + home.resolve("packed"));
+    byte[] tar = new byte[1024];
+    System.arraycopy("ustar".getBytes(UTF_8), 0, tar, 257, 5);
+    assertRefused("tar archive", source("a", tar));
+    assertRefused("is empty", source("b", new byte[0]));
+    assertRefused("text file", source("c", "Error: no leader\n".getBytes(UTF_8)));
+    assertRefused("neither a snapshot", source("d", new byte[20_000]));
+    assertRefused("did not finish", source("e.db.part", Arrays.copyOf(whole, 32_768)));
+    assertRefused("no such file", "--restore-from=" + home.resolve("missing"));
+    Path wal = DataLayout.of(home.resolve("keys"), Optional.empty()).etcdLogFiles().getFirst();
+    assertRefused("whole data directory", "--restore-from=" + wal);
+    assertFalse(Files.exists(data));
+  }
+
+  @Test
+  void importFlagsThatCannotBeObeyedAreRefused() throws Exception {
+    assertRefused("needs data to import", "--bump-revision");
+    assertRefused("needs data to import", "--on-conflict=v3");
+    assertRefused("choose one", "--on-conflict=v3", "--drop-v3-data");
+    assertRefused("leave the flag out", "--restore-from=" + snapshot, "--drop-v3-data");
+  }
+
+  @Test
+  void aDirectoryOfEtcdIsTakenOverInPlace() throws Exception {
+    data = home.resolve("keys");
+    Path database = data.resolve("member/snap/db");
+    byte[] before = Files.readAllBytes(database);
+    assertEquals(63, start("--initial-cluster-state=existing").keyCount());
+    assertArrayEquals(before, Files.readAllBytes(database));
+    assertEquals(Content.MEMBER, DataDirectory.contentOf(settings()));
+    Files.move(data.resolve("member"), data.resolve("member.old"));
+    assertEquals(Content.MEMBER, DataDirectory.contentOf(settings()));
+  }
+
+  @Test
+  void aTakeoverThatWasInterruptedBeginsAgain() throws Exception {
+    data = home.resolve("keys");
+    start();
+    Files.delete(data.resolve("conclave/member/identity"));
+    assertEquals(63, start().keyCount());
+  }
+
+  @Test
+  void etcdsFilesMayNotChangeAfterTheTakeover() throws Exception {
+    data = home.resolve("keys");
+    start();
+    Path wal = DataDirectory.layoutOf(settings()).etcdLogFiles().getFirst();
+    Files.setLastModifiedTime(wal, FileTime.fromMillis(1_100_000_000_000L));
+    assertRefused("have changed since Conclave took them over");
+    Files.move(data.resolve("conclave"), data.resolve("conclave.old"));
+    assertEquals(Content.ETCD, DataDirectory.contentOf(settings()));
+  }
+
+  @Test
+  void theJournalGoesBesideEtcdsLog() throws Exception {
+    data = home.resolve("keys");
+    Path wal = Files.move(data.resolve("member/wal"), home.resolve("wal"));
+    assertRefused("give etcd's --wal-dir");
+    start("--wal-dir=" + wal);
+    assertTrue(Files.exists(wal.resolve("conclave/owner")));
+  }
+
+  @Test
+  void v3DataIsDroppedWithAWarning() throws Exception {
+    data = home.resolve("auth");
+    assertFalse(start("--drop-v3-data").auth().isEnabled());
+    assertLogged("every client may read and write");
+  }
+
+  @Test
+  void theDirectoryNamesTheMembersUnlessARestoreLeftThemOut() throws Exception {
+    var self = new EtcdData.Member(1, "a", List.of(A), false);
+    var learner = new EtcdData.Member(2, "b", List.of(B), true);
+    var used = new LogPosition(2, 9);
+    NodeSettings alone = settings("--name=a", "--initial-advertise-peer-urls=" + A);
+    assertTrue(InPlaceTakeover.members(List.of(self, learner), 1, used, alone).get(1).learner());
+    NodeSettings two =
+        settings(
+            "--name=a",
+            "--initial-advertise-peer-urls=" + A,
+            "--initial-cluster=a=" + A + ",b=" + B);
+    assertEquals(1, InPlaceTakeover.members(List.of(self), 1, used, two).size());
+    assertEquals(2, InPlaceTakeover.members(List.of(self), 1, new LogPosition(1, 1), two).size());
+    assertThrows(StartRefused.class, () -> InPlaceTakeover.members(List.of(learner), 1, used, two));
+  }
+
+  private String source(String name, byte[] content) throws IOException {
+    return "--restore-from=" + Files.write(home.resolve(name), content);
+  }
+
+  private void assertLogged(String text) {
+    assertTrue(log.lines().toString().contains(text), log.lines()::toString);
+  }
+
+  private void assertRefused(String cause, String... flags) {
+    String message = assertThrows(StartRefused.class, () -> begin(flags)).getMessage();
+    assertTrue(message.contains(cause), message);
+  }
+
+  /** Initializes the data directory, and returns the tree that the member would begin with. */
+  private KeySpace start(String... flags) throws Exception {
+    Restoring restoring = begin(flags);
+    try (DataDirectory directory = DataDirectory.open(settings(flags))) {
+      restoring.initialize(directory, new Random(1), log.log());
+      return Backup.ofMember(directory.member(), directory.journal()).tree();
+    }
+  }
+
+  private Restoring begin(String... flags) throws StartRefused {
+    NodeSettings settings = settings(flags);
+    return Restoring.begin(settings, DataDirectory.contentOf(settings), log.log()).orElseThrow();
+  }
+
+  private NodeSettings settings(String... flags) throws StartRefused {
+    List<String> all = new ArrayList<>(List.of("--data-dir=" + data));
+    all.addAll(List.of(flags));
+    var start = (Request.Start) CommandLine.read(all, Map.of(), log.log());
+    return NodeSettings.from(start.values(), log.log());
+  }
+}

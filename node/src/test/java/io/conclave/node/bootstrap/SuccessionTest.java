@@ -1,0 +1,127 @@
+package io.conclave.node.bootstrap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.net.http.MemberUrl;
+import io.conclave.node.bootstrap.Succession.Peer;
+import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.flags.CommandLine;
+import io.conclave.node.flags.CommandLine.Request;
+import io.conclave.node.flags.NodeSettings;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.node.log.CapturedLog;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberIds;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class SuccessionTest {
+  private static final long CLUSTER = 7;
+  private static final String OWN = "http://127.0.0.1:1";
+  private static final String OTHER = "http://127.0.0.1:2";
+
+  private TakeoverNote own = note("own", 3, 100);
+
+  @Test
+  void theMostUpToDateLogIsFollowed() throws Exception {
+    assertEquals("none", choice(waiting(note("shorter", 3, 99)), waiting(note("older", 2, 500))));
+    assertEquals("longer", choice(waiting(note("longer", 3, 101))));
+    assertEquals("later", choice(waiting(note("longer", 3, 101)), waiting(note("later", 4, 90))));
+  }
+
+  @Test
+  void onlyOneOfTwoEqualLogsIsFollowed() throws Exception {
+    assertEquals("z", choice(waiting(note("z", 3, 100))));
+    assertEquals("none", choice(waiting(note("a", 3, 100))));
+  }
+
+  @Test
+  void aMemberStaysIfTheBestLogHasItsData() throws Exception {
+    assertEquals("none", choice(waiting(note("own", 4, 102)), waiting(note("longer", 3, 101))));
+  }
+
+  @Test
+  void aFormedClusterIsJoinedWhateverItsLog() throws Exception {
+    assertEquals(
+        "older", choice(waiting(note("later", 4, 90)), formed(note("older", 2, 5), OTHER)));
+  }
+
+  @Test
+  void aFormedClusterIsNeverLeft() throws Exception {
+    assertEquals("none", choice(waiting(note("later", 4, 90)), formed(own, OTHER)));
+  }
+
+  @Test
+  void aMemberThatHasRunMayNotReturnWithAnEmptyLog() {
+    assertRefused("already been bootstrapped", formed(note("later", 4, 90), OWN));
+  }
+
+  @Test
+  void differentSnapshotsDoNotFormOneCluster() throws Exception {
+    own = note("a", 1, 3);
+    assertEquals("none", choice(waiting(note("z", 1, 3))));
+    assertRefused("not restored from the same snapshot", formed(note("z", 1, 3), OTHER));
+  }
+
+  @Test
+  void dataThatWasImportedWithOtherFlagsIsNotFollowed() throws Exception {
+    var bumped = new TakeoverNote("", "bumped", new LogPosition(4, 200), "--bump-revision");
+    assertEquals("none", choice(waiting(bumped)));
+    assertRefused("--bump-revision", formed(bumped, OTHER));
+  }
+
+  @Test
+  void aClusterWithoutThisMemberIsNotJoined() {
+    TakeoverNote alone = note("alone", 3, 100);
+    var cluster = new RemoteCluster(CLUSTER, List.of(member(alone, OTHER, OTHER)));
+    assertRefused("no member at " + OWN, new Peer(urls(OTHER), Optional.of(alone), cluster));
+  }
+
+  @Test
+  void aNoteSurvivesItsEncoding() {
+    assertEquals(Optional.of(own), TakeoverNote.decode(own.encode()));
+    assertEquals(Optional.empty(), TakeoverNote.decode("404 page not found"));
+  }
+
+  private void assertRefused(String cause, Peer peer) {
+    String message = assertThrows(StartRefused.class, () -> choice(peer)).getMessage();
+    assertTrue(message.contains(cause), message);
+  }
+
+  private String choice(Peer... peers) throws Exception {
+    var log = new CapturedLog().log();
+    var start = (Request.Start) CommandLine.read(List.of(), Map.of(), log);
+    return new Succession(NodeSettings.from(start.values(), log), own, CLUSTER, urls(OWN))
+        .choose(List.of(peers))
+        .map(source -> source.note().token())
+        .orElse("none");
+  }
+
+  private static TakeoverNote note(String token, long term, long index) {
+    return new TakeoverNote("files", token, new LogPosition(term, index), "");
+  }
+
+  private static Peer waiting(TakeoverNote note) {
+    return formed(note, "");
+  }
+
+  /** Returns a peer in whose cluster the member at {@code published} has published itself. */
+  private static Peer formed(TakeoverNote note, String published) {
+    var members = List.of(member(note, OWN, published), member(note, OTHER, published));
+    return new Peer(urls(OTHER), Optional.of(note), new RemoteCluster(CLUSTER, members));
+  }
+
+  private static RemoteCluster.Member member(TakeoverNote note, String url, String published) {
+    List<String> clientUrls = url.equals(published) ? List.of("http://127.0.0.1:9") : List.of();
+    return new RemoteCluster.Member(
+        MemberIds.ofFounder(List.of(url), note.token()), "", List.of(url), clientUrls);
+  }
+
+  private static List<MemberUrl> urls(String url) {
+    return MemberUrl.parse(List.of(url));
+  }
+}
