@@ -106,6 +106,10 @@ final class EtcdLog implements Closeable {
 
   /** Returns the last file that begins at or before the snapshot, and all later files. */
   private static List<Part> parts(Path directory, long snapshotIndex) throws IOException {
+    if (Files.notExists(directory)) {
+      throw new IOException(
+          directory + " does not exist: if etcd ran with --wal-dir, give the same directory");
+    }
     List<Part> parts = new ArrayList<>();
     for (Path file : files(directory)) {
       Matcher name = NAME.matcher(file.getFileName().toString());

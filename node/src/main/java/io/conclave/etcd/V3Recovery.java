@@ -6,6 +6,8 @@ import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
 import io.conclave.etcd.v3.V3Import;
 import io.conclave.etcd.v3.V3Replay;
+import io.conclave.keyspace.history.EventHistory;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /**
  * Recovers the v3 store of a data directory as etcd does when it starts: it chooses the database
@@ -170,7 +173,19 @@ final class V3Recovery {
     if (!v3.hasData() && !(v2.isEmpty() && isOfEtcd3)) {
       return v2;
     }
-    return v2.with(v3.finish(Optional.of(v2.tree()), v2.endMillis()));
+    return v2.with(v3.finish(Optional.of(v2.tree()).filter(V3Recovery::wasUsed), v2.endMillis()));
+  }
+
+  /**
+   * Whether clients have written to a v2 store. Its index also counts the starts of members, which
+   * must not move the revision of a cluster that only has v3 clients.
+   */
+  private static boolean wasUsed(KeySpace v2) {
+    EventHistory events = v2.history();
+    return v2.storedNodes().hasNext()
+        || v2.auth().hasBegun()
+        || LongStream.rangeClosed(events.oldestIndex(), events.newestIndex())
+            .anyMatch(index -> events.eventAt(index).isPresent());
   }
 
   /** Applies the entries after {@code applied}, or none if etcd has deleted some of them. */

@@ -46,6 +46,15 @@ final class PasswordsTest {
     }
   }
 
+  @Test
+  void noPasswordMatchesAnImportedUserWithoutOne() throws Exception {
+    User user = new User(NAME, Bytes.EMPTY, Role.Names.NULL);
+    AuthState auth = AuthState.of(true, 1, List.of(user), List.of());
+    Caller caller =
+        passwords.check(NAME, Bytes.EMPTY, auth, address(1)).toCompletableFuture().get();
+    assertEquals(new Caller.InvalidCredentials(), caller);
+  }
+
   private static InetAddress address(int host) throws UnknownHostException {
     return InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) host});
   }

@@ -54,8 +54,9 @@ public final class AuthMerge {
     return new Merged(auth, List.copyOf(merge.conflicts), List.copyOf(merge.warnings));
   }
 
-  private AuthState merge(AuthState givenV2, AuthState v3) {
-    AuthState v2 = withGuestDecided(givenV2, v3);
+  private AuthState merge(AuthState givenV2, AuthState givenV3) {
+    AuthState v2 = withGuestDecided(Store.V2, givenV2, givenV3);
+    AuthState v3 = withGuestDecided(Store.V3, givenV3, givenV2);
     var users = union("user", v2.usersByName(), v3.usersByName(), AuthMerge::isSame);
     var roles = union("role", v2.rolesByName(), v3.rolesByName(), AuthMerge::isSame);
     AuthState merged =
@@ -66,30 +67,30 @@ public final class AuthMerge {
   }
 
   /**
-   * Decides about a v2 role {@code guest}, which would let anonymous clients past the v3 store's
-   * authentication. If v3 wins, the role remains under another name for the users that have it.
+   * Decides about the role {@code guest} of {@code store}, which would let anonymous clients past
+   * the other store's authentication. If the other store wins, the role remains under another name
+   * for the users that have it.
    */
-  private AuthState withGuestDecided(AuthState v2, AuthState v3) {
-    if (!v3.isEnabled() || !admitsGuests(v2) || v3.role(Role.GUEST).isPresent()) {
-      return v2;
+  private AuthState withGuestDecided(Store store, AuthState own, AuthState other) {
+    if (!other.isEnabled() || !admitsGuests(own) || other.role(Role.GUEST).isPresent()) {
+      return own;
     }
     String conflict =
-        "the v2 role guest admits clients without credentials, and the v3 store admits none";
+        "the %s role guest admits clients without credentials, and the other store admits none"
+            .formatted(text(store));
     if (winner.isEmpty()) {
       conflicts.add(conflict);
-      return v2;
+      return own;
     }
-    if (winner.get() == Store.V2) {
-      warnings.add(conflict + ": these clients can now reach the v3 keys that the role covers");
-      return v2;
+    if (winner.get() == store) {
+      warnings.add(conflict + ": these clients can now reach all keys that the role covers");
+      return own;
     }
-    Bytes name = V3Auth.unusedRoleName("guest-v2", v2, v3);
+    Bytes name = V3Auth.unusedRoleName("guest-" + text(store), own, other);
     warnings.add(
-        conflict
-            + ": the role is renamed to "
-            + name.utf8()
-            + ", and all clients need credentials");
-    return V3Auth.withRoleRenamed(v2, Role.GUEST, name);
+        "%s: the role is renamed to %s, and all clients need credentials"
+            .formatted(conflict, name.utf8()));
+    return V3Auth.withRoleRenamed(own, Role.GUEST, name);
   }
 
   private static boolean admitsGuests(AuthState auth) {

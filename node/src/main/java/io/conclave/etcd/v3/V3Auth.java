@@ -9,12 +9,10 @@ import io.conclave.auth.User;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
-import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.AuthRecords.Permission;
 import io.conclave.etcd.v3.AuthRecords.RoleRecord;
 import io.conclave.etcd.v3.AuthRecords.UserRecord;
 import io.conclave.keyspace.AuthCodec;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,20 +37,6 @@ public final class V3Auth {
       Pattern.compile("\\$2[abxy]\\$(0[4-9]|[12]\\d|3[01])\\$[./A-Za-z0-9]{53}");
 
   private V3Auth() {}
-
-  /** Reads the users and roles of a database, without the warnings about them. */
-  public static AuthState read(BoltFile database) throws IOException {
-    return read(database, _ -> {});
-  }
-
-  /**
-   * Reads the users and roles of a database; {@link AuthState#NONE} if it has none.
-   *
-   * @param warnings receives a sentence for each user or role that had to be changed
-   */
-  public static AuthState read(BoltFile database, Consumer<String> warnings) throws IOException {
-    return state(AuthRecords.read(database), warnings);
-  }
 
   /**
    * Returns the entries of the buckets {@code auth}, {@code authRoles} and {@code authUsers}, by
@@ -96,6 +80,11 @@ public final class V3Auth {
     return records;
   }
 
+  /**
+   * Converts etcd's records; {@link AuthState#NONE} if there are none.
+   *
+   * @param warnings receives a sentence for each user or role that had to be changed
+   */
   static AuthState state(AuthRecords records, Consumer<String> warnings) {
     if (!records.isEnabled && records.users.isEmpty() && records.roles.isEmpty()) {
       return AuthState.NONE;

@@ -1,0 +1,147 @@
+package io.conclave.etcd;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.etcd.v3.ImportOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The samples are directories of a real etcd 3.4, each with one v2 key. */
+final class V3RecoveryTest {
+  @TempDir private Path samples;
+
+  @BeforeEach
+  void unpack() throws IOException {
+    Samples.unpackV3(samples);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "keys, 63, 1, 0, false",
+    "deleted, 1, 2, 0, false",
+    "auth, 1, 0, 1, true",
+    "users, 1, 0, 1, false",
+    "auth-removed, 1, 0, 0, false",
+    "killed, 2, 0, 0, false",
+    "killed-after-delete, 1, 0, 0, false"
+  })
+  void theLogAloneGivesWhatDatabaseAndLogGive(
+      String sample, int keys, int leases, int users, boolean authEnabled) throws IOException {
+    EtcdData whole = read(sample);
+    Files.delete(database(sample));
+    EtcdData replayed = read(sample);
+    for (EtcdData data : List.of(whole, replayed)) {
+      assertEquals(keys, data.counts().keys());
+      assertEquals(leases, data.tree().leaseCount());
+      assertEquals(users, data.counts().users());
+      assertEquals(authEnabled, data.tree().auth().isEnabled());
+    }
+    assertEquals(whole.tree().revision(), replayed.tree().revision());
+    assertEquals(whole.tree().keysHash(), replayed.tree().keysHash());
+  }
+
+  @Test
+  void theDatabasesOfKilledMembersLackTheLastWrite() throws IOException {
+    assertEquals(0, readDatabase("killed").counts().keys());
+    assertEquals(1, readDatabase("killed-after-delete").counts().keys());
+  }
+
+  @Test
+  void aLoggedPasswordGetsTheSameHashEachTime() throws IOException {
+    Files.delete(database("users"));
+    assertEquals(read("users").fingerprint(), read("users").fingerprint());
+  }
+
+  @Test
+  void aDatabaseThatWasReceivedButNotInstalledIsRead() throws IOException {
+    String fingerprint = read("keys").fingerprint();
+    Files.move(database("keys"), received("keys"));
+    Files.copy(database("users"), database("keys"));
+    assertEquals(fingerprint, read("keys").fingerprint());
+  }
+
+  @Test
+  void aReceivedDatabaseIsIgnoredIfTheInstalledOneIsAsNew() throws IOException {
+    Files.copy(database("users"), received("keys"));
+    assertEquals(0, read("keys").counts().users());
+  }
+
+  @Test
+  void aDatabaseFromBeforeTheLogIsRefused() throws IOException {
+    Files.delete(database("keys"));
+    Files.copy(database("users"), database("keys"));
+    dropStartOfLog("keys");
+    assertRefused("keys", "but the log continues only after index");
+  }
+
+  @Test
+  void aMissingDatabaseIsReportedIfTheLogIsIncomplete() throws IOException {
+    Files.delete(database("keys"));
+    dropStartOfLog("keys");
+    EtcdData data = read("keys");
+    assertFalse(data.hasV3Data());
+    assertTrue(data.warnings().getFirst().contains("db is missing"), data.warnings()::toString);
+  }
+
+  @Test
+  void aDamagedDatabaseIsRefusedUnlessItMayBeDropped() throws IOException {
+    Files.write(database("deleted"), new byte[20_000]);
+    assertRefused("deleted", database("deleted") + " is damaged");
+    var drop = new ImportOptions(true, Optional.empty(), samples, _ -> {});
+    assertEquals(1, directory("deleted").read(drop).counts().keys());
+  }
+
+  @Test
+  void theLogMayBeInAnotherDirectory() throws IOException {
+    Path log = Files.move(samples.resolve("killed/member/wal"), samples.resolve("elsewhere"));
+    String message = assertThrows(IOException.class, () -> read("killed")).getMessage();
+    assertTrue(message.contains("--wal-dir"), message);
+    var both = EtcdDirectory.at(samples.resolve("killed"), Optional.of(log)).orElseThrow();
+    assertEquals(2, both.read(Samples.options(samples)).counts().keys());
+  }
+
+  /** Makes the log look as if etcd had deleted its first file. */
+  private void dropStartOfLog(String sample) throws IOException {
+    Path first = EtcdLog.files(directory(sample).log()).getFirst();
+    Files.move(first, first.resolveSibling("%016x-%016x.wal".formatted(1, 1)));
+  }
+
+  private void assertRefused(String sample, String cause) {
+    String message = assertThrows(IOException.class, () -> read(sample)).getMessage();
+    assertTrue(message.contains(cause) && message.contains("--drop-v3-data"), message);
+  }
+
+  private EtcdDirectory directory(String sample) {
+    return EtcdDirectory.at(samples.resolve(sample), Optional.empty()).orElseThrow();
+  }
+
+  private EtcdData read(String sample) throws IOException {
+    return directory(sample).read(Samples.options(samples));
+  }
+
+  private EtcdData readDatabase(String sample) throws IOException {
+    return EtcdData.ofSnapshotFile(database(sample), Samples.options(samples));
+  }
+
+  private Path database(String sample) {
+    return samples.resolve(sample).resolve("member/snap/db");
+  }
+
+  /** Returns the name under which etcd receives the database of the newest snapshot. */
+  private Path received(String sample) throws IOException {
+    Path snapshots = directory(sample).snapshots();
+    String newest = EtcdLog.files(snapshots).get(1).getFileName().toString();
+    return snapshots.resolve(newest.split("-")[1] + ".db");
+  }
+}

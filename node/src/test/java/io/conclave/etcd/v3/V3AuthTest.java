@@ -1,0 +1,189 @@
+package io.conclave.etcd.v3;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.auth.AccessRule;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthState;
+import io.conclave.auth.Role;
+import io.conclave.auth.Role.Names;
+import io.conclave.auth.Role.Permissions;
+import io.conclave.auth.Scope;
+import io.conclave.auth.User;
+import io.conclave.base.Bytes;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.BoltWriter;
+import io.conclave.etcd.v3.AuthMerge.Merged;
+import io.conclave.etcd.v3.AuthRecords.Permission;
+import io.conclave.etcd.v3.AuthRecords.RoleRecord;
+import io.conclave.etcd.v3.AuthRecords.UserRecord;
+import io.conclave.etcd.v3.ImportOptions.Store;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the conversion of users and roles, and the merge of both stores' sets. */
+final class V3AuthTest {
+  private static final String HASH = "$2a$04$" + "a".repeat(53);
+  private static final Caller ANONYMOUS = new Caller.Guest();
+  private static final User ROOT = user("root", HASH, "root");
+
+  private final List<String> warnings = new ArrayList<>();
+
+  @Test
+  void aFileKeepsWhatEtcdCannotExpress(@TempDir Path directory) throws IOException {
+    Bytes range = new Scope(Bytes.utf8("a"), Bytes.utf8("c")).pattern();
+    var ranges = new Permissions(true, Names.of(List.of(range)), Names.NULL);
+    AuthState auth =
+        AuthState.of(
+            true,
+            0,
+            List.of(
+                user("root", HASH),
+                user("adopted", HASH + "secret", "z", "missing", "guest"),
+                user("certificate", "")),
+            List.of(
+                role("guest", "/public/*"),
+                role("z", "/b", "*", "/a/*", ""),
+                new Role(Bytes.utf8("ranges"), ranges, Permissions.ABSENT, Permissions.ABSENT)));
+    Map<String, BoltWriter.Bucket> buckets = new TreeMap<>();
+    V3Auth.write(auth).forEach((name, entries) -> buckets.put(name, BoltWriter.Bucket.of(entries)));
+    try (OutputStream out = Files.newOutputStream(directory.resolve("db"))) {
+      BoltWriter.plan(buckets).writeTo(out);
+    }
+    try (BoltFile file = BoltFile.open(directory.resolve("db"))) {
+      AuthRecords records = AuthRecords.read(file);
+      assertEquals(auth, V3Auth.state(records, warnings::add));
+      assertEquals(List.of(), warnings);
+      assertEquals(Bytes.utf8(HASH), records.users.get(Bytes.utf8("adopted")).hash());
+      assertEquals(List.of(Role.ROOT), records.users.get(User.ROOT).roles());
+      assertTrue(records.users.get(Bytes.utf8("certificate")).noPassword());
+    }
+    assertEquals(1, V3Auth.exportWarnings(auth).size());
+  }
+
+  @Test
+  void aRoleGuestThatEtcdHasChangedDoesNotAdmitAnonymousClients() {
+    AuthRecords records =
+        V3Auth.records(on(List.of(ROOT, user("ann", HASH, "guest")), role("guest", "/a")));
+    Bytes original = records.roles.get(Role.GUEST).original();
+    records.roles.put(Role.GUEST, new RoleRecord(List.of(permission("/b", "")), original));
+    AuthState auth = V3Auth.state(records, warnings::add);
+    assertFalse(reads(auth, ANONYMOUS, "/b"));
+    assertTrue(reads(auth, known("ann"), "/b"));
+    assertFalse(reads(auth, known("ann"), "/a"));
+    assertTrue(warnings.getFirst().contains("renamed to guest-v3"), warnings::toString);
+  }
+
+  @Test
+  void permissionsCoverTheSameKeysAsInEtcd() {
+    AuthRecords records = V3Auth.records(on(List.of(ROOT, user("ann", HASH, "one"))));
+    List<Permission> permissions =
+        List.of(permission("", "\0"), permission("a*", ""), permission("y", "\0"));
+    records.roles.put(Bytes.utf8("one"), new RoleRecord(permissions, Bytes.EMPTY));
+    AuthState auth = V3Auth.state(records, warnings::add);
+    assertEquals(
+        List.of("a*", "z"),
+        Stream.of("a", "a*", "ab", "x", "z")
+            .filter(key -> reads(auth, known("ann"), key))
+            .toList());
+    assertTrue(warnings.getFirst().contains("empty key"), warnings::toString);
+  }
+
+  @Test
+  void changesOfUsersAreReported() {
+    var records = new AuthRecords();
+    records.users.put(User.ROOT, new UserRecord(Bytes.utf8("x"), List.of(), false, Bytes.EMPTY));
+    AuthState auth = V3Auth.state(records, warnings::add);
+    assertEquals(Bytes.EMPTY, auth.user(User.ROOT).orElseThrow().passwordHash());
+    assertEquals(2, warnings.size(), warnings::toString);
+  }
+
+  @Test
+  void equalStoresMergeSilently() {
+    AuthState v2 = on(List.of(user("root", HASH)), role("guest", "/*"));
+    AuthState v3 = on(List.of(user("root", HASH + "secret", "root")), role("guest", "/*"));
+    assertEquals(new Merged(v3, List.of(), List.of()), AuthMerge.merge(v2, v3, Optional.empty()));
+  }
+
+  @Test
+  void differentUsersAndRolesConflictUnlessAStoreWins() {
+    AuthState v2 = on(List.of(ROOT, user("ann", HASH, "one")), role("one", "/a"));
+    AuthState v3 = on(List.of(ROOT, user("ann", HASH)), role("one", "/b"));
+    assertEquals(2, AuthMerge.merge(v2, v3, Optional.empty()).conflicts().size());
+    assertEquals(v3, AuthMerge.merge(v2, v3, Optional.of(Store.V3)).auth());
+    Merged merged = AuthMerge.merge(v2, v3, Optional.of(Store.V2));
+    assertEquals(v2, merged.auth());
+    assertEquals(List.of(), merged.conflicts());
+    assertWarns(merged, "v2 users now also apply to the keys of the v3 store: ann");
+  }
+
+  @Test
+  void v2GuestsReachProtectedV3KeysOnlyIfV2Wins() {
+    AuthState v2 = on(List.of(ROOT), role("guest", "/*"));
+    AuthState v3 = on(List.of(ROOT));
+    assertEquals(1, AuthMerge.merge(v2, v3, Optional.empty()).conflicts().size());
+    assertFalse(reads(AuthMerge.merge(v2, v3, Optional.of(Store.V3)).auth(), ANONYMOUS, "/a"));
+    Merged merged = AuthMerge.merge(v2, v3, Optional.of(Store.V2));
+    assertTrue(reads(merged.auth(), ANONYMOUS, "/a"));
+    assertWarns(merged, "can now reach");
+  }
+
+  @Test
+  void authenticationStaysOnIfOneStoreHasIt() {
+    Merged merged = AuthMerge.merge(AuthState.NONE, on(List.of(ROOT)), Optional.of(Store.V2));
+    assertTrue(merged.auth().isEnabled());
+    assertWarns(merged, "v2 clients need credentials");
+  }
+
+  @Test
+  void aRoleThatOnlyTheOtherStoreDefinesIsReported() {
+    AuthState v2 = on(List.of(ROOT, user("ann", HASH, "one")));
+    AuthState v3 = on(List.of(ROOT), role("one", "/b"));
+    assertWarns(AuthMerge.merge(v2, v3, Optional.empty()), "now get its permissions: ann");
+  }
+
+  private static void assertWarns(Merged merged, String text) {
+    assertTrue(merged.warnings().toString().contains(text), merged.warnings()::toString);
+  }
+
+  private static boolean reads(AuthState auth, Caller caller, String key) {
+    return AccessRule.allowsKey(auth, caller, Bytes.utf8(key), false, false);
+  }
+
+  private static Caller known(String name) {
+    return new Caller.Known(Bytes.utf8(name), Bytes.EMPTY);
+  }
+
+  private static AuthState on(List<User> users, Role... roles) {
+    return AuthState.of(true, 0, users, List.of(roles));
+  }
+
+  private static User user(String name, String hash, String... roles) {
+    return new User(Bytes.utf8(name), Bytes.utf8(hash), names(roles));
+  }
+
+  private static Role role(String name, String... readable) {
+    var permissions = new Permissions(true, names(readable), names());
+    return new Role(Bytes.utf8(name), permissions, Permissions.ABSENT, Permissions.ABSENT);
+  }
+
+  private static Names names(String... names) {
+    return Names.of(Stream.of(names).map(Bytes::utf8).toList());
+  }
+
+  private static Permission permission(String key, String end) {
+    return new Permission(Permission.READ, new Scope(Bytes.utf8(key), Bytes.utf8(end)));
+  }
+}

@@ -1,0 +1,119 @@
+package io.conclave.etcd.v3;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.auth.Role;
+import io.conclave.auth.User;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.etcd.v3.AuthRecords.UserRecord;
+import io.conclave.keyspace.state.KeySpaceImport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Log entries that {@code KilledEtcdTest} can't obtain from etcd 3.4 with one client. */
+final class V3ReplayTest {
+  private static final Bytes PUT = field(4, text(1, "key"));
+  private static final Bytes ADD_ROLE = field(1200, text(1, "one"));
+  private static final Bytes DELETE_ROLE = field(1201, text(1, "one"));
+
+  private final AuthRecords auth = new AuthRecords();
+  private KeySpaceImport store;
+
+  @BeforeEach
+  void beginWithAuthentication(@TempDir Path scratch) {
+    store = new KeySpaceImport(0, new FileValue.Scratch(scratch));
+    store.advanceTo(1);
+    auth.users.put(User.ROOT, new UserRecord(Bytes.EMPTY, List.of(Role.ROOT), false, Bytes.EMPTY));
+    auth.isEnabled = true;
+    auth.revision = 10;
+  }
+
+  @Test
+  void aWriteThatWasAuthenticatedBeforeAChangeOfRolesIsRejected() throws IOException {
+    replay(false, byRoot(10, ADD_ROLE), byRoot(10, PUT), byRoot(11, PUT));
+    assertEquals(2, store.revision());
+  }
+
+  @Test
+  void changesThatAnOldDatabaseHasAlreadyDoNotMakeLaterWritesStale() throws IOException {
+    replay(true, byRoot(8, ADD_ROLE), byRoot(9, DELETE_ROLE), byRoot(10, PUT));
+    assertEquals(2, store.revision());
+  }
+
+  @Test
+  void etcd35LogsTheHashOfAPassword() throws IOException {
+    Bytes hash = Bytes.utf8("$2a$04$" + "b".repeat(53));
+    String base64 = Base64.getEncoder().encodeToString(hash.toArray());
+    replay(
+        false,
+        byRoot(10, field(1100, text(1, "ann"), text(4, base64))),
+        byRoot(11, field(1103, text(1, "root"), text(3, base64))),
+        byRoot(12, field(1100, text(1, "bob"), text(4, "not base64"))));
+    assertEquals(List.of(hash, hash), auth.users.values().stream().map(UserRecord::hash).toList());
+  }
+
+  @Test
+  void nothingIsWrittenWhileTheStoreIsMarkedAsCorrupt() throws IOException {
+    Bytes raise = field(10, number(1, 1), number(2, 7), number(3, 2));
+    Bytes disarm = field(10, number(1, 2), number(2, 7), number(3, 2));
+    replay(false, raise, byRoot(10, PUT), disarm, byRoot(10, PUT));
+    assertEquals(2, store.revision());
+  }
+
+  @Test
+  void checkpointsAndClusterRequestsChangeNothing() throws IOException {
+    Bytes checkpoint = field(11, field(1, number(1, 5), number(2, 30)));
+    replay(false, checkpoint, field(1300, text(1, "3.6.0")), field(9900), Bytes.EMPTY);
+    assertEquals(1, store.revision());
+    assertEquals(10, auth.revision);
+  }
+
+  @Test
+  void ourLimitsDoNotApplyToWhatEtcdHasAccepted() throws IOException {
+    Bytes read = field(2, field(1, text(1, "key")));
+    Bytes put = field(2, field(2, text(1, "/a".repeat(200))));
+    replay(false, byRoot(10, field(6, Bytes.join(Collections.nCopies(30_000, read)), put)));
+    assertEquals(2, store.revision());
+  }
+
+  @Test
+  void aRequestWithAnUnknownEffectIsAnError() {
+    Bytes txn = field(6, field(1, number(2, 99), text(3, "key")));
+    String message = assertThrows(IOException.class, () -> replay(false, txn)).getMessage();
+    assertTrue(message.contains("unknown value 99"), message);
+  }
+
+  private void replay(boolean isBefore35, Bytes... entries) throws IOException {
+    var replay = new V3Replay(store, auth, new HashSet<>(), isBefore35);
+    for (Bytes entry : entries) {
+      replay.apply(entry);
+    }
+  }
+
+  private static Bytes byRoot(long authRevision, Bytes request) {
+    return request.concat(field(100, text(2, "root"), number(3, authRevision)));
+  }
+
+  private static Bytes field(int number, Bytes... parts) {
+    Bytes content = Bytes.join(List.of(parts));
+    return new BinaryWriter(16).writeVarint(number << 3 | 2).writeBytes(content).finish();
+  }
+
+  private static Bytes text(int number, String text) {
+    return field(number, Bytes.utf8(text));
+  }
+
+  private static Bytes number(int number, long value) {
+    return new BinaryWriter(16).writeVarint(number << 3).writeVarint(value).finish();
+  }
+}
