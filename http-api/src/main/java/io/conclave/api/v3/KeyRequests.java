@@ -14,11 +14,8 @@ import io.conclave.keyspace.command.KeyOperation.SortTarget;
 import io.conclave.keyspace.command.KeyOperation.Target;
 import io.conclave.keyspace.command.KeyOperation.Txn;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageType;
-import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import java.util.ArrayList;
@@ -29,7 +26,7 @@ import java.util.stream.Stream;
  * Validates a KV request and converts it to a {@link KeyOperation}. It refuses what etcd 3.4
  * refuses, with the same messages.
  */
-public final class KeyRequests {
+final class KeyRequests {
   /**
    * Maximum nesting of transactions, regardless of --max-txn-ops: members decode at most 200
    * levels.
@@ -64,21 +61,6 @@ public final class KeyRequests {
 
     Status status() {
       return status;
-    }
-  }
-
-  /**
-   * Converts a request from etcd's log. etcd has accepted it, so our limits don't apply.
-   *
-   * @param type the name of the request's message type
-   */
-  public static KeyOperation ofLogged(String type, Bytes request) throws MalformedMessage {
-    int none = Integer.MAX_VALUE;
-    var unlimited = new KeyRequests(new KeyLimits(none, none, none, none, none, none));
-    try {
-      return unlimited.read(Protobuf.decodeStored(EtcdApi.type(type), request), none);
-    } catch (Refused refused) {
-      throw new MalformedMessage(refused.getMessage());
     }
   }
 

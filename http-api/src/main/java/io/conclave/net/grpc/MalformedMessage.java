@@ -4,7 +4,7 @@ package io.conclave.net.grpc;
 public final class MalformedMessage extends Exception {
   private static final long serialVersionUID = 1;
 
-  public MalformedMessage(String reason) {
+  MalformedMessage(String reason) {
     super(reason, null, false, false);
   }
 }

@@ -42,18 +42,8 @@ public final class Protobuf {
   }
 
   public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
-    return decode(type, bytes, new ReadLimits());
-  }
-
-  /** Decodes a message from a file, which may have more fields than a client may send. */
-  public static Message decodeStored(MessageType type, Bytes bytes) throws MalformedMessage {
-    return decode(type, bytes, ReadLimits.ofAnySize());
-  }
-
-  private static Message decode(MessageType type, Bytes bytes, ReadLimits limits)
-      throws MalformedMessage {
     byte[] all = bytes.unsafeArray();
-    return new Reader(all, limits).readInto(new Message(type), all.length, 0);
+    return new Reader(all).readInto(new Message(type), all.length, 0);
   }
 
   /** Returns the encoded size. It is needed twice for each message, so it is cached. */
@@ -174,11 +164,10 @@ public final class Protobuf {
 
   private static final class Reader {
     private final byte[] from;
-    private final ReadLimits limits;
+    private final ReadLimits limits = new ReadLimits();
     private int at;
 
-    private Reader(byte[] from, ReadLimits limits) {
-      this.limits = limits;
+    private Reader(byte[] from) {
       this.from = from;
     }
 

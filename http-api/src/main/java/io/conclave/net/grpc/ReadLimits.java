@@ -13,20 +13,7 @@ final class ReadLimits {
 
   private static final int VALUES_MAX = 50_000;
 
-  private int left;
-
-  ReadLimits() {
-    this(VALUES_MAX);
-  }
-
-  private ReadLimits(int valuesMax) {
-    left = valuesMax;
-  }
-
-  /** Limits only the depth. */
-  static ReadLimits ofAnySize() {
-    return new ReadLimits(Integer.MAX_VALUE);
-  }
+  private int left = VALUES_MAX;
 
   void count() throws MalformedMessage {
     if (--left < 0) {

@@ -1,6 +1,5 @@
 package io.conclave.etcd.v3;
 
-import io.conclave.api.v3.KeyRequests;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
@@ -14,10 +13,7 @@ import io.conclave.keyspace.command.KeyOperation.Range;
 import io.conclave.keyspace.command.KeyOperation.Txn;
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
-import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
-import io.conclave.keyspace.state.PastReads;
-import io.conclave.net.grpc.MalformedMessage;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -140,9 +136,9 @@ public final class V3Replay {
 
   private void applyToKeys(int field, Bytes request, Header header) throws IOException {
     switch (field) {
-      case PUT -> operate("PutRequest", request, header);
-      case DELETE_RANGE -> operate("DeleteRangeRequest", request, header);
-      case TXN -> operate("TxnRequest", request, header);
+      case PUT -> operate(LoggedOperations.put(Message.of(request)), header);
+      case DELETE_RANGE -> operate(LoggedOperations.delete(Message.of(request)), header);
+      case TXN -> operate(LoggedOperations.txn(Message.of(request)), header);
       case COMPACTION -> store.apply(new Command.Compact(Message.of(request).number(1)));
       case LEASE_GRANT -> grant(Message.of(request));
       case LEASE_REVOKE -> revoke(Message.of(request).number(1), header);
@@ -177,17 +173,11 @@ public final class V3Replay {
     }
   }
 
-  private void operate(String type, Bytes request, Header header) throws IOException {
-    KeyOperation operation;
-    try {
-      operation = KeyRequests.ofLogged(type, request);
-    } catch (MalformedMessage unknown) {
-      throw new IOException(unknown.getMessage(), unknown);
-    }
+  private void operate(KeyOperation operation, Header header) throws IOException {
     boolean isRejected =
         has(alarms, NOSPACE) && outermost(operation).anyMatch(Put.class::isInstance)
             || !allows(header, operation)
-            || !PastReads.ranges(operation).isEmpty() && readsMissingRevision(operation);
+            || readsMissingRevision(operation);
     if (!isRejected) {
       requireDecided(store.apply(new Command.Operate(withoutReads(operation))));
     }
@@ -235,13 +225,14 @@ public final class V3Replay {
 
   /** Whether the branches that are taken read a future or a compacted revision. */
   private boolean readsMissingRevision(KeyOperation operation) throws IOException {
-    KeySpace keys = store.current();
     if (operation instanceof Range range) {
+      long compacted = store.current().changes().compacted();
+      long oldest = compacted == 0 ? -1 : compacted; // etcd's value before the first compaction
       return range.revision() > store.revision()
-          || range.revision() > 0 && range.revision() < keys.changes().compacted();
+          || range.revision() != 0 && range.revision() < oldest;
     }
-    if (operation instanceof Txn txn) {
-      Outcome compared = keys.read(new Txn(txn.compares(), List.of(), List.of()));
+    if (operation instanceof Txn txn && namesRevision(txn)) {
+      Outcome compared = store.current().read(new Txn(txn.compares(), List.of(), List.of()));
       requireDecided(compared);
       boolean holds =
           compared instanceof Outcome.Operated(KeyResult.Decided decided, long _, long _)
@@ -253,6 +244,11 @@ public final class V3Replay {
       }
     }
     return false;
+  }
+
+  private static boolean namesRevision(KeyOperation operation) {
+    return operation instanceof Range range && range.revision() != 0
+        || operation instanceof Txn && outermost(operation).anyMatch(V3Replay::namesRevision);
   }
 
   private static void requireDecided(Outcome outcome) throws IOException {

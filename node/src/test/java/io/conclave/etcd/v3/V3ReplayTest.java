@@ -8,6 +8,7 @@ import io.conclave.auth.Role;
 import io.conclave.auth.User;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.etcd.v3.AuthRecords.UserRecord;
 import io.conclave.keyspace.state.KeySpaceImport;
 import java.io.IOException;
@@ -89,7 +90,7 @@ final class V3ReplayTest {
   @Test
   void aRequestWithAnUnknownEffectIsAnError() {
     Bytes txn = field(6, field(1, number(2, 99), text(3, "key")));
-    String message = assertThrows(IOException.class, () -> replay(false, txn)).getMessage();
+    String message = assertThrows(MalformedData.class, () -> replay(false, txn)).getMessage();
     assertTrue(message.contains("unknown value 99"), message);
   }
 
