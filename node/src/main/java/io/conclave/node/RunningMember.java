@@ -6,7 +6,6 @@ import io.conclave.member.Founding;
 import io.conclave.member.PeerSetup;
 import io.conclave.member.Publications;
 import io.conclave.member.loop.Clocks;
-import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PeerAddress;
@@ -461,11 +460,11 @@ public final class RunningMember implements AutoCloseable {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
   }
 
-  /** Returns whether a member has published itself; empty until the journal has been read. */
+  /** Returns whether a member has published itself; empty until the journal has been applied. */
   Optional<Boolean> hasClusterFormed() throws InterruptedException {
     try {
       Publications published = publications(STOP_MARGIN).toCompletableFuture().get();
-      return published.now().get().equals(ClusterNow.UNKNOWN)
+      return !published.caughtUp().isDone()
           ? Optional.empty()
           : Optional.of(
               published.tree().get().members().stream()

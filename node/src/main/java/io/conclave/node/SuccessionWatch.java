@@ -7,7 +7,9 @@ import io.conclave.node.flags.StartRefused;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +24,7 @@ final class SuccessionWatch implements Runnable {
   private final RunningMember member;
   private final NodeSettings settings;
   private final DataDirectory directory;
+  private final Set<String> warnings = new HashSet<>();
   private boolean hasEntries;
 
   SuccessionWatch(RunningMember member, NodeSettings settings, DataDirectory directory) {
@@ -39,7 +42,7 @@ final class SuccessionWatch implements Runnable {
           return;
         }
         if (formed.isPresent()) {
-          Succession.find(settings, directory, hasEntries)
+          Succession.find(settings, directory, hasEntries, this::warnOnce)
               .ifPresent(source -> member.restart(() -> follow(source)));
         }
         Thread.sleep(INTERVAL);
@@ -50,6 +53,12 @@ final class SuccessionWatch implements Runnable {
       member.refuse("cannot read the data directory: " + StartRefused.problemOf(failed));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void warnOnce(String warning) {
+    if (warnings.add(warning)) {
+      LOG.warn(warning);
     }
   }
 

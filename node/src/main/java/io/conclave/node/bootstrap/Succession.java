@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
@@ -81,10 +82,12 @@ public final class Succession {
    * Asks the other members of a running member. Blocks for up to two seconds for each of them.
    *
    * @param hasEntries whether this member is known to have stored an entry
+   * @param warnings receives the reason for each waiting member that can't form a cluster with this
+   *     one
    * @throws StartRefused if a cluster has formed that this member cannot join
    */
   public static Optional<Source> find(
-      NodeSettings settings, DataDirectory directory, boolean hasEntries)
+      NodeSettings settings, DataDirectory directory, boolean hasEntries, Consumer<String> warnings)
       throws IOException, StartRefused {
     PeerUrls known = PeerUrls.read(directory).orElse(PeerUrls.NONE);
     MemberId self = directory.identity().orElseThrow().member();
@@ -92,7 +95,7 @@ public final class Succession {
     List<List<MemberUrl>> others =
         known.byMember().keySet().stream().filter(id -> !id.equals(self)).map(known::of).toList();
     return succession
-        .choose(succession.ask(others))
+        .choose(succession.ask(others), warnings)
         .filter(source -> !hasEntries || source.cluster().hasFormed());
   }
 
@@ -150,7 +153,7 @@ public final class Succession {
         Joining.refuseStarted(peer.cluster().member(idWith(own)));
       }
     }
-    return settings.forceNewCluster() ? Optional.empty() : choose(peers);
+    return settings.forceNewCluster() ? Optional.empty() : choose(peers, _ -> {});
   }
 
   private List<Peer> ask(List<List<MemberUrl>> others) {
@@ -170,14 +173,14 @@ public final class Succession {
    *
    * @throws StartRefused if a cluster has formed that this member cannot join
    */
-  Optional<Source> choose(List<Peer> peers) throws StartRefused {
+  Optional<Source> choose(List<Peer> peers, Consumer<String> warnings) throws StartRefused {
     if (peers.stream().anyMatch(peer -> hasOwnData(peer) && peer.cluster().hasFormed())) {
       return Optional.empty();
     }
     List<Source> sources = new ArrayList<>();
     for (Peer peer : peers) {
-      if (peer.note().isEmpty()) {
-        continue;
+      if (peer.note().isEmpty() || peer.cluster().members().isEmpty()) {
+        continue; // a member without a membership is itself waiting for data
       }
       TakeoverNote note = peer.note().get();
       var source = new Source(peer.urls(), note, peer.cluster(), idWith(note));
@@ -189,7 +192,11 @@ public final class Succession {
         Joining.refuseStarted(peer.cluster().member(source.self()));
         return Optional.of(source);
       }
-      if (obstacle.isEmpty() && UP_TO_DATE.compare(note, own) > 0) {
+      if (obstacle.isPresent()) {
+        warnings.accept(
+            "this member can't form a cluster with the one at %s, because %s"
+                .formatted(MemberUrl.join(peer.urls()), obstacle.get()));
+      } else if (UP_TO_DATE.compare(note, own) > 0) {
         sources.add(source);
       }
     }

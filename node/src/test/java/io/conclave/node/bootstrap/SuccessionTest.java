@@ -14,6 +14,7 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,7 @@ final class SuccessionTest {
   private static final String OWN = "http://127.0.0.1:1";
   private static final String OTHER = "http://127.0.0.1:2";
 
+  private final List<String> warnings = new ArrayList<>();
   private TakeoverNote own = note("own", 3, 100);
 
   @Test
@@ -64,6 +66,7 @@ final class SuccessionTest {
   void differentSnapshotsDoNotFormOneCluster() throws Exception {
     own = note("a", 1, 3);
     assertEquals("none", choice(waiting(note("z", 1, 3))));
+    assertTrue(warnings.getFirst().contains("not restored from the same"), warnings::toString);
     assertRefused("not restored from the same snapshot", formed(note("z", 1, 3), OTHER));
   }
 
@@ -96,7 +99,7 @@ final class SuccessionTest {
     var log = new CapturedLog().log();
     var start = (Request.Start) CommandLine.read(List.of(), Map.of(), log);
     return new Succession(NodeSettings.from(start.values(), log), own, CLUSTER, urls(OWN))
-        .choose(List.of(peers))
+        .choose(List.of(peers), warnings::add)
         .map(source -> source.note().token())
         .orElse("none");
   }
