@@ -205,7 +205,8 @@ public final class RunningMember implements AutoCloseable {
       member.begin(address);
       if (DataDirectory.layoutOf(settings).isTakenOver()) {
         var watch = new SuccessionWatch(member, settings, directory);
-        Thread.ofPlatform().name("succession").daemon().start(watch);
+        // During a restart, this is the only thread that keeps the JVM alive.
+        Thread.ofPlatform().name("succession").daemon(false).start(watch);
       }
       return member;
     } catch (StartRefused | RuntimeException refused) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SuccessionWatch implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(SuccessionWatch.class);
-  private static final Duration INTERVAL = Duration.ofMillis(250);
+  private static final Duration INTERVAL = Duration.ofMillis(500);
 
   private final RunningMember member;
   private final NodeSettings settings;

@@ -37,7 +37,7 @@ import java.util.random.RandomGenerator;
  * acknowledged.
  */
 public final class Succession {
-  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** Orders logs as Raft does. The token breaks ties in the same way on all members. */
   private static final Comparator<TakeoverNote> UP_TO_DATE =
@@ -79,7 +79,7 @@ public final class Succession {
   }
 
   /**
-   * Asks the other members of a running member. Blocks for up to two seconds for each of them.
+   * Asks the other members of a running member. Blocks while they respond.
    *
    * @param hasEntries whether this member is known to have stored an entry
    * @param warnings receives the reason for each waiting member that can't form a cluster with this

@@ -1,0 +1,87 @@
+package io.conclave.testkit.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Replaces three members of a real etcd, whose logs end at different entries. */
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("campaign")
+class TakeOverInPlaceTest {
+  private static final Path ETCD = Path.of("/usr/bin/etcd");
+  private static final Path ETCDCTL = Path.of("/usr/bin/etcdctl");
+
+  @TempDir private Path home;
+
+  @Test
+  void aMemberWithAnOlderLogReceivesTheAcknowledgedWrites() throws Exception {
+    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
+    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 3, home)) {
+      etcd.form("--enable-v2");
+      etcdctl(etcd.member(1), "put", "early", "1");
+      etcd.member(1).terminate();
+      etcdctl(etcd.member(2), "put", "late", "large".repeat(1000));
+      String expected = keys(etcd.member(2));
+      etcd.member(2).kill();
+      etcd.member(3).kill();
+
+      try (MemberProcess behind = successor(etcd.member(1));
+          MemberProcess ahead = successor(etcd.member(2));
+          MemberProcess last = successor(etcd.member(3))) {
+        // The flags of each member name only itself, as on the first node of kubeadm.
+        behind.start(List.of());
+        etcd.awaitFact("the import", () -> behind.log().contains("revisions continue"));
+        ahead.start(List.of("--initial-cluster-state=existing"));
+        behind.awaitReady();
+        assertEquals(expected, keys(behind));
+        assertTrue(behind.log().contains("joins it and receives that data"), behind::logTail);
+        last.start(List.of());
+        last.awaitReady();
+        assertEquals(expected, keys(last));
+
+        etcdctl(last, "put", "new", "1");
+        behind.terminate();
+        behind.start(List.of());
+        behind.awaitReady();
+        assertEquals(keys(ahead), keys(behind));
+      }
+    }
+  }
+
+  private static MemberProcess successor(MemberProcess etcd) throws Exception {
+    return MemberProcess.prepare(
+        LaunchCommand.member(),
+        Map.of(),
+        etcd.name(),
+        etcd.dataDirectory().getParent(),
+        new FreePorts(etcd.clientUrl(), etcd.peerUrl()));
+  }
+
+  private static String keys(MemberProcess member) throws Exception {
+    String all = etcdctl(member, "get", "", "--prefix", "--write-out=json");
+    return new ObjectMapper().readTree(all).get("kvs").toString();
+  }
+
+  private static String etcdctl(MemberProcess member, String... arguments) throws Exception {
+    List<String> words = new ArrayList<>(List.of(ETCDCTL.toString(), "--command-timeout=60s"));
+    words.addAll(List.of("--dial-timeout=60s", "--endpoints=" + member.clientUrl()));
+    words.addAll(List.of(arguments));
+    Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertEquals(0, process.waitFor(), output);
+    return output;
+  }
+}
