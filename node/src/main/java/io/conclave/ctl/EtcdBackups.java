@@ -31,6 +31,8 @@ final class EtcdBackups {
   /** The size of the database above which etcd refuses writes by default. */
   private static final long ETCD_QUOTA_BYTES = 2L << 30;
 
+  private static final long LARGE_V2_STORE_BYTES = 100 << 20;
+
   private final Console console;
 
   EtcdBackups(Console console) {
@@ -165,6 +167,11 @@ final class EtcdBackups {
                 + " separate: a write to one does not change the other. If no client needs v2,"
                 + " --for-etcd 3.6 leaves that copy out."
             : "There is no v2 store: empty directories, v2 indexes and v2 events are left out.");
+    if (written.snapshotBytes() > LARGE_V2_STORE_BYTES) {
+      lines.add(
+          "The v2 store has %d MiB, and etcd needs about five times that much memory to load it."
+              .formatted(written.snapshotBytes() >> 20));
+    }
     if (written.onlyInV3() > 0) {
       lines.add(
           "The v2 store lacks %s with a lease or with a value that is not UTF-8."

@@ -49,7 +49,6 @@ public final class EtcdWriter {
   private final Version version;
   private final ClusterMember self;
   private final Consumer<String> progress;
-  private long reportedAt = System.nanoTime();
 
   /** The version of etcd for which the directory is written. */
   public enum Version {
@@ -85,9 +84,11 @@ public final class EtcdWriter {
    * @param self the member that the directory belongs to
    * @param revision the revision at which the v3 store continues
    * @param databaseBytes the size of the v3 store; 0 for etcd 2
+   * @param snapshotBytes the size of the v2 store
    * @param onlyInV3 the number of keys that v2 could read but that its store can't hold
    */
-  public record Written(ClusterMember self, long revision, long databaseBytes, long onlyInV3) {}
+  public record Written(
+      ClusterMember self, long revision, long databaseBytes, long snapshotBytes, long onlyInV3) {}
 
   /**
    * @param position the position of the last entry applied to {@code tree}
@@ -127,12 +128,14 @@ public final class EtcdWriter {
       DurableFiles.createDirectories(snap);
       DurableFiles.createDirectories(unfinished.resolve("wal"));
       long databaseBytes = version == Version.TWO ? 0 : writeDatabase(snap.resolve("db"));
-      long onlyInV3 = writeSnapshot(snap);
+      Path snapshot = snap.resolve("%016x-%016x.snap".formatted(position.term(), position.index()));
+      long onlyInV3 = writeSnapshot(snapshot);
+      long snapshotBytes = Files.size(snapshot);
       DurableFiles.forceDirectory(snap);
       writeLog(unfinished.resolve("wal").resolve("%016x-%016x.wal".formatted(0, 0)));
       DurableFiles.forceDirectory(unfinished);
       DurableFiles.replace(unfinished, directory.resolve("member"));
-      return new Written(self, v2Tree.revision(), databaseBytes, onlyInV3);
+      return new Written(self, v2Tree.revision(), databaseBytes, snapshotBytes, onlyInV3);
     } catch (UnreadableValue unreadable) {
       throw new IOException(unreadable.getMessage(), unreadable);
     } finally {
@@ -181,9 +184,8 @@ public final class EtcdWriter {
    *
    * @return see {@link Written#onlyInV3}
    */
-  private long writeSnapshot(Path directory) throws IOException {
-    String name = "%016x-%016x.snap".formatted(position.term(), position.index());
-    Path json = directory.resolve("tmp" + name);
+  private long writeSnapshot(Path file) throws IOException {
+    Path json = file.resolveSibling("tmp" + file.getFileName());
     long onlyInV3;
     try (OutputStream out = open(json, "encoding the v2 store: %d MiB")) {
       onlyInV3 = EtcdStoreJson.write(v2Tree, self, version, out);
@@ -202,7 +204,6 @@ public final class EtcdWriter {
     Bytes after = message().writeByte(0x12).writeBytes(metadata).finish();
     var checked = new CheckedOutputStream(OutputStream.nullOutputStream(), new CRC32C());
     copy(before, json, after, checked);
-    Path file = directory.resolve(name);
     try (OutputStream out =
         open(file, "writing the v2 store: %d of " + (Files.size(json) >> 20) + " MiB")) {
       Bytes head =
@@ -229,6 +230,7 @@ public final class EtcdWriter {
     OutputStream reporting =
         new FilterOutputStream(Channels.newOutputStream(DurableFiles.open(file))) {
           private long written;
+          private long reportedAt = System.nanoTime();
 
           @Override
           public void write(byte[] bytes, int from, int length) throws IOException {

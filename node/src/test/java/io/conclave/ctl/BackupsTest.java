@@ -39,6 +39,7 @@ final class BackupsTest {
         "--backup-dir",
         target);
     assertEquals("the only copy", Files.readString(other));
+    assertEquals(1, home.toFile().list().length);
   }
 
   /** The directory looks like that of an etcd whose log is in a separate {@code --wal-dir}. */

@@ -1,5 +1,7 @@
 package io.conclave.etcd.v3;
 
+import static io.conclave.etcd.v3.KeyBucket.REVISION_BYTES;
+
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
@@ -32,8 +34,6 @@ import java.util.function.Consumer;
  * lease.proto}.
  */
 final class EtcdDatabase {
-
-  private static final int REVISION_BYTES = 17;
 
   /** No store reaches this number of revisions, and sums of such numbers do not overflow. */
   private static final long REVISION_MAX = 1L << 60;

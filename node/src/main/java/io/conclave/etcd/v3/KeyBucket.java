@@ -33,7 +33,7 @@ final class KeyBucket implements BoltWriter.Bucket, Closeable {
   /** The revision of an empty etcd. It ignores records below this revision. */
   private static final long FIRST_REVISION = 1;
 
-  private static final int REVISION_BYTES = 17;
+  static final int REVISION_BYTES = 17;
 
   private final ChangeHistory history;
   private final long revision;
