@@ -188,7 +188,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   }
 
   List<Path> logFiles() throws IOException {
-    return isEtcd04() ? List.of(log) : EtcdLog.files(log);
+    return isEtcd04() ? List.of(log) : EtcdLog.logFiles(log);
   }
 
   /** Returns the latest modification time of the log files, in milliseconds since 1970. */

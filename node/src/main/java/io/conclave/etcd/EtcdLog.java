@@ -106,12 +106,8 @@ final class EtcdLog implements Closeable {
 
   /** Returns the last file that begins at or before the snapshot, and all later files. */
   private static List<Part> parts(Path directory, long snapshotIndex) throws IOException {
-    if (Files.notExists(directory)) {
-      throw new IOException(
-          directory + " does not exist: if etcd ran with --wal-dir, give the same directory");
-    }
     List<Part> parts = new ArrayList<>();
-    for (Path file : files(directory)) {
+    for (Path file : logFiles(directory)) {
       Matcher name = NAME.matcher(file.getFileName().toString());
       if (name.matches()) {
         parts.add(new Part(file, hex(name.group(1)), hex(name.group(2))));
@@ -132,6 +128,15 @@ final class EtcdLog implements Closeable {
       }
     }
     return needed;
+  }
+
+  /** Lists the files of a log directory, which must exist. */
+  static List<Path> logFiles(Path directory) throws IOException {
+    if (Files.notExists(directory)) {
+      throw new IOException(
+          directory + " does not exist: if etcd ran with --wal-dir, give the same directory");
+    }
+    return files(directory);
   }
 
   /** Lists the files of a directory, sorted by name. */

@@ -100,17 +100,18 @@ final class V3Recovery {
   /** Builds the store from the log alone. etcd 2 has no database, and a copy may leave it out. */
   private EtcdData withoutDatabase(Path file, EtcdData v2) throws IOException {
     V3Import v3 = V3Import.empty(options);
-    if (replayIfComplete(v3, 0)) {
-      return join(v3, v2);
-    }
-    for (EtcdLog.Entry entry : log.entries()) {
-      if (entry.type() == 0 && V3Replay.isV3Request(entry.data())) {
-        throw new ImportRefused(file + " is missing, and the log can't replace it" + REMEDY);
+    if (!replayIfComplete(v3, 0)) {
+      for (EtcdLog.Entry entry : log.entries()) {
+        if (entry.type() == 0 && V3Replay.isV3Request(entry.data())) {
+          throw new ImportRefused(file + " is missing, and the log can't replace it" + REMEDY);
+        }
       }
     }
+    EtcdData both = v3.hasData() ? join(v3, v2) : v2;
+    // Even a complete log lacks the data with which etcdctl snapshot restore began.
     return isOfEtcd3
-        ? v2.withWarning(file + " is missing, so any v3 keys, users and roles are left out")
-        : v2;
+        ? both.withWarning(file + " is missing, so v3 data that is not in the log is left out")
+        : both;
   }
 
   /** Returns empty if etcd has committed meanwhile, and so may have reused pages. */
@@ -170,7 +171,7 @@ final class V3Recovery {
   }
 
   private EtcdData join(V3Import v3, EtcdData v2) throws IOException {
-    if (!v3.hasData() && !(v2.isEmpty() && isOfEtcd3)) {
+    if (!v3.hasData() && !v2.isEmpty()) {
       return v2;
     }
     return v2.with(v3.finish(Optional.of(v2.tree()).filter(V3Recovery::wasUsed), v2.endMillis()));
