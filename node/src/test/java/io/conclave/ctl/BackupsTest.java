@@ -49,7 +49,9 @@ final class BackupsTest {
     Files.createDirectories(data.resolve("member/snap"));
     String copy = home.resolve("copy").toString();
     assertEquals(
-        "no backup: " + data.resolve("member/wal") + ": no such file or directory\n",
+        "no backup: "
+            + data.resolve("member/wal")
+            + " does not exist: if etcd ran with --wal-dir, give the same directory\n",
         failure(Failure.REFUSED, "backup", "--data-dir", data.toString(), "--backup-dir", copy));
   }
 }
