@@ -106,6 +106,9 @@ final class Backups {
 
   /** Locates the files of a Conclave member, which may have taken over etcd's directory. */
   private DataLayout layout(String data) throws IOException {
+    if (Files.isDirectory(path(data))) {
+      EtcdDirectory.requireReadable(path(data));
+    }
     DataLayout layout = DataLayout.of(path(data), journal());
     layout.requireEtcdUnchanged();
     return layout;

@@ -53,6 +53,18 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
         : Optional.empty();
   }
 
+  /**
+   * Checks that a data directory may be read. Without the permission, {@link #at} finds nothing.
+   *
+   * @throws IOException if it may not, or if it does not exist
+   */
+  public static void requireReadable(Path root) throws IOException {
+    Files.newDirectoryStream(root).close();
+    if (Files.isDirectory(root.resolve("member"))) {
+      Files.newDirectoryStream(root.resolve("member")).close();
+    }
+  }
+
   private boolean isEtcd04() {
     return Files.isRegularFile(log);
   }

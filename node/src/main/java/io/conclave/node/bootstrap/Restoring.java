@@ -147,7 +147,7 @@ public record Restoring(
 
   private static Backup ofDirectory(Path source, NodeSettings settings, StartupLog log)
       throws IOException, StartRefused {
-    Files.newDirectoryStream(source).close(); // reports a missing permission
+    EtcdDirectory.requireReadable(source);
     if (DataLayout.of(source, Optional.empty()).isTakenOver()) {
       throw StartRefused.because(
           "Conclave has taken over %s, so etcd's files in it may be out of date: use a backup"

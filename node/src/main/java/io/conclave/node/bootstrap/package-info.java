@@ -1,6 +1,6 @@
 /**
  * Determines a member's identity, cluster and address before Raft starts: it founds, joins,
- * restores or rejoins. Start at {@code Bootstrap}. It may use {@code node.directory}, {@code
- * node.flags}, {@code etcd} and the lower modules.
+ * restores, takes over from etcd or rejoins. Start at {@code Bootstrap}. It may use {@code
+ * node.directory}, {@code node.flags}, {@code etcd} and the lower modules.
  */
 package io.conclave.node.bootstrap;
