@@ -129,6 +129,11 @@ public final class DataDirectory implements AutoCloseable {
     }
     Optional<Identity> identity = readIdentity(root.resolve("member"));
     if (hasFormedOrJoined(identity)) {
+      try {
+        layout.requireNoEtcdFiles();
+      } catch (IOException e) {
+        throw StartRefused.because("%s", StartRefused.problemOf(e));
+      }
       return Content.MEMBER;
     }
     return memberNames.contains(Backup.FILE) ? Content.BACKUP : Content.NOTHING;

@@ -125,6 +125,22 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isBesid
     }
   }
 
+  /**
+   * Checks that a data directory of Conclave's own has no files of etcd in {@code member}.
+   *
+   * @throws IOException if it has, because either side may then have the newer data
+   */
+  public void requireNoEtcdFiles() throws IOException {
+    if (!isBesideEtcd && Files.exists(etcdDatabase())) {
+      Path snap = etcdDatabase().getParent();
+      throw new IOException(
+          ("%s has files of both Conclave and etcd, so a snapshot was restored into it or etcd has"
+                  + " run on it. To continue with etcd's data, start every member with an empty"
+                  + " --data-dir and --restore-from=%s. To continue with Conclave's data, run: %s")
+              .formatted(member(), member(), moveAside(snap)));
+    }
+  }
+
   /** Returns the shell command after which the next start takes etcd's files over again. */
   public String commandToRedo() {
     return moveAside(home()) + separateJournal().map(own -> " && " + moveAside(own)).orElse("");

@@ -154,6 +154,17 @@ final class RestoringTest {
   }
 
   @Test
+  void aRestoreThatWasCopiedIntoConclavesOwnDirectoryIsRefused() throws Exception {
+    data = home.resolve("own");
+    start("--restore-from=" + home.resolve("snapshot.db"));
+    Files.move(home.resolve("keys/member/snap"), data.resolve("member/snap"));
+    Files.move(home.resolve("keys/member/wal"), data.resolve("member/wal"));
+    assertRefused("has files of both Conclave and etcd");
+    Files.move(data.resolve("member/snap"), data.resolve("member/snap.old"));
+    assertEquals(Content.MEMBER, DataDirectory.contentOf(settings()));
+  }
+
+  @Test
   void theJournalGoesBesideEtcdsLog() throws Exception {
     data = home.resolve("keys");
     Path wal = Files.move(data.resolve("member/wal"), home.resolve("wal"));
