@@ -86,7 +86,9 @@ public record EtcdData(
 
   /** Returns this data with the tree that results from joining it with a v3 store. */
   EtcdData with(V3Import.Imported both) {
-    return of(both, position, version, clusterId, memberId, members);
+    // A directory that etcdctl snapshot restore has written names no version yet.
+    return of(
+        both, position, version.startsWith("2.") ? "3" : version, clusterId, memberId, members);
   }
 
   private static EtcdData of(

@@ -49,8 +49,9 @@ final class InPlaceTakeover {
     DataLayout layout = DataDirectory.layoutOf(settings);
     if (layout.etcdLogFiles().isEmpty()) {
       throw StartRefused.because(
-          "%s holds a database of etcd, but there is no log in %s: give etcd's --wal-dir, or start"
-              + " with another --data-dir and --restore-from=%s",
+          "%s holds a database of etcd, but there is no log in %s: give etcd's --wal-dir (none if"
+              + " the log is in member/wal), or start with another --data-dir and"
+              + " --restore-from=%s",
           layout.root(), layout.etcdLog(), layout.etcdDatabase());
     }
     EtcdDirectory etcd = EtcdDirectory.at(layout.root(), layout.walDirectory()).orElseThrow();
@@ -79,9 +80,10 @@ final class InPlaceTakeover {
           Optional.of(note.following(better.get().note())));
     }
     EtcdTakeover.report(imported, settings, log);
-    log.info(
-        "Conclave's data is in %s. etcd's files stay as they are, and receive no further writes"
-            .formatted(layout.home()));
+    log.info("Conclave's data is in %s. etcd's files stay as they are".formatted(layout.home()));
+    log.warn(
+        "%s receives no further writes: a backup job that copies it must use etcdctl snapshot save"
+            .formatted(layout.etcdDatabase()));
     if (founders.size() > 1) {
       log.info("the cluster serves when a majority of these members has started: " + text(known));
     }

@@ -144,10 +144,13 @@ public final class Succession {
       }
       if (!settings.forceNewCluster() && peer.note().isEmpty() && !hasOwnData(peer)) {
         throw StartRefused.because(
-            "the member at %s still answers, and has not taken over its own directory: stop all"
-                + " members of etcd first. If Conclave has replaced them, add this member to its"
-                + " cluster with an empty --data-dir",
-            MemberUrl.join(peer.urls()));
+            "the member at %s still answers, and has not taken over its own directory: %s",
+            MemberUrl.join(peer.urls()),
+            peer.cluster().hasFormed()
+                ? "stop all members of etcd first. If it is a Conclave whose cluster serves your"
+                    + " keys already, add this member to that cluster with another --data-dir"
+                : "stop it. If it has lost etcd's data, start the other members first, and then"
+                    + " replace it");
       }
       if (hasOwnData(peer)) {
         Joining.refuseStarted(peer.cluster().member(idWith(own)));

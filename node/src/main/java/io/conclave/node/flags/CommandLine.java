@@ -65,7 +65,15 @@ public final class CommandLine {
       return new Request.Print(FlagHelp.usage());
     }
     if (read.positional().isPresent()) {
-      throw StartRefused.flags("'" + read.positional().get() + "' is not a valid flag");
+      String word = read.positional().get();
+      boolean isBump =
+          arguments.indexOf(word) - 1 == arguments.indexOf("--bump-revision")
+              && arguments.contains("--bump-revision");
+      throw StartRefused.flags(
+          "'"
+              + word
+              + "' is not a valid flag"
+              + (isBump ? ": --bump-revision takes no number" : ""));
     }
     if (new FlagValues(flags.values()).isOn(Flag.VERSION)) {
       return version(flags.values(), environment);
