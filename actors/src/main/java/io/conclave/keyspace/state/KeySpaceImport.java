@@ -228,17 +228,22 @@ public final class KeySpaceImport {
    * Restores the directories, TTLs and indexes that were saved beside the keys.
    *
    * @param outline a key space without values, and without the keys that have nothing to restore
-   * @param isCurrent whether no key has changed since the outline was saved. Otherwise the keys
+   * @param saved the revision at which the outline was saved. If there are later ones, the keys
    *     that have changed stay as they are, and the v2 events are dropped
+   * @return the number of directories that lose their TTL, because it would delete such keys
    */
-  public void restoreV2(KeySpace outline, boolean isCurrent) {
+  public long restoreV2(KeySpace outline, long saved) {
+    boolean isCurrent = revision == saved;
+    long droppedTtls = 0;
     TreeOverlay overlay = new TreeOverlay(tree.frozenRoot());
     for (Iterator<StoredNode> nodes = outline.storedNodes(); nodes.hasNext(); ) {
       StoredNode node = nodes.next().withTimeFrom(outline.stamp().clusterTime());
       Node found = overlay.moveTo(node);
       FileNode file = found == null ? null : found.fileOrNull();
       if (node.directory()) {
-        overlay.directory(node, found);
+        boolean endangers = node.expires() && hasKeyAfter(saved, found);
+        overlay.directory(endangers ? node.withoutTtl() : node, found);
+        droppedTtls += endangers ? 1 : 0;
       } else if (file != null && file.revisions().equals(node.revisions())) {
         overlay.file(node, node.fileLike(file), found);
       }
@@ -247,6 +252,20 @@ public final class KeySpaceImport {
     advanceTo(outline.index());
     stats = outline.stats();
     events = isCurrent ? outline.history() : events;
+    return droppedTtls;
+  }
+
+  /** Whether a key at or below a node was written after the revision {@code saved}. */
+  private static boolean hasKeyAfter(long saved, Node nodeOrNull) {
+    if (nodeOrNull instanceof Directory directory) {
+      for (FlatWalk walk = new FlatWalk(directory, KeyRange.ALL); walk.next(); ) {
+        if (walk.file().revisions().modified() > saved) {
+          return true;
+        }
+      }
+    }
+    FileNode own = nodeOrNull == null ? null : nodeOrNull.fileOrNull();
+    return own != null && own.revisions().modified() > saved;
   }
 
   /**

@@ -165,13 +165,33 @@ final class KeySpaceImportTest {
     put("/kept", "1", 2);
     put("/rewritten", "2", 9);
 
-    store.restoreV2(outline.finish(), false);
+    store.restoreV2(outline.finish(), saved.revision());
     KeySpace tree = reloaded(store.finish(0));
 
     assertEquals(60_000, file(tree, "/kept").deadline());
     assertFalse(file(tree, "/rewritten").expires());
     assertTrue(tree.root().descendantOrNull(KeyPath.of("/empty").names()).isDirectory());
     assertEquals(0, tree.history().size());
+  }
+
+  @Test
+  void anOldOutlineDoesNotExpireKeysThatWereWrittenLater() {
+    Ttl minute = new Ttl.Seconds(60);
+    KeySpace saved =
+        v2(
+            new Command.Set(KeyPath.of("/changed"), Bytes.EMPTY, true, minute, false),
+            new Command.Set(KeyPath.of("/same"), Bytes.EMPTY, true, minute, false),
+            set("/same/old", "1"));
+    TreeCodec.Reader outline = new TreeCodec.Reader();
+    TreeOutline.write(saved, outline::accept);
+    put("/same/old", "1", 3);
+    put("/changed/below/new", "2", 4);
+
+    assertEquals(1, store.restoreV2(outline.finish(), saved.revision()));
+    KeySpace tree = reloaded(store.finish(0));
+
+    assertFalse(tree.root().descendantOrNull(KeyPath.of("/changed").names()).expires());
+    assertTrue(tree.root().descendantOrNull(KeyPath.of("/same").names()).expires());
   }
 
   private void put(String key, String value, long revision) {

@@ -184,8 +184,11 @@ public final class V3Import {
   }
 
   private void restore(ConclaveBucket saved) {
-    boolean isCurrent = store.revision() == Math.max(1, saved.revision());
-    store.restoreV2(saved.outline(), isCurrent);
+    long droppedTtls = store.restoreV2(saved.outline(), Math.max(1, saved.revision()));
+    if (droppedTtls > 0) {
+      warnings.add(
+          droppedTtls + " v2 directories lose their TTL, because etcd has written keys into them");
+    }
   }
 
   private void merge(KeySpace v2) throws ImportRefused {
