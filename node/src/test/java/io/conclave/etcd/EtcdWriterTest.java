@@ -23,6 +23,7 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,6 +110,16 @@ class EtcdWriterTest {
     assertEquals(tree.keysHash(), read(directory).tree().keysHash());
     IOException empty = assertThrows(IOException.class, () -> readV2(directory));
     assertTrue(empty.getMessage().contains("no keys"), empty.getMessage());
+  }
+
+  @Test
+  void v3DataIsNeverReportedAsOfEtcd2() throws Exception {
+    Samples.unpack("v2.3-snapshots", scratch);
+    KeySpace tree = read(scratch.resolve("m1")).tree().continuedFor(Membership.of(List.of(SELF)));
+    write(tree, Version.TWO, POSITION, scratch.resolve("two"));
+    write(tree, Version.THREE, POSITION, scratch.resolve("three"));
+    Files.move(scratch.resolve("three/member/snap/db"), scratch.resolve("two/member/snap/db"));
+    assertEquals("3", read(scratch.resolve("two")).version());
   }
 
   @Test
