@@ -71,8 +71,7 @@ final class V3Recovery {
         return both.get();
       }
     }
-    throw new ImportRefused(
-        file + " keeps changing while it is read: stop etcd, or use etcdctl snapshot save");
+    throw new ImportRefused.StillWritten(file);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.ImportRefused;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.ImportFlags;
 import io.conclave.node.flags.NodeSettings;
@@ -87,7 +88,11 @@ final class EtcdTakeover {
     EtcdLockProbe probe = new EtcdLockProbe(directory);
     if (probe.isUsed()) {
       // Refuse unusable data now, rather than after etcd has stopped.
-      directory.read(options(settings, log));
+      try {
+        directory.read(options(settings, log));
+      } catch (ImportRefused.StillWritten busy) {
+        log.warn("etcd writes too often for its data to be checked before it stops");
+      }
       log.info("etcd still runs on " + directory.root() + ": waiting for it to stop");
       while (probe.isUsed()) {
         pause();

@@ -61,6 +61,32 @@ class TakeOverInPlaceTest {
     }
   }
 
+  @Test
+  void theStartWaitsForAnEtcdThatKeepsWriting() throws Exception {
+    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 1, home)) {
+      cluster.form("--enable-v2", "--backend-batch-limit=1");
+      MemberProcess etcd = cluster.member(1);
+      var client = new RandomEtcdClient(etcd.clientUrl(), 0, false);
+      String put = "{\"key\":\"a2V5\",\"value\":\"%s\"}";
+      for (int i = 0; i < 20; i++) {
+        client.call("", "kv/put", put.formatted("AAAA".repeat(300_000)));
+      }
+
+      try (MemberProcess successor = successor(etcd)) {
+        successor.start(List.of());
+        while (!successor.log().contains("waiting for it to stop")) {
+          successor.requireAlive();
+          client.call("", "kv/put", put.formatted("AAAA"));
+        }
+        String expected = keys(etcd);
+        etcd.kill();
+        successor.awaitReady();
+        assertEquals(expected, keys(successor));
+      }
+    }
+  }
+
   private static MemberProcess successor(MemberProcess etcd) throws Exception {
     return MemberProcess.prepare(
         LaunchCommand.member(),
