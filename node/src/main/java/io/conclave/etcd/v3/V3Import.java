@@ -141,7 +141,7 @@ public final class V3Import {
    * @param isBefore35 whether the cluster's version is below 3.5
    */
   public V3Replay replay(boolean isBefore35) {
-    return new V3Replay(store, auth, alarms, isBefore35);
+    return new V3Replay(store, auth, alarms, isBefore35, warnings::add);
   }
 
   /** Whether the v3 API was ever used for a key, or there are leases, users or roles. */

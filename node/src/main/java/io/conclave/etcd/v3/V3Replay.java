@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +52,8 @@ public final class V3Replay {
   private final AuthRecords records;
   private final Set<Alarm> alarms;
   private final AuthReplay auth;
+  private final Consumer<String> warnings;
+  private boolean hasWarned;
 
   /** Whether {@link #store} has the current users and roles, for checking permissions. */
   private boolean storeHasAuth;
@@ -62,8 +65,15 @@ public final class V3Replay {
    * @param records the users and roles of the database; the replay changes them
    * @param alarms the alarms of the database; the replay changes them
    * @param isBefore35 whether the cluster's version is below 3.5
+   * @param warnings receives a sentence if the outcome of an entry is uncertain
    */
-  V3Replay(KeySpaceImport store, AuthRecords records, Set<Alarm> alarms, boolean isBefore35) {
+  V3Replay(
+      KeySpaceImport store,
+      AuthRecords records,
+      Set<Alarm> alarms,
+      boolean isBefore35,
+      Consumer<String> warnings) {
+    this.warnings = warnings;
     this.store = store;
     this.records = records;
     this.alarms = alarms;
@@ -178,8 +188,20 @@ public final class V3Replay {
         has(alarms, NOSPACE) && outermost(operation).anyMatch(Put.class::isInstance)
             || !allows(header, operation)
             || readsMissingRevision(operation);
-    if (!isRejected) {
-      requireDecided(store.apply(new Command.Operate(withoutReads(operation))));
+    if (isRejected) {
+      return;
+    }
+    boolean isDoubtful =
+        operation instanceof Txn && !allows(header, new Command.Operate(operation));
+    long before = store.revision();
+    requireDecided(store.apply(new Command.Operate(withoutReads(operation))));
+    if (isDoubtful && store.revision() > before && !hasWarned) {
+      hasWarned = true;
+      warnings.accept(
+          ("revision %d is a transaction from etcd's log that exceeds its user's permissions, which"
+               + " only etcd's newer patch releases reject: if yours does, start etcd and move with"
+               + " etcdctl snapshot save")
+              .formatted(store.revision()));
     }
   }
 
@@ -192,7 +214,7 @@ public final class V3Replay {
 
   /**
    * Unlike us, etcd does not check nested transactions, nor the lease and the previous value of a
-   * put within a transaction.
+   * put within a transaction. Its newer patch releases do, but the log does not name the release.
    */
   private boolean allows(Header header, KeyOperation operation) {
     if (!(operation instanceof Txn txn)) {

@@ -13,6 +13,7 @@ import io.conclave.etcd.v3.AuthRecords.UserRecord;
 import io.conclave.keyspace.state.KeySpaceImport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
@@ -28,6 +29,7 @@ final class V3ReplayTest {
   private static final Bytes DELETE_ROLE = field(1201, text(1, "one"));
 
   private final AuthRecords auth = new AuthRecords();
+  private final List<String> warnings = new ArrayList<>();
   private KeySpaceImport store;
 
   @BeforeEach
@@ -88,6 +90,17 @@ final class V3ReplayTest {
   }
 
   @Test
+  void aTransactionThatOnlyNewerReleasesRejectIsReported() throws IOException {
+    auth.users.put(Bytes.utf8("ann"), new UserRecord(Bytes.EMPTY, List.of(), false, Bytes.EMPTY));
+    Bytes nested = field(6, field(2, field(4, field(2, field(2, text(1, "key"))))));
+    Bytes byAnn = nested.concat(field(100, text(2, "ann"), number(3, 10)));
+    replay(false, byRoot(10, nested), byAnn, byAnn);
+    assertEquals(4, store.revision());
+    assertEquals(1, warnings.size());
+    assertTrue(warnings.getFirst().startsWith("revision 3 "), warnings::toString);
+  }
+
+  @Test
   void aRequestWithAnUnknownEffectIsAnError() {
     Bytes txn = field(6, field(1, number(2, 99), text(3, "key")));
     String message = assertThrows(MalformedData.class, () -> replay(false, txn)).getMessage();
@@ -95,7 +108,7 @@ final class V3ReplayTest {
   }
 
   private void replay(boolean isBefore35, Bytes... entries) throws IOException {
-    var replay = new V3Replay(store, auth, new HashSet<>(), isBefore35);
+    var replay = new V3Replay(store, auth, new HashSet<>(), isBefore35, warnings::add);
     for (Bytes entry : entries) {
       replay.apply(entry);
     }
