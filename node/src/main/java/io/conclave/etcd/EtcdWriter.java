@@ -8,6 +8,7 @@ import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.Progress;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
 import java.io.BufferedOutputStream;
@@ -20,7 +21,6 @@ import java.nio.ByteOrder;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +38,6 @@ import java.util.zip.CheckedOutputStream;
  */
 public final class EtcdWriter {
   private static final int BUFFER_BYTES = 256 << 10;
-  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
 
   private final KeySpace tree;
 
@@ -157,8 +156,7 @@ public final class EtcdWriter {
             Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8(version.clusterVersion))));
     try (EtcdExport export =
         EtcdExport.plan(tree, v2Tree.revision(), position, meta(), cluster, file.getParent())) {
-      String total = " of " + (export.sizeBytes() >> 20);
-      try (OutputStream out = open(file, "writing the v3 store: %d" + total + " MiB")) {
+      try (OutputStream out = open(file, "writing the v3 store", export.sizeBytes())) {
         export.writeDatabaseTo(out);
       }
       DurableFiles.force(file);
@@ -187,7 +185,7 @@ public final class EtcdWriter {
   private long writeSnapshot(Path file) throws IOException {
     Path json = file.resolveSibling("tmp" + file.getFileName());
     long onlyInV3;
-    try (OutputStream out = open(json, "encoding the v2 store: %d MiB")) {
+    try (OutputStream out = open(json, "encoding the v2 store", 0)) {
       onlyInV3 = EtcdStoreJson.write(v2Tree, self, version, out);
     }
     Bytes voters = message().writeByte(0x08).writeVarint(self.id().value()).finish();
@@ -204,8 +202,7 @@ public final class EtcdWriter {
     Bytes after = message().writeByte(0x12).writeBytes(metadata).finish();
     var checked = new CheckedOutputStream(OutputStream.nullOutputStream(), new CRC32C());
     copy(before, json, after, checked);
-    try (OutputStream out =
-        open(file, "writing the v2 store: %d of " + (Files.size(json) >> 20) + " MiB")) {
+    try (OutputStream out = open(file, "writing the v2 store", Files.size(json))) {
       Bytes head =
           message()
               .writeByte(0x08)
@@ -224,22 +221,16 @@ public final class EtcdWriter {
   /**
    * Opens a file that only its owner can read, because it holds password hashes.
    *
-   * @param report the format of a line of progress, for the number of MiB written
+   * @param activity names the step in the lines of progress
    */
-  private OutputStream open(Path file, String report) throws IOException {
+  private OutputStream open(Path file, String activity, long totalBytes) throws IOException {
+    Progress written = new Progress(activity, totalBytes, progress);
     OutputStream reporting =
         new FilterOutputStream(Channels.newOutputStream(DurableFiles.open(file))) {
-          private long written;
-          private long reportedAt = System.nanoTime();
-
           @Override
           public void write(byte[] bytes, int from, int length) throws IOException {
             out.write(bytes, from, length);
-            written += length;
-            if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL.toNanos()) {
-              reportedAt = System.nanoTime();
-              progress.accept(report.formatted(written >> 20));
-            }
+            written.add(length);
           }
         };
     return new BufferedOutputStream(reporting, BUFFER_BYTES);

@@ -8,12 +8,12 @@ import io.conclave.etcd.v3.V3Import;
 import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.Progress;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
@@ -24,8 +24,6 @@ import java.util.stream.LongStream;
 final class V3Recovery {
   /** A running etcd may commit to the database while it is read. */
   private static final int ATTEMPTS = 5;
-
-  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
 
   private static final String REMEDY =
       ": use another member's directory or a snapshot file, or add --drop-v3-data to take over only"
@@ -216,7 +214,7 @@ final class V3Recovery {
   private void replay(V3Import v3, long applied, EtcdLog entries) throws IOException {
     V3Replay replay = v3.replay(isBefore35);
     long index = entries.start().index();
-    long reportedAt = System.nanoTime();
+    Progress progress = new Progress("applying etcd's log", 0, options.progress());
     for (EtcdLog.Entry entry : entries.entries()) {
       index++;
       if (index <= applied || entry.type() != 0) {
@@ -232,12 +230,7 @@ final class V3Recovery {
                     .formatted(index, directory.log(), unknown.getMessage())
                 + " save");
       }
-      if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL.toNanos()) {
-        reportedAt = System.nanoTime();
-        options
-            .progress()
-            .accept("applying etcd's log: entry %d of %d".formatted(index, entries.end().index()));
-      }
+      progress.add(entry.length());
     }
   }
 }

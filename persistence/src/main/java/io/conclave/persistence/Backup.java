@@ -23,7 +23,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
@@ -59,8 +58,6 @@ public record Backup(
    * Maximum number of attempts to read the files of a running member, which may change meanwhile.
    */
   private static final int ATTEMPTS = 20;
-
-  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
 
   /** Returns whether a file that begins with {@code head} is meant to be a backup. */
   public static boolean hasMagic(byte[] head) {
@@ -136,16 +133,11 @@ public record Backup(
       throws IOException {
     Path directory = target.toAbsolutePath().getParent();
     SnapshotWriter.SpaceCheck space = spaceCheck(directory, DiskReserve.of(directory, 0));
-    Path temporary = target.resolveSibling(target.getFileName() + SnapshotName.TEMPORARY);
-    AtomicLong reported = new AtomicLong(System.nanoTime());
+    Progress written = new Progress("writing to " + directory, 0, progress);
     SnapshotWriter.SpaceCheck reporting =
         bytes -> {
           space.require(bytes);
-          if (System.nanoTime() - reported.get() >= PROGRESS_INTERVAL.toNanos()) {
-            reported.set(System.nanoTime());
-            progress.accept(
-                "written %d MiB to %s".formatted(Files.size(temporary) >> 20, directory));
-          }
+          written.add(bytes);
         };
     SnapshotWriter.save(target, handle, reporting, Optional.empty());
   }

@@ -16,7 +16,7 @@ public final class Progress {
 
   /**
    * @param activity begins each line, such as {@code reading nightly.db}
-   * @param totalBytes an estimate of the size
+   * @param totalBytes an estimate of the size; 0 if there is none
    */
   public Progress(String activity, long totalBytes, Consumer<String> lines) {
     this.activity = activity;
@@ -28,8 +28,8 @@ public final class Progress {
     doneBytes += bytes;
     if (System.nanoTime() - reportedAt >= INTERVAL.toNanos()) {
       reportedAt = System.nanoTime();
-      long total = Math.max(totalBytes, doneBytes);
-      lines.accept("%s: %d of about %d MiB".formatted(activity, doneBytes >> 20, total >> 20));
+      String total = totalBytes < doneBytes ? "" : " of about " + (totalBytes >> 20);
+      lines.accept("%s: %d%s MiB".formatted(activity, doneBytes >> 20, total));
     }
   }
 
