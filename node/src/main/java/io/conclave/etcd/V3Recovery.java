@@ -212,7 +212,7 @@ final class V3Recovery {
   }
 
   private void replay(V3Import v3, long applied, EtcdLog entries) throws IOException {
-    V3Replay replay = v3.replay(isBefore35);
+    V3Replay replay = v3.replay(isBefore35 && !v3.isOf35OrLater());
     long index = entries.start().index();
     Progress progress = new Progress("applying etcd's log", 0, options.progress());
     for (EtcdLog.Entry entry : entries.entries()) {

@@ -39,6 +39,7 @@ public final class V3Import {
   private final Set<V3Replay.Alarm> alarms = new HashSet<>();
   private AuthRecords auth = new AuthRecords();
   private Optional<ConclaveBucket> bucket = Optional.empty();
+  private String clusterVersion = "";
 
   /**
    * The result of an import.
@@ -76,6 +77,7 @@ public final class V3Import {
             orphans + " keys name a lease that no longer exists; they are kept without a lease");
       }
       read.bucket = ConclaveBucket.read(database);
+      read.clusterVersion = database.get("cluster", "clusterVersion").map(Bytes::utf8).orElse("");
       read.auth = AuthRecords.read(database);
       read.store.setAuth(V3Auth.state(read.auth, _ -> {})); // This detects malformed records.
       read.alarms.addAll(V3Replay.readAlarms(database));
@@ -142,6 +144,11 @@ public final class V3Import {
    */
   public V3Replay replay(boolean isBefore35) {
     return new V3Replay(store, auth, alarms, isBefore35, warnings::add);
+  }
+
+  /** Whether the database names such a version. etcd 3.6 may record its version nowhere else. */
+  public boolean isOf35OrLater() {
+    return clusterVersion.matches("3\\.([5-9]|\\d\\d)\\..*");
   }
 
   /** Whether the v3 API was ever used for a key, or there are leases, users or roles. */
