@@ -37,7 +37,7 @@ import java.util.Optional;
  */
 public final class CommandCodec {
   /** The latest command version that this program reads. It introduced the newest kind or flag. */
-  public static final int VERSION = 7;
+  public static final int VERSION = 8;
 
   /** The version of all kinds for which {@link #encode} names no later one. */
   private static final int FIRST_VERSION = 1;
@@ -74,6 +74,7 @@ public final class CommandCodec {
   private static final int CALLER_RECURSIVE = 1 << 1;
   private static final int USER = 1 << 2;
   private static final int OWNER = 1 << 3;
+  private static final int CERTIFICATE = 1 << 4;
 
   /**
    * Number of trailing bytes of a password hash that a command stores: enough to distinguish it
@@ -175,7 +176,11 @@ public final class CommandCodec {
   private static Bytes encodeWithCaller(Command.WithCaller withCaller) {
     Bytes command = encode(withCaller.command());
     int flags = (withCaller.slash() ? SLASH : 0) | (withCaller.recursive() ? CALLER_RECURSIVE : 0);
-    int version = Math.max(KeySpaceBatch.WITH_CALLER_VERSION, command.at(0));
+    boolean hasCertificate = !withCaller.certificate().isEmpty();
+    flags |= hasCertificate ? CERTIFICATE : 0;
+    int introduced =
+        hasCertificate ? KeySpaceBatch.ORIGIN_VERSION : KeySpaceBatch.WITH_CALLER_VERSION;
+    int version = Math.max(introduced, command.at(0));
     BinaryWriter out = begin(version, WITH_CALLER, 100 + command.length());
     switch (withCaller.caller()) {
       case Caller.Guest() -> out.writeByte(flags);
@@ -187,20 +192,25 @@ public final class CommandCodec {
       case Caller.InvalidCredentials() ->
           throw new IllegalArgumentException("a caller with invalid credentials can't be encoded");
     }
+    if (hasCertificate) {
+      out.writeBytes(withCaller.certificate());
+    }
     return out.writeBytes(command).finish();
   }
 
   private static Command readWithCaller(BinaryReader in) {
-    int flags = readFlags(in, SLASH | CALLER_RECURSIVE | USER | OWNER);
+    int flags = readFlags(in, SLASH | CALLER_RECURSIVE | USER | OWNER | CERTIFICATE);
     Caller caller =
         has(flags, USER)
             ? new Caller.Known(in.readBytes(), in.readBytes())
             : has(flags, OWNER) ? new Caller.Owner() : new Caller.Guest();
+    Bytes certificate = has(flags, CERTIFICATE) ? in.readBytes() : Bytes.EMPTY;
     Command command = decode(in.readBytes());
     if (command instanceof Command.WithCaller) {
       throw new MalformedData("a command has more than one caller");
     }
-    return new Command.WithCaller(caller, has(flags, SLASH), has(flags, CALLER_RECURSIVE), command);
+    return new Command.WithCaller(
+        caller, has(flags, SLASH), has(flags, CALLER_RECURSIVE), certificate, command);
   }
 
   public static Command decode(Bytes bytes) {

@@ -10,6 +10,8 @@ import io.conclave.base.MalformedData;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.history.Origin;
+import io.conclave.keyspace.history.OriginCodec;
 import io.conclave.keyspace.history.StoredChanges;
 import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.ValueKeeper;
@@ -109,6 +111,9 @@ public final class TreeCodec {
 
   /** Occurs only from {@link KeySpaceBatch#VALUE_FILES_VERSION} on. */
   private static final int STORAGE = 24;
+
+  /** Occurs only from {@link KeySpaceBatch#ORIGIN_VERSION} on. */
+  private static final int ORIGIN = 25;
 
   private static final int LENGTH_BYTES = 4;
 
@@ -285,6 +290,11 @@ public final class TreeCodec {
     }
 
     @Override
+    public void origin(Origin origin) {
+      new OriginCodec().write(records.writeByte(ORIGIN), origin);
+    }
+
+    @Override
     public void revision(long revision) {
       records.writeByte(REVISION).writeVarint(revision);
     }
@@ -445,6 +455,7 @@ public final class TreeCodec {
                   StoredParts.readFile(in, values),
                   StoredParts.readFile(in, values));
           case REMOVED -> restore.removed();
+          case ORIGIN -> restore.origin(new OriginCodec().read(in));
           case REVISION -> restore.revision(in.readNatural());
           case END -> readEnd(in);
           case LEASE -> restore.lease(in.readLong(), in.readNatural(), in.readNatural());

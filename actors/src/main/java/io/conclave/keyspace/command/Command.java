@@ -91,9 +91,27 @@ public sealed interface Command {
    * @param caller a user, a guest or the owner
    * @param slash whether the requested key ended with a slash, which affects permissions
    * @param recursive whether the request was recursive, which also affects permissions
+   * @param certificate the common name in the client's certificate, or empty. It is only recorded
+   *     in the history, and gives no permission
    */
-  record WithCaller(Caller caller, boolean slash, boolean recursive, Command command)
-      implements Command {}
+  record WithCaller(
+      Caller caller, boolean slash, boolean recursive, Bytes certificate, Command command)
+      implements Command {
+
+    private static final Bytes COMMON_NAME = Bytes.utf8("CN=");
+
+    public WithCaller(Caller caller, boolean slash, boolean recursive, Command command) {
+      this(caller, slash, recursive, Bytes.EMPTY, command);
+    }
+
+    /** Returns the name under which the history records this command; empty if there is none. */
+    public Bytes author() {
+      if (caller instanceof Caller.Known known) {
+        return known.name();
+      }
+      return certificate.isEmpty() ? Bytes.EMPTY : COMMON_NAME.concat(certificate);
+    }
+  }
 
   /** Executes a v3 put, delete or transaction atomically. */
   record Operate(KeyOperation operation) implements Command {}

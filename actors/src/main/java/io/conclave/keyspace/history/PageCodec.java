@@ -21,13 +21,17 @@ import java.util.TreeMap;
  * lets a member replace a damaged blob with that of a peer.
  *
  * <p>The blob is a stored format. It begins with a version byte. Each revision is its distance from
- * the previous one (from 0 for the first), the distance to its last index, and a list of parts. A
- * part begins with a byte of flags. 0 stands for the page's next bulk removal. Otherwise the key
- * follows, and then the arrays of the {@link FileNode}s after and before the change, if they exist.
- * A file that is flagged as large has the page's next large value.
+ * the previous one (from 0 for the first), the distance to its last index, its {@linkplain
+ * OriginCodec origin} in version 2, and a list of parts. A part begins with a byte of flags. 0
+ * stands for the page's next bulk removal. Otherwise the key follows, and then the arrays of the
+ * {@link FileNode}s after and before the change, if they exist. A file that is flagged as large has
+ * the page's next large value.
  */
 final class PageCodec {
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
+
+  /** The version of a page whose origins are all unknown, which earlier releases can read. */
+  private static final int WITHOUT_ORIGINS = 1;
 
   private static final int REMOVAL = 0;
   private static final int HAS_FILE = 1;
@@ -57,12 +61,17 @@ final class PageCodec {
   private Page pack(List<RevisionChanges> revisions, ValueKeeper values) {
     long first = revisions.getFirst().revision();
     BitSet numbers = new BitSet();
-    out.writeByte(VERSION);
+    boolean hasOrigins = revisions.stream().anyMatch(changes -> changes.origin().isKnown());
+    OriginCodec origins = new OriginCodec();
+    out.writeByte(hasOrigins ? VERSION : WITHOUT_ORIGINS);
     long previous = 0;
     for (RevisionChanges changes : revisions) {
       long revision = changes.revision();
       numbers.set(Math.toIntExact(revision - first));
       out.writeVarint(revision - previous).writeVarint(changes.lastIndex() - revision);
+      if (hasOrigins) {
+        origins.write(out, changes.origin());
+      }
       write(changes);
       previous = revision;
     }
@@ -120,18 +129,20 @@ final class PageCodec {
   static List<RevisionChanges> decode(Page page, Bytes blob) {
     BinaryReader in = new BinaryReader(blob);
     int version = in.readByte();
-    if (version != VERSION) {
+    if (version != VERSION && version != WITHOUT_ORIGINS) {
       throw new LaterVersion("history pages", version, VERSION);
     }
     Iterator<Value> large = page.large().iterator();
     Iterator<Page.Removal> removals = page.removals().iterator();
     List<RevisionChanges> revisions = new ArrayList<>();
+    OriginCodec origins = new OriginCodec();
     long revision = 0;
     while (in.remaining() > 0) {
       revision += in.readNatural();
       long lastIndex = revision + in.readNatural();
+      Origin origin = version == WITHOUT_ORIGINS ? Origin.UNKNOWN : origins.read(in);
       List<Part> parts = in.readList(1, same -> readPart(in, large, removals));
-      revisions.add(new RevisionChanges(revision, lastIndex, parts));
+      revisions.add(new RevisionChanges(revision, lastIndex, parts, origin));
     }
     return revisions;
   }

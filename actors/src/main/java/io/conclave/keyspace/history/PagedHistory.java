@@ -239,7 +239,7 @@ public final class PagedHistory extends ChangeHistory {
   }
 
   /** Returns the revision of the newest change, or -1 if there is none. */
-  private long newestRevision() {
+  long newestRevision() {
     if (!open.isEmpty()) {
       return open.last().revision();
     }

@@ -35,15 +35,22 @@ public final class RevisionChanges {
   private final long revision;
   private final long lastIndex;
   private final List<Part> parts;
+  private final Origin origin;
   private final long bytes;
 
   /** Each part takes one store index, beginning with the revision. */
+  public RevisionChanges(long revision, List<Part> parts, Origin origin) {
+    this(revision, revision + parts.size() - 1, parts, origin);
+  }
+
+  /** Creates changes whose origin is unknown. */
   public RevisionChanges(long revision, List<Part> parts) {
-    this(revision, revision + parts.size() - 1, parts);
+    this(revision, parts, Origin.UNKNOWN);
   }
 
   /** Only a closed page stores {@code lastIndex}: see {@link PagedHistory#sealed}. */
-  public RevisionChanges(long revision, long lastIndex, List<Part> parts) {
+  public RevisionChanges(long revision, long lastIndex, List<Part> parts, Origin origin) {
+    this.origin = origin;
     this.revision = revision;
     this.lastIndex = lastIndex;
     this.parts = List.copyOf(parts);
@@ -169,6 +176,10 @@ public final class RevisionChanges {
     return lastIndex;
   }
 
+  public Origin origin() {
+    return origin;
+  }
+
   List<Part> parts() {
     return parts;
   }
@@ -196,12 +207,12 @@ public final class RevisionChanges {
         all.add(part);
       }
     }
-    return new RevisionChanges(revision, lastIndex, all);
+    return new RevisionChanges(revision, lastIndex, all, origin);
   }
 
   /** Returns what these changes add to the live data while they are in an open page. */
   HistorySize size() {
-    HistorySize size = HistorySize.ZERO;
+    HistorySize size = new HistorySize(origin.user().length(), origin.user().length(), 0);
     for (Part part : parts) {
       size =
           size.plus(
@@ -333,6 +344,9 @@ public final class RevisionChanges {
         case Removed removed -> removed.writeTo(to);
       }
     }
+    if (origin.isKnown()) {
+      to.origin(origin);
+    }
     to.revision(revision);
   }
 
@@ -352,6 +366,7 @@ public final class RevisionChanges {
     return other instanceof RevisionChanges that
         && revision == that.revision
         && lastIndex == that.lastIndex
+        && origin.equals(that.origin)
         && allChanges().equals(that.allChanges());
   }
 

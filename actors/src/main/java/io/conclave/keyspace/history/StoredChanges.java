@@ -33,5 +33,8 @@ public interface StoredChanges {
 
   void node(StoredNode node);
 
+  /** Precedes {@link #revision} if the origin of that revision is known. */
+  void origin(Origin origin);
+
   void revision(long revision);
 }

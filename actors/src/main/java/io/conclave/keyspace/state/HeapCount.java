@@ -4,6 +4,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.ValueKeeper;
@@ -104,4 +105,7 @@ public final class HeapCount implements StoredKeySpace, ValueKeeper {
 
   @Override
   public void revision(long revision) {}
+
+  @Override
+  public void origin(Origin origin) {}
 }

@@ -14,6 +14,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.Ttl;
@@ -67,6 +68,9 @@ public final class KeySpaceBatch {
    * hold each large value once, outside the blocks of the tree.
    */
   public static final int VALUE_FILES_VERSION = 7;
+
+  /** From this command version on, the change history has the {@link Origin} of each revision. */
+  public static final int ORIGIN_VERSION = 8;
 
   private final KeyWrites writes;
   private final V2Writes v2;
@@ -138,6 +142,8 @@ public final class KeySpaceBatch {
    */
   public Applied apply(Command command, Stamp stampOfEntry) {
     begin(stampOfEntry);
+    writes.attribute(
+        command instanceof Command.WithCaller from ? from.author() : Bytes.EMPTY, cause(command));
     return applied(
         command instanceof Command.WithCaller withCaller
             ? allows(withCaller) ? outcome(withCaller.command()) : new Outcome.Forbidden()
@@ -153,6 +159,20 @@ public final class KeySpaceBatch {
     return !auth.isEnabled()
         || cluster.commandVersion() < WITH_CALLER_VERSION
         || allows(new Command.WithCaller(new Caller.Guest(), false, false, command));
+  }
+
+  private static Origin.Cause cause(Command command) {
+    return switch (command) {
+      case Command.WithCaller withCaller -> cause(withCaller.command());
+      case Command.Operate _ -> Origin.Cause.V3;
+      case Command.Sync _ -> Origin.Cause.TTL_EXPIRY;
+      case Command.ExpireLeases _ -> Origin.Cause.LEASE_EXPIRY;
+      case Command.Revoke _ -> Origin.Cause.LEASE_REVOCATION;
+      case Command.Set set when set.refresh() -> Origin.Cause.REFRESH;
+      case Command.Update update when update.refresh() -> Origin.Cause.REFRESH;
+      case Command.CompareAndSwap swap when swap.refresh() -> Origin.Cause.REFRESH;
+      default -> Origin.Cause.V2; // Of the other commands, only those of v2 change keys.
+    };
   }
 
   private boolean allows(Command.WithCaller withCaller) {

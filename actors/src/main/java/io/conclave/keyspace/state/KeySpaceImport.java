@@ -13,6 +13,7 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
+import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.Deadline;
@@ -36,6 +37,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongFunction;
 
 /**
  * Builds a key space from the revisions of another store, and keeps their numbers. Unlike a write
@@ -56,6 +58,7 @@ public final class KeySpaceImport {
   private static final long SINGLE_DELETES_BYTES_MAX = 1 << 20;
 
   private final ValueKeeper values;
+  private final LongFunction<Origin> origins;
   private final TreeEdit tree = new TreeEdit(Directory.EMPTY_ROOT);
   private final List<RevisionChanges.Part> parts = new ArrayList<>();
   private long partsBytes;
@@ -71,10 +74,17 @@ public final class KeySpaceImport {
   /**
    * @param compacted the revision of the last compaction, or 0; earlier changes leave no history
    * @param values takes over the pages of the history, and large values that arrive as bytes
+   * @param origins gives the origin of a revision, and is called in ascending order
    */
-  public KeySpaceImport(long compacted, ValueKeeper values) {
+  public KeySpaceImport(long compacted, ValueKeeper values, LongFunction<Origin> origins) {
+    this.origins = origins;
     this.values = values;
     this.changes = ChangeHistory.restored(compacted, compacted, LIMITS).paged(values);
+  }
+
+  /** Begins an import of revisions whose origins are unknown. */
+  public KeySpaceImport(long compacted, ValueKeeper values) {
+    this(compacted, values, _ -> Origin.UNKNOWN);
   }
 
   /** Returns the newest revision. */
@@ -154,7 +164,9 @@ public final class KeySpaceImport {
   private void endRevision() {
     endRemoval();
     if (!parts.isEmpty() && revision >= changes.first()) {
-      changes = changes.append(new RevisionChanges(revision, revision, parts), values);
+      changes =
+          changes.append(
+              new RevisionChanges(revision, revision, parts, origins.apply(revision)), values);
     }
     parts.clear();
     partsBytes = 0;
@@ -325,9 +337,7 @@ public final class KeySpaceImport {
     StorageState storage =
         StorageState.NONE.withInheritedBytes(root.dataBytes() + leases.heapBytes());
     ClusterState cluster =
-        ClusterState.NONE
-            .withCommandVersion(KeySpaceBatch.VALUE_FILES_VERSION)
-            .withStorage(storage);
+        ClusterState.NONE.withCommandVersion(KeySpaceBatch.ORIGIN_VERSION).withStorage(storage);
     return new KeySpace(
         revision, new Stamp(0, wallTime), root, leases, history, changes, stats, cluster, users);
   }

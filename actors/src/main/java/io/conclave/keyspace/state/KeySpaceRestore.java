@@ -9,6 +9,7 @@ import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
+import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.history.StoredPage;
@@ -44,6 +45,7 @@ public final class KeySpaceRestore implements StoredKeySpace {
   private AuthState auth = AuthState.NONE;
   private Leases leases = Leases.NONE;
   private StorageState storage = StorageState.NONE;
+  private Origin origin = Origin.UNKNOWN;
   private long leasedKeyBytes;
 
   public KeySpaceRestore(StoredHeader header) {
@@ -146,8 +148,14 @@ public final class KeySpaceRestore implements StoredKeySpace {
   }
 
   @Override
+  public void origin(Origin stored) {
+    origin = stored;
+  }
+
+  @Override
   public void revision(long revision) {
-    RevisionChanges next = new RevisionChanges(revision, parts);
+    RevisionChanges next = new RevisionChanges(revision, parts, origin);
+    origin = Origin.UNKNOWN;
     changes = Optional.of(begunChanges().append(next, ValueKeeper.IN_HEAP));
     parts.clear();
   }

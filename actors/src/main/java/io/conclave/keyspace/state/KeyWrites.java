@@ -13,6 +13,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
+import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.Deadline;
@@ -70,6 +71,15 @@ final class KeyWrites {
 
   private int version;
   private boolean omitsEvents;
+
+  /** The author and the kind of the command that is being applied. */
+  private Bytes user = Bytes.EMPTY;
+
+  private Origin.Cause cause = Origin.Cause.UNKNOWN;
+
+  /** The origin of {@link #changed}. */
+  private Origin origin = Origin.UNKNOWN;
+
   private final ComparedValues compared = new ComparedValues();
 
   KeyWrites(KeySpace before, ValueKeeper values) {
@@ -110,6 +120,12 @@ final class KeyWrites {
       changes = changes.paged(values);
     }
     events = List.of();
+  }
+
+  /** Names the author and the kind of the command that is being applied, for the history. */
+  void attribute(Bytes author, Origin.Cause kind) {
+    user = author;
+    cause = kind;
   }
 
   /** Continues with the revision that a batch would have if it began here. */
@@ -189,6 +205,9 @@ final class KeyWrites {
         flushChanges();
         revision = at;
       }
+      if (changed.isEmpty() && version >= KeySpaceBatch.ORIGIN_VERSION) {
+        origin = new Origin(now.wallTime(), user, cause);
+      }
       changed.add(part);
       revisionEnd = index;
     }
@@ -200,7 +219,7 @@ final class KeyWrites {
 
   private void flushChanges() {
     if (!changed.isEmpty()) {
-      changes = changes.append(new RevisionChanges(revision, changed), values);
+      changes = changes.append(new RevisionChanges(revision, changed, origin), values);
       changed = new ArrayList<>();
     }
   }

@@ -185,7 +185,7 @@ public final class AccessControl {
       Access access,
       Command command,
       Function<Command, CompletionStage<MemberReply<Outcome>>> by) {
-    CompletionStage<MemberReply<Outcome>> first = by.apply(withCaller(access, command));
+    CompletionStage<MemberReply<Outcome>> first = by.apply(withCaller(request, access, command));
     return retryIfForbidden(
         first,
         _ ->
@@ -193,7 +193,8 @@ public final class AccessControl {
                 .thenCompose(
                     verdict ->
                         switch (verdict) {
-                          case Verdict.Allowed(Access now) -> by.apply(withCaller(now, command));
+                          case Verdict.Allowed(Access now) ->
+                              by.apply(withCaller(request, now, command));
                           case Verdict.Denied() -> first;
                           case Verdict.Unknown(String cause) -> notProposed(cause);
                         }));
@@ -232,20 +233,28 @@ public final class AccessControl {
     return applies && tree.auth().isEnabled() && isCutOff();
   }
 
-  private Command withCaller(Access access, Command command) {
+  private Command withCaller(HttpRequest request, Access access, Command command) {
     Bytes path = access.path();
+    boolean slash = path.at(path.length() - 1) == '/';
     return withCaller(
-        access.caller(), path.at(path.length() - 1) == '/', access.recursive(), command);
+        access.caller(), ClientAddress.from(request), slash, access.recursive(), command);
   }
 
   /** Prepares a v3 command for proposal by attaching its caller, if needed. */
-  public Command withCaller(Caller caller, Command command) {
-    return withCaller(caller, false, false, command);
+  public Command withCaller(Caller caller, ClientAddress client, Command command) {
+    return withCaller(caller, client, false, false, command);
   }
 
-  /** Attaches the caller to a command if it can matter when the command is applied. */
-  private Command withCaller(Caller caller, boolean slash, boolean recursive, Command command) {
+  /** Attaches the caller to a command if it can matter for permissions or for the history. */
+  private Command withCaller(
+      Caller caller, ClientAddress client, boolean slash, boolean recursive, Command command) {
     KeySpace tree = gateways.published().tree().get();
+    if (!client.commonName().isEmpty()
+        && !(caller instanceof Caller.Known)
+        && tree.commandVersion() >= KeySpaceBatch.ORIGIN_VERSION) {
+      Bytes certificate = Bytes.utf8(client.commonName());
+      return new Command.WithCaller(caller, slash, recursive, certificate, command);
+    }
     return tree.auth().hasBegun() && tree.commandVersion() >= KeySpaceBatch.WITH_CALLER_VERSION
         ? new Command.WithCaller(caller, slash, recursive, command)
         : command;

@@ -318,7 +318,10 @@ public final class AuthCalls implements Calls {
     if (refusal.isPresent()) {
       return failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + refusal.get().message());
     }
-    Command command = access.shared().withCaller(context.caller, new Command.ChangeAuth(change));
+    Command command =
+        access
+            .shared()
+            .withCaller(context.caller, context.from.client(), new Command.ChangeAuth(change));
     return gateways
         .member()
         .propose(CommandCodec.encode(command), gateways.deadlineNanos())

@@ -90,7 +90,7 @@ final class Writes {
       denial = refusal.orElse(V3Access.refusal(caller));
       return refusal.isPresent()
           ? CompletableFuture.completedFuture(DENIED)
-          : keys.write(access.shared().withCaller(caller, command), from.hasGone());
+          : keys.write(access.shared().withCaller(caller, from.client(), command), from.hasGone());
     }
   }
 

@@ -1,0 +1,34 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.base.Bytes;
+
+/**
+ * When, by whom and how the changes of one revision were made.
+ *
+ * @param time the leader's wall clock when it logged the write, in milliseconds since 1970
+ * @param user the authenticated user; else {@code CN=} and the name in the client's certificate;
+ *     else empty
+ */
+public record Origin(long time, Bytes user, Cause cause) {
+
+  /** The origin of a revision from etcd, or from before all members recorded origins. */
+  public static final Origin UNKNOWN = new Origin(0, Bytes.EMPTY, Cause.UNKNOWN);
+
+  /** The kind of write. The ordinals are stored, so constants are only added at the end. */
+  public enum Cause {
+    UNKNOWN,
+    /** A put, delete or transaction of v3. */
+    V3,
+    /** A write of v1 or v2. */
+    V2,
+    /** A v2 write that changed only the TTL. */
+    REFRESH,
+    TTL_EXPIRY,
+    LEASE_EXPIRY,
+    LEASE_REVOCATION
+  }
+
+  public boolean isKnown() {
+    return cause != Cause.UNKNOWN;
+  }
+}
