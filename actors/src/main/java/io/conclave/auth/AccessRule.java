@@ -119,6 +119,13 @@ public final class AccessRule {
         : user(auth, caller).isPresent();
   }
 
+  /** Returns whether {@code caller} is a valid user, or a guest while guests have a role. */
+  public static boolean hasRoles(AuthState auth, Caller caller) {
+    return caller instanceof Caller.Guest
+        ? auth.role(Role.GUEST).isPresent()
+        : user(auth, caller).isPresent();
+  }
+
   /** Returns whether {@code caller} may change users, roles, members and the auth switch. */
   public static boolean isRoot(AuthState auth, Caller caller) {
     return allows(auth, caller, roles -> false);

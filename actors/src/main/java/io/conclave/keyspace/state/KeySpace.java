@@ -13,9 +13,11 @@ import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.history.OldKeys;
+import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
@@ -400,6 +402,11 @@ public final class KeySpace {
     return canReadAt(revision)
         ? keysAt(revision, List.of(KeyRange.ALL), Long.MAX_VALUE).map(this::withKeys)
         : Optional.empty();
+  }
+
+  /** Searches the history, which must be a {@link PagedHistory}. It may block on the disk. */
+  public ChangeSearch.Result searchChanges(ChangeSearch.Query query) {
+    return ChangeSearch.run((PagedHistory) changes, root, query);
   }
 
   /** Whether the keys at {@code revision} can still be read. */

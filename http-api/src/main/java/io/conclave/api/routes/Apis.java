@@ -31,6 +31,7 @@ import io.conclave.api.v3.ClusterCalls;
 import io.conclave.api.v3.ElectionCalls;
 import io.conclave.api.v3.EtcdCalls;
 import io.conclave.api.v3.GatewayRoute;
+import io.conclave.api.v3.HistoryCalls;
 import io.conclave.api.v3.KeyCalls;
 import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
@@ -199,6 +200,7 @@ public final class Apis {
                 longResponses,
                 settings.idleTimeout()),
             new AuthCalls(gateways, v3Access, header),
+            new HistoryCalls(gateway, v3Access, responseBudget, header),
             new ResponseValues(responseBudget, gateway::newest));
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();

@@ -23,6 +23,7 @@ public record EtcdCalls(
     MaintenanceCalls maintenance,
     SnapshotCalls snapshots,
     AuthCalls auth,
+    HistoryCalls history,
     ResponseValues values)
     implements Calls {
   @Override
@@ -56,6 +57,7 @@ public record EtcdCalls(
       case "Election" -> values.loaded(elections.handle(call, request, from));
       case "Cluster" -> cluster.handle(call, request, from);
       case "Maintenance" -> values.loaded(maintenance.handle(call, request, from));
+      case "History" -> values.loaded(history.handle(call, request, from));
       case "Health" -> Reply.now(HealthCalls.check(request));
       default -> auth.handle(call, request, from);
     };

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The messages and calls of etcd 3.5's API: one table for gRPC and for the JSON gateway. */
+/**
+ * The messages and calls of etcd 3.5's API, and those that Conclave adds in the package {@code
+ * conclavepb}: one table for gRPC and for the JSON gateway.
+ */
 public final class EtcdApi {
   /** The enums, one a line: the name, then the values, numbered from 0. */
   private static final String ENUMS =
@@ -168,6 +171,16 @@ public final class EtcdApi {
       AuthRoleGrantPermissionResponse 1:header:ResponseHeader
       AuthRoleRevokePermissionRequest 1:role:string 2:key:bytes 3:range_end:bytes
       AuthRoleRevokePermissionResponse 1:header:ResponseHeader
+      ChangeListRequest     1:key:bytes 2:range_end:bytes 3:min_revision:int64 4:max_revision:int64\
+       5:newest_first:bool 6:skip:int64 7:limit:int64 8:values:bool\
+       9:serializable:bool
+      Change                1:revision:int64 2:time:int64 3:user:string 4:action:string 5:api:string\
+       6:key:bytes 7:kv:KeyValue 8:prev_kv:KeyValue 9:value_size:int64\
+       10:prev_value_size:int64 11:has_ttl:bool 12:prev_has_ttl:bool
+      ChangeListResponse    1:header:ResponseHeader 2:changes:Change* 3:first_revision:int64\
+       4:more:bool 5:next_revision:int64 6:next_skip:int64
+      RevisionGetRequest    1:time:int64
+      RevisionGetResponse   1:header:ResponseHeader 2:revision:int64
       """;
 
   /**
@@ -225,6 +238,8 @@ public final class EtcdApi {
       v3electionpb.Election/Leader        election/leader
       v3electionpb.Election/Observe*:Leader election/observe
       v3electionpb.Election/Resign        election/resign
+      conclavepb.History/ChangeList       history/changes
+      conclavepb.History/RevisionGet      history/revision
       grpc.health.v1.Health/Check:HealthCheck
       grpc.health.v1.Health/Watch*:HealthCheck
       """;

@@ -1,0 +1,242 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.tree.Directory;
+import io.conclave.keyspace.tree.FileNode;
+import io.conclave.keyspace.tree.FlatWalk;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+
+/**
+ * Lists the changes of a range of keys, a part at a time. It loads pages, and so may block, but it
+ * reads no large value.
+ *
+ * <p>A search for many keys visits every page. A search for one key, newest first, follows the mod
+ * revisions of its previous states, and finds its deletions in the summaries of the pages.
+ */
+public final class ChangeSearch {
+
+  /** One call loads at most this many pages, some 30 MiB, even if it has found nothing. */
+  private static final int PAGES_MAX = 500;
+
+  private final PagedHistory history;
+  private final Query query;
+  private final List<Change> found = new ArrayList<>();
+  private long foundBytes;
+
+  /**
+   * What to search for.
+   *
+   * @param visible whether the caller may see a key
+   * @param first the lowest revision
+   * @param last the highest revision
+   * @param newestFirst the order of the revisions; the changes of one revision keep their order
+   * @param skip the number of visible changes to omit in the revision at which the search begins
+   * @param withValues whether the values count toward {@code bytesMax}
+   */
+  public record Query(
+      KeyRange keys,
+      Predicate<Bytes> visible,
+      long first,
+      long last,
+      boolean newestFirst,
+      long skip,
+      int changesMax,
+      long bytesMax,
+      boolean withValues) {}
+
+  /** A change of one key. A file is null if the key did not exist then. */
+  public record Change(
+      long revision, Origin origin, Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {}
+
+  /** The place at which a search continues, as a revision and its {@link Query#skip}. */
+  public record Position(long revision, long skip) {}
+
+  /**
+   * A part of the changes.
+   *
+   * @param bytes the size of their keys and users, and of their values if these were requested
+   * @param next present if there may be more changes
+   */
+  public record Result(List<Change> changes, long bytes, Optional<Position> next) {}
+
+  private ChangeSearch(PagedHistory history, Query query) {
+    this.history = history;
+    this.query = query;
+  }
+
+  /**
+   * @param live the current keys
+   */
+  public static Result run(PagedHistory history, Directory live, Query query) {
+    ChangeSearch search = new ChangeSearch(history, query);
+    Optional<Position> next = query.newestFirst ? search.backward(live) : search.forward();
+    return new Result(search.found, search.foundBytes, next);
+  }
+
+  private Optional<Position> forward() {
+    long revision = Math.max(query.first, history.first());
+    for (int pages = 0; pages < PAGES_MAX; pages++) {
+      long page = history.pageOf(revision);
+      for (RevisionChanges changes : history.changesOf(page)) {
+        if (changes.revision() > query.last) {
+          return Optional.empty();
+        }
+        Optional<Position> full = changes.revision() < revision ? Optional.empty() : add(changes);
+        if (full.isPresent()) {
+          return full;
+        }
+      }
+      if (page == history.openPage()) {
+        return Optional.empty();
+      }
+      revision = history.page(page).last() + 1;
+    }
+    return Optional.of(new Position(revision, 0));
+  }
+
+  private Optional<Position> backward(Directory live) {
+    long lowest = Math.max(query.first, history.first());
+    long revision = query.last;
+    // For one key: its state after the revision, if that is known, and null if it did not exist.
+    boolean follows = query.keys.isOneKey() && revision >= history.newestRevision();
+    FileNode state = follows ? live.keyOrNull(query.keys.key()) : null;
+    for (int pages = 0; pages < PAGES_MAX; pages++) {
+      revision = follows ? Math.min(revision, lastChange(state, revision)) : revision;
+      if (revision < lowest) {
+        return Optional.empty();
+      }
+      long page = history.pageOf(revision);
+      for (RevisionChanges changes : history.changesOf(page).reversed()) {
+        if (changes.revision() >= lowest && changes.revision() <= revision) {
+          int count = found.size();
+          Optional<Position> full = add(changes);
+          if (full.isPresent()) {
+            return full;
+          }
+          if (query.keys.isOneKey() && found.size() > count) {
+            follows = true;
+            state = found.get(count).beforeOrNull;
+          }
+        }
+      }
+      if (page <= history.oldestKeptPage()) {
+        return Optional.empty();
+      }
+      revision = history.page(page - 1).last();
+    }
+    return Optional.of(new Position(revision, 0));
+  }
+
+  /** Returns a revision that is not below the last change of the one key up to {@code revision}. */
+  private long lastChange(FileNode stateOrNull, long revision) {
+    if (stateOrNull != null) {
+      return stateOrNull.revisions().modified();
+    }
+    long page = history.pageOf(revision);
+    while (page >= history.oldestKeptPage()
+        && page < history.openPage()
+        && !deletesKey(history.page(page))) {
+      page--;
+    }
+    if (page == history.openPage()) {
+      return revision;
+    }
+    return page < history.oldestKeptPage() ? -1 : history.page(page).last();
+  }
+
+  private boolean deletesKey(Page page) {
+    List<Bytes> deleted = new ArrayList<>(1);
+    page.deleted().forEachCreatedUpTo(Long.MAX_VALUE, query.keys, deleted::add);
+    return !deleted.isEmpty()
+        || page.removals().stream()
+            .anyMatch(removal -> removal.part().root().keyOrNull(query.keys.key()) != null);
+  }
+
+  /** Adds the changes of one revision, and returns where to continue if the result is full. */
+  private Optional<Position> add(RevisionChanges changes) {
+    long begin = query.newestFirst ? query.last : query.first;
+    Adder adder = new Adder(changes, changes.revision() == begin ? query.skip : 0);
+    for (RevisionChanges.Part part : changes.parts()) {
+      if (!adder.add(part)) {
+        return Optional.of(new Position(changes.revision(), adder.passed));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Counts the visible changes of one revision. Its methods return false if the result is full. */
+  private final class Adder {
+    private final RevisionChanges changes;
+    private final long skip;
+    private long passed;
+
+    Adder(RevisionChanges changes, long skip) {
+      this.changes = changes;
+      this.skip = skip;
+    }
+
+    boolean add(RevisionChanges.Part part) {
+      switch (part) {
+        case RevisionChanges.Changed one -> {
+          return !query.keys.contains(one.key())
+              || add(one.key(), one.afterOrNull(), one.beforeOrNull());
+        }
+        case RevisionChanges.Removed(Directory root) -> {
+          for (FlatWalk walk = new FlatWalk(root, query.keys); walk.next(); ) {
+            if (!add(walk.key(), null, walk.file())) {
+              return false;
+            }
+          }
+          return true;
+        }
+      }
+    }
+
+    private boolean add(Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
+      if (!query.visible.test(key)) {
+        return true;
+      }
+      if (passed >= skip) {
+        if (found.size() >= query.changesMax || foundBytes >= query.bytesMax) {
+          return false;
+        }
+        found.add(new Change(changes.revision(), changes.origin(), key, afterOrNull, beforeOrNull));
+        foundBytes += key.length() + changes.origin().user().length();
+        foundBytes += valueBytes(afterOrNull) + valueBytes(beforeOrNull);
+      }
+      passed++;
+      return true;
+    }
+
+    private long valueBytes(FileNode fileOrNull) {
+      return query.withValues && fileOrNull != null ? fileOrNull.valueLength() : 0;
+    }
+  }
+
+  /**
+   * Returns the revision that the store had at a time: the one before the first later change.
+   *
+   * @param time milliseconds since 1970
+   * @param current the current revision
+   * @return empty if the history has no time that is early enough, and earlier changes existed
+   */
+  public static OptionalLong revisionAt(ChangeHistory history, long time, long current) {
+    long later =
+        BoundedLog.firstReaching(
+            time + 1,
+            history.first(),
+            current + 1,
+            revision -> history.from(revision).map(next -> next.origin().time()).orElse(time + 1));
+    boolean isKnown =
+        later == history.first()
+            ? later == 0
+            : history.from(later - 1).orElseThrow().origin().isKnown();
+    long revision = history.from(later).map(next -> next.revision() - 1).orElse(current);
+    return isKnown ? OptionalLong.of(revision) : OptionalLong.empty();
+  }
+}

@@ -1,0 +1,201 @@
+package io.conclave.keyspace.history;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.TreeCodec;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyChange;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.raft.core.Stamp;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+final class ChangeSearchTest {
+
+  private static final long WALL_OFFSET = 1_700_000_000_000L;
+  private static final KeyRange PREFIX = new KeyRange(Bytes.utf8("/a/"), Bytes.utf8("/a0"));
+
+  /** The small byte limit gives pages of about one kilobyte. */
+  private KeySpace tree = KeySpace.initial(new HistoryLimits(10, 16 << 10));
+
+  private long now;
+
+  @Test
+  void recordsTheTimeTheUserAndTheCauseThroughPagesAndSnapshots() {
+    apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    apply(put("/a/old", 0));
+    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(new Command.Grant(7, 60));
+    apply(by(new Caller.Known(Bytes.utf8("ann"), Bytes.EMPTY), "ignored", put("/a/leased", 7)));
+    apply(by(new Caller.Guest(), "web", set("/a/ttl", false)));
+    apply(set("/a/ttl", true));
+    apply(new Command.Revoke(7));
+    now += 5000;
+    apply(new Command.Sync());
+    List<String> expected =
+        List.of(
+            "0  UNKNOWN",
+            "5 ann V3",
+            "6 CN=web V2",
+            "7  REFRESH",
+            "8  LEASE_REVOCATION",
+            "5009  TTL_EXPIRY");
+
+    for (int round = 0; round < 2; round++) {
+      TreeCodec.Reader reader = new TreeCodec.Reader();
+      TreeCodec.write(tree, reader::accept, reader::acceptLarge);
+      assertEquals(tree, reader.finish());
+      assertEquals(
+          expected,
+          all(PREFIX, false, 100, _ -> true).stream()
+              .map(ChangeSearch.Change::origin)
+              .map(o -> "%d %s %s".formatted(o.time() % WALL_OFFSET, o.user().utf8(), o.cause()))
+              .toList());
+      for (int i = 0; i < 500; i++) {
+        apply(put("/other", 0)); // This closes the page, and drops its objects.
+      }
+    }
+  }
+
+  @Test
+  void everyOrderAndLimitGivesTheChangesThatAWatchGets() {
+    for (int seed = 0; seed < 10; seed++) {
+      Random random = new Random(seed);
+      tree = KeySpace.initial(new HistoryLimits(10, 16 << 10));
+      apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+      for (int i = 0; i < 1500; i++) {
+        String key = (random.nextInt(20) == 0 ? "/a/" : "/b/") + random.nextInt(5);
+        switch (random.nextInt(8)) {
+          case 0 -> apply(delete(KeyRange.of(Bytes.utf8(key))));
+          case 1 -> apply(random.nextInt(20) == 0 ? delete(PREFIX) : put(key, 0));
+          case 2 ->
+              apply(
+                  random.nextInt(40) == 0
+                      ? new Command.Delete(KeyPath.of("/a"), true, true)
+                      : put(key, 0));
+          default -> apply(put(key, 0));
+        }
+      }
+      apply(new Command.Compact(1 + random.nextInt(300)));
+      Predicate<Bytes> visible = key -> !key.utf8().equals("/a/3");
+      for (KeyRange keys : List.of(PREFIX, KeyRange.of(Bytes.utf8("/a/1")), KeyRange.ALL)) {
+        List<KeyChange> watched = watched(keys, visible);
+        for (int limit : List.of(2, 1000)) {
+          assertEquals(texts(watched), found(keys, false, limit, visible));
+          List<KeyChange> newestFirst =
+              watched.stream().sorted(Comparator.comparingLong(each -> -each.revision())).toList();
+          assertEquals(texts(newestFirst), found(keys, true, limit, visible));
+        }
+      }
+    }
+  }
+
+  @Test
+  void findsTheRevisionAtATime() {
+    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    Map<Long, Long> revisionsByTime = new TreeMap<>(Map.of(now, 0L));
+    for (int i = 0; i < 300; i++) {
+      now += 10;
+      apply(put("/a/k", 0));
+      revisionsByTime.put(now, tree.revision());
+      revisionsByTime.put(now + 10, tree.revision());
+    }
+    revisionsByTime.forEach((time, revision) -> assertEquals(OptionalLong.of(revision), at(time)));
+
+    apply(new Command.Compact(100));
+    assertTrue(at(50).isEmpty());
+    assertEquals(OptionalLong.of(300), at(now));
+  }
+
+  private OptionalLong at(long time) {
+    return ChangeSearch.revisionAt(tree.changes(), WALL_OFFSET + time, tree.revision());
+  }
+
+  private List<KeyChange> watched(KeyRange keys, Predicate<Bytes> visible) {
+    List<KeyChange> all = new ArrayList<>();
+    for (var next = tree.changes().from(0);
+        next.isPresent();
+        next = tree.changes().from(next.get().revision() + 1)) {
+      next.get().forEach(keys, all::add);
+    }
+    return all.stream().filter(change -> visible.test(change.key())).toList();
+  }
+
+  private static List<String> texts(List<KeyChange> changes) {
+    return changes.stream()
+        .map(each -> each.revision() + each.key().utf8() + each.now().isPresent())
+        .toList();
+  }
+
+  private List<String> found(
+      KeyRange keys, boolean newestFirst, int limit, Predicate<Bytes> visible) {
+    return all(keys, newestFirst, limit, visible).stream()
+        .map(each -> each.revision() + each.key().utf8() + (each.afterOrNull() != null))
+        .toList();
+  }
+
+  private List<ChangeSearch.Change> all(
+      KeyRange keys, boolean newestFirst, int limit, Predicate<Bytes> visible) {
+    List<ChangeSearch.Change> all = new ArrayList<>();
+    var next = Optional.of(new ChangeSearch.Position(newestFirst ? Long.MAX_VALUE : 0, 0));
+    while (next.isPresent()) {
+      long first = newestFirst ? 0 : next.get().revision();
+      long last = newestFirst ? next.get().revision() : Long.MAX_VALUE;
+      ChangeSearch.Result part =
+          tree.searchChanges(
+              new ChangeSearch.Query(
+                  keys,
+                  visible,
+                  first,
+                  last,
+                  newestFirst,
+                  next.get().skip(),
+                  limit,
+                  1 << 20,
+                  true));
+      all.addAll(part.changes());
+      next = part.next();
+    }
+    return all;
+  }
+
+  private void apply(Command command) {
+    Command logged = CommandCodec.decode(CommandCodec.encode(command));
+    tree = tree.apply(logged, new Stamp(++now, WALL_OFFSET)).after();
+  }
+
+  private static Command by(Caller caller, String certificate, Command command) {
+    return new Command.WithCaller(caller, false, false, Bytes.utf8(certificate), command);
+  }
+
+  private static Command put(String key, long lease) {
+    return new Command.Operate(
+        new KeyOperation.Put(Bytes.utf8(key), Bytes.utf8("value"), lease, false, false, false));
+  }
+
+  private static Command set(String key, boolean refresh) {
+    return new Command.Set(KeyPath.of(key), Bytes.EMPTY, false, new Ttl.Seconds(1), refresh);
+  }
+
+  private static Command delete(KeyRange keys) {
+    return new Command.Operate(new KeyOperation.DeleteRange(keys, false));
+  }
+}
