@@ -12,11 +12,13 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The bucket in which a snapshot file carries what only v2 has. etcd ignores the bucket but keeps
- * it, so a later snapshot of that etcd can hold a bucket that is older than its keys.
+ * The bucket in which a snapshot file carries what only v2 has, and who made each change. etcd
+ * ignores the bucket but keeps it, so a later snapshot of that etcd can hold a bucket that is older
+ * than its keys.
  *
  * <p>This is a stored format. The entry {@code outline/N}, with N as eight big-endian bytes, is the
- * next part of a {@link TreeOutline}. The entry {@code revision} is the revision of the file.
+ * next part of a {@link TreeOutline}, and {@code origins/N} one of the {@link StoredOrigins}. The
+ * entry {@code revision} is the revision of the file.
  *
  * @param revision the revision of the file when the bucket was written
  */
@@ -25,17 +27,33 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   public static final String NAME = "conclave";
 
   private static final Bytes OUTLINE = Bytes.utf8("outline/");
+  private static final Bytes ORIGINS = Bytes.utf8("origins/");
   private static final String REVISION = "revision";
 
   /** Passes the entries of the bucket on, in the order of their keys. */
   public static void write(KeySpace tree, BiConsumer<Bytes, Bytes> entries) {
     long[] parts = {0};
+    StoredOrigins.write(
+        tree.changes(), part -> entries.accept(ORIGINS.concat(number(parts[0]++)), part));
     TreeOutline.write(tree, part -> entries.accept(OUTLINE.concat(number(parts[0]++)), part));
     entries.accept(Bytes.utf8(REVISION), number(tree.revision()));
   }
 
   private static Bytes number(long number) {
     return new BinaryWriter(Long.BYTES).writeLong(number).finish();
+  }
+
+  /** Returns the origins in the bucket of a database; none if it has no such bucket. */
+  static StoredOrigins readOrigins(BoltFile database) throws IOException {
+    StoredOrigins origins = new StoredOrigins();
+    database.forEach(
+        NAME,
+        (key, value) -> {
+          if (key.startsWith(ORIGINS)) {
+            origins.add(value);
+          }
+        });
+    return origins;
   }
 
   /** Returns the bucket of a database; empty if Conclave did not write the database. */

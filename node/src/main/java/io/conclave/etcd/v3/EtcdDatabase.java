@@ -62,7 +62,9 @@ final class EtcdDatabase {
     long compacted =
         Math.max(
             revision(database, "scheduledCompactRev"), revision(database, "finishedCompactRev"));
-    var reader = new EtcdDatabase(database, new KeySpaceImport(compacted, values), progress);
+    StoredOrigins origins = ConclaveBucket.readOrigins(database);
+    var reader =
+        new EtcdDatabase(database, new KeySpaceImport(compacted, values, origins::at), progress);
     database.forEachPlaced("key", reader::readRecord);
     reader.store.advanceTo(Math.max(1, compacted));
     return reader.store;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
-import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.history.RevisionChanges;
@@ -47,7 +46,7 @@ class EtcdExportTest {
   void aRandomStoreSurvivesTheRoundTrip(int seed) throws Exception {
     Random random = new Random(seed);
     // Older command versions keep no history, or a bounded one.
-    apply(new Command.RaiseVersion(random.nextInt(4, KeySpaceBatch.VALUE_FILES_VERSION + 1)));
+    apply(new Command.RaiseVersion(random.nextInt(4, KeySpaceBatch.ORIGIN_VERSION + 1)));
     for (int steps = random.nextInt(400); steps > 0; steps--) {
       apply(randomCommand(random));
     }
@@ -88,7 +87,7 @@ class EtcdExportTest {
     long revision = Math.max(0, tree.revision() - random.nextInt(3) * random.nextInt(30));
     return switch (random.nextInt(5)) {
       case 0 -> new Command.DiscardHistory(revision);
-      case 1 -> new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION);
+      case 1 -> new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION);
       default -> new Command.Compact(revision);
     };
   }
@@ -168,7 +167,7 @@ class EtcdExportTest {
   }
 
   private void apply(Command command) {
-    tree = tree.apply(command, Stamp.ZERO).after();
+    tree = tree.apply(command, new Stamp(0, tree.index())).after();
   }
 
   private KeySpace roundTrip(KeySpace source) throws IOException {
@@ -219,10 +218,12 @@ class EtcdExportTest {
     return leases;
   }
 
-  private static List<KeyChange> events(KeySpace tree, long from) {
-    List<KeyChange> events = new ArrayList<>();
+  /** Returns the origin of each revision, followed by its changes. */
+  private static List<Record> events(KeySpace tree, long from) {
+    List<Record> events = new ArrayList<>();
     Optional<RevisionChanges> next = tree.changes().from(from);
     for (; next.isPresent(); next = tree.changes().from(next.get().revision() + 1)) {
+      events.add(next.get().origin());
       next.get().forEach(KeyRange.ALL, events::add);
     }
     return events;
