@@ -1,6 +1,7 @@
 package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
@@ -49,9 +50,17 @@ public final class ChangeSearch {
       long bytesMax,
       boolean withValues) {}
 
-  /** A change of one key. A file is null if the key did not exist then. */
+  /** A change of one key. A state is empty if the key did not exist then. */
   public record Change(
-      long revision, Origin origin, Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {}
+      long revision, Origin origin, Bytes key, Optional<State> after, Optional<State> before) {}
+
+  /** A key at one revision, and whether it had a v2 TTL. */
+  public record State(KeyValue key, boolean hasTtl) {
+    private static Optional<State> of(Bytes key, FileNode fileOrNull) {
+      return Optional.ofNullable(fileOrNull)
+          .map(file -> new State(file.toKeyValue(key), file.expires()));
+    }
+  }
 
   /** The place at which a search continues, as a revision and its {@link Query#skip}. */
   public record Position(long revision, long skip) {}
@@ -102,9 +111,10 @@ public final class ChangeSearch {
   private Optional<Position> backward(Directory live) {
     long lowest = Math.max(query.first, history.first());
     long revision = query.last;
-    // For one key: its state after the revision, if that is known, and null if it did not exist.
+    // For one key: its state after the revision, if that is known.
     boolean follows = query.keys.isOneKey() && revision >= history.newestRevision();
-    FileNode state = follows ? live.keyOrNull(query.keys.key()) : null;
+    Bytes key = query.keys.key();
+    Optional<State> state = State.of(key, follows ? live.keyOrNull(key) : null);
     for (int pages = 0; pages < PAGES_MAX; pages++) {
       revision = follows ? Math.min(revision, lastChange(state, revision)) : revision;
       if (revision < lowest) {
@@ -120,7 +130,7 @@ public final class ChangeSearch {
           }
           if (query.keys.isOneKey() && found.size() > count) {
             follows = true;
-            state = found.get(count).beforeOrNull;
+            state = found.get(count).before;
           }
         }
       }
@@ -133,9 +143,9 @@ public final class ChangeSearch {
   }
 
   /** Returns a revision that is not below the last change of the one key up to {@code revision}. */
-  private long lastChange(FileNode stateOrNull, long revision) {
-    if (stateOrNull != null) {
-      return stateOrNull.revisions().modified();
+  private long lastChange(Optional<State> state, long revision) {
+    if (state.isPresent()) {
+      return state.get().key.revisions().modified();
     }
     long page = history.pageOf(revision);
     while (page >= history.oldestKeptPage()
@@ -205,7 +215,13 @@ public final class ChangeSearch {
         if (found.size() >= query.changesMax || foundBytes >= query.bytesMax) {
           return false;
         }
-        found.add(new Change(changes.revision(), changes.origin(), key, afterOrNull, beforeOrNull));
+        found.add(
+            new Change(
+                changes.revision(),
+                changes.origin(),
+                key,
+                State.of(key, afterOrNull),
+                State.of(key, beforeOrNull)));
         foundBytes += key.length() + changes.origin().user().length();
         foundBytes += valueBytes(afterOrNull) + valueBytes(beforeOrNull);
       }

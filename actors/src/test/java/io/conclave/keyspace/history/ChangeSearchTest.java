@@ -148,7 +148,7 @@ final class ChangeSearchTest {
   private List<String> found(
       KeyRange keys, boolean newestFirst, int limit, Predicate<Bytes> visible) {
     return all(keys, newestFirst, limit, visible).stream()
-        .map(each -> each.revision() + each.key().utf8() + (each.afterOrNull() != null))
+        .map(each -> each.revision() + each.key().utf8() + each.after().isPresent())
         .toList();
   }
 

@@ -12,7 +12,6 @@ import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
-import io.conclave.keyspace.tree.FileNode;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.LongResponses;
@@ -154,21 +153,21 @@ public final class HistoryCalls {
             .set("action", action(change))
             .set("api", api(origin.cause()))
             .set("key", change.key());
-    describe(message, "", change.key(), change.afterOrNull(), withValues);
-    describe(message, "prev_", change.key(), change.beforeOrNull(), withValues);
+    change.after().ifPresent(state -> describe(message, "", state, withValues));
+    change.before().ifPresent(state -> describe(message, "prev_", state, withValues));
     return message;
   }
 
   private static void describe(
-      Message change, String prefix, Bytes key, FileNode fileOrNull, boolean withValue) {
-    if (fileOrNull != null) {
-      Bytes value = withValue ? fileOrNull.value() : Bytes.EMPTY;
-      KeyValue state = new KeyValue(key, value, fileOrNull.revisions(), fileOrNull.lease());
-      change
-          .set(prefix + "kv", KeyMessages.of(state))
-          .set(prefix + "value_size", fileOrNull.valueLength())
-          .set(prefix + "has_ttl", fileOrNull.expires());
-    }
+      Message change, String prefix, ChangeSearch.State state, boolean withValue) {
+    KeyValue key = state.key();
+    Bytes value = withValue ? key.value() : Bytes.EMPTY;
+    change
+        .set(
+            prefix + "kv",
+            KeyMessages.of(new KeyValue(key.key(), value, key.revisions(), key.lease())))
+        .set(prefix + "value_size", key.content().length())
+        .set(prefix + "has_ttl", state.hasTtl());
   }
 
   private static String action(ChangeSearch.Change change) {
@@ -176,7 +175,7 @@ public final class HistoryCalls {
       case TTL_EXPIRY, LEASE_EXPIRY -> "expire";
       case LEASE_REVOCATION -> "revoke";
       case REFRESH -> "refresh";
-      case V2, V3, UNKNOWN -> change.afterOrNull() == null ? "delete" : "put";
+      case V2, V3, UNKNOWN -> change.after().isEmpty() ? "delete" : "put";
     };
   }
 
