@@ -109,6 +109,14 @@ public final class AccessRule {
             roles -> keys.isCoveredBy(roles.stream().flatMap(role -> role.scopes(write)).toList()));
   }
 
+  /** Returns the keys that the caller's roles allow it to read, unless it is root. */
+  public static List<Scope> readScopes(AuthState auth, Caller caller) {
+    return user(auth, caller).stream()
+        .flatMap(user -> roles(auth, user).stream())
+        .flatMap(role -> role.scopes(false))
+        .toList();
+  }
+
   /**
    * Returns whether {@code caller} may grant and renew leases, and compact. Every user may, as in
    * etcd 3.4, and so may guests if they have write permission for some key.

@@ -36,12 +36,12 @@ public record Scope(Bytes key, Bytes end) {
       return new Scope(pattern, Bytes.EMPTY);
     }
     Bytes prefix = pattern.slice(0, pattern.length() - 1);
-    return new Scope(prefix.isEmpty() ? NUL : prefix, prefixEnd(prefix));
+    return new Scope(prefix.isEmpty() ? NUL : prefix, prefix.prefixEnd());
   }
 
   /** Returns the range of all keys with the prefix {@code key}, including that key. */
   static Scope below(Bytes key) {
-    return new Scope(key, prefixEnd(key));
+    return new Scope(key, key.prefixEnd());
   }
 
   /** Returns the range that contains only {@code key}. */
@@ -56,7 +56,7 @@ public record Scope(Bytes key, Bytes end) {
         return key;
       }
       Bytes prefix = key.equals(NUL) ? Bytes.EMPTY : key;
-      if (end.equals(prefixEnd(prefix))) {
+      if (end.equals(prefix.prefixEnd())) {
         return prefix.concat(STAR);
       }
     }
@@ -67,17 +67,6 @@ public record Scope(Bytes key, Bytes end) {
 
   private static boolean endsWithStar(Bytes text) {
     return !text.isEmpty() && text.at(text.length() - 1) == '*';
-  }
-
-  /** Returns the first key after all keys with this prefix, or NUL if there is none. */
-  private static Bytes prefixEnd(Bytes prefix) {
-    for (int last = prefix.length() - 1; last >= 0; last--) {
-      int next = Byte.toUnsignedInt(prefix.at(last)) + 1;
-      if (next < 256) {
-        return prefix.slice(0, last).concat(Bytes.adopt(new byte[] {(byte) next}));
-      }
-    }
-    return NUL;
   }
 
   private boolean hasEnd() {

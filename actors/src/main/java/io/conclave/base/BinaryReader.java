@@ -115,6 +115,12 @@ public final class BinaryReader {
     return bytes.slice(at - length, at);
   }
 
+  /** Skips what {@link #readBytes()} would read. */
+  public void skipBytes() {
+    int length = readCount(1);
+    at += length;
+  }
+
   public String readText() {
     return readBytes().utf8();
   }

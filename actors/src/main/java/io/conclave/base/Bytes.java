@@ -88,6 +88,18 @@ public final class Bytes implements Value, Comparable<Bytes> {
     return adopt(joined);
   }
 
+  /** Returns the first key after all keys with this prefix, or one NUL byte if there is none. */
+  public Bytes prefixEnd() {
+    for (int last = length() - 1; last >= 0; last--) {
+      if (at(last) != (byte) 0xFF) {
+        byte[] end = Arrays.copyOf(unsafeArray(), last + 1);
+        end[last]++;
+        return adopt(end);
+      }
+    }
+    return adopt(new byte[1]);
+  }
+
   /** All {@code parts} one after the other; the part itself if there is only one. */
   public static Bytes join(List<Bytes> parts) {
     if (parts.size() == 1) {

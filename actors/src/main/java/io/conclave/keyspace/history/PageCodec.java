@@ -128,10 +128,7 @@ final class PageCodec {
   /** Returns the revisions of {@code page}, oldest first, given the bytes of its blob. */
   static List<RevisionChanges> decode(Page page, Bytes blob) {
     BinaryReader in = new BinaryReader(blob);
-    int version = in.readByte();
-    if (version != VERSION && version != WITHOUT_ORIGINS) {
-      throw new LaterVersion("history pages", version, VERSION);
-    }
+    int version = readVersion(in);
     Iterator<Value> large = page.large().iterator();
     Iterator<Page.Removal> removals = page.removals().iterator();
     List<RevisionChanges> revisions = new ArrayList<>();
@@ -145,6 +142,58 @@ final class PageCodec {
       revisions.add(new RevisionChanges(revision, lastIndex, parts, origin));
     }
     return revisions;
+  }
+
+  private static int readVersion(BinaryReader in) {
+    int version = in.readByte();
+    if (version != VERSION && version != WITHOUT_ORIGINS) {
+      throw new LaterVersion("history pages", version, VERSION);
+    }
+    return version;
+  }
+
+  /**
+   * Passes on the sizes of the changes from revision {@code first} on, without decoding their
+   * files. The bytes that a revision has beside its parts count for its first part.
+   */
+  static void scan(Page page, Bytes blob, long first, ChangeSizes to) {
+    BinaryReader in = new BinaryReader(blob);
+    int uncounted = in.remaining();
+    int version = readVersion(in);
+    Iterator<Value> large = page.large().iterator();
+    Iterator<Page.Removal> removals = page.removals().iterator();
+    OriginCodec origins = new OriginCodec();
+    long revision = 0;
+    while (in.remaining() > 0) {
+      revision += in.readNatural();
+      in.readNatural();
+      long time = (version == WITHOUT_ORIGINS ? Origin.UNKNOWN : origins.read(in)).time();
+      for (int parts = in.readCount(1); parts > 0; parts--) {
+        int flags = in.readByte();
+        if (flags == REMOVAL) {
+          Removed removed = removals.next().part();
+          if (revision >= first) {
+            to.removed(removed.root(), time);
+          }
+        } else {
+          Bytes key = in.readBytes();
+          skipFile(in, flags, large);
+          long replacedLarge = skipFile(in, flags >> BEFORE_SHIFT, large);
+          if (revision >= first) {
+            to.changed(key, uncounted - in.remaining() + replacedLarge, time);
+          }
+        }
+        uncounted = in.remaining();
+      }
+    }
+  }
+
+  /** Returns the length of the file's large value, or 0 if it has none. */
+  private static int skipFile(BinaryReader in, int flags, Iterator<Value> large) {
+    if ((flags & HAS_FILE) != 0) {
+      in.skipBytes();
+    }
+    return (flags & IS_LARGE) == 0 ? 0 : large.next().length();
   }
 
   private static Part readPart(

@@ -112,7 +112,7 @@ public final class RevisionChanges {
       return before == null ? 0 : beforeOrNull().dataBytes() - beforeOrNull().largeValueBytes();
     }
 
-    private HistorySize size() {
+    HistorySize size() {
       long packedBytes =
           key.length()
               + (long) (after == null ? 0 : afterOrNull().packed().length())

@@ -23,6 +23,11 @@ public record KeyRange(Bytes key, Bytes end) {
     return new KeyRange(key, NO_END);
   }
 
+  /** All keys that begin with {@code prefix}, which may be empty. */
+  public static KeyRange withPrefix(Bytes prefix) {
+    return prefix.isEmpty() ? ALL : new KeyRange(prefix, prefix.prefixEnd());
+  }
+
   public boolean isOneKey() {
     return end.isEmpty();
   }

@@ -18,6 +18,7 @@ import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.history.PagedHistory;
+import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
@@ -407,6 +408,11 @@ public final class KeySpace {
   /** Searches the history, which must be a {@link PagedHistory}. It may block on the disk. */
   public ChangeSearch.Result searchChanges(ChangeSearch.Query query) {
     return ChangeSearch.run((PagedHistory) changes, root, query);
+  }
+
+  /** Sums the sizes of keys and of their history by prefix. It may block on the disk. */
+  public UsageSearch.Result searchUsage(UsageSearch.Query query) {
+    return UsageSearch.run(changes, root, query);
   }
 
   /** Whether the keys at {@code revision} can still be read. */

@@ -225,6 +225,11 @@ public final class Directory extends Node {
     };
   }
 
+  /** Returns the sum of {@link #bytesOf} for all children. */
+  long childrenBytes() {
+    return childrenBytes;
+  }
+
   public Node childOrNull(byte[] childName) {
     Object entry = children.findOrNull(childName);
     return entry == null ? null : node(entry);
@@ -316,7 +321,7 @@ public final class Directory extends Node {
   }
 
   /** Returns the size of a child, including its entry in the expiry index. */
-  private static long bytesOf(Node childOrNull) {
+  static long bytesOf(Node childOrNull) {
     if (childOrNull == null) {
       return 0;
     }

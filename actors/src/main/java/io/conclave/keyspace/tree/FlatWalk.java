@@ -113,15 +113,6 @@ public final class FlatWalk {
       step();
     }
 
-    private static byte[] firstName(byte[] key) {
-      for (int i = 0; i < key.length; i++) {
-        if (key[i] == SLASH) {
-          return copyOf(key, i);
-        }
-      }
-      return key;
-    }
-
     private void deferIfDirectory(Node child) {
       if (child instanceof Directory below) {
         deferred.push(below);
@@ -170,6 +161,15 @@ public final class FlatWalk {
       }
       length = common + 1;
     }
+  }
+
+  static byte[] firstName(byte[] key) {
+    for (int i = 0; i < key.length; i++) {
+      if (key[i] == SLASH) {
+        return copyOf(key, i);
+      }
+    }
+    return key;
   }
 
   static byte[] slashed(byte[] name) {

@@ -47,13 +47,14 @@ public final class HistoryCalls {
   /** The year 10000, in milliseconds since 1970. */
   private static final long TIME_MAX = 253_402_300_800_000L;
 
-  private static final Permission ANY_USER =
+  static final Permission ANY_USER =
       (tree, caller) -> !tree.auth().isEnabled() || AccessRule.hasRoles(tree.auth(), caller);
 
   private final KeyGateway keys;
   private final Reads reads;
   private final ResponseBudget budget;
   private final ReplyHeader header;
+  private final UsageCalls usage;
   private final Executor threads = ValueReads.threads("value-history-", 2);
 
   public HistoryCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
@@ -61,9 +62,13 @@ public final class HistoryCalls {
     this.reads = new Reads(keys, access);
     this.budget = budget;
     this.header = header;
+    this.usage = new UsageCalls(keys, reads, budget, header);
   }
 
   CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    if (call.name().equals("UsageGet")) {
+      return usage.handle(request, from);
+    }
     if (call.name().equals("RevisionGet")) {
       long time = Math.clamp(request.number("time"), 0, TIME_MAX);
       return reads.linearizable(from, ANY_USER, tree -> offLoop(() -> revisionAt(tree, time)));

@@ -179,6 +179,12 @@ public final class EtcdApi {
        10:prev_value_size:int64 11:has_ttl:bool 12:prev_has_ttl:bool
       ChangeListResponse    1:header:ResponseHeader 2:changes:Change* 3:first_revision:int64\
        4:more:bool 5:next_revision:int64 6:next_skip:int64
+      UsageGetRequest       1:prefix:bytes 2:limit:int64 3:by_name:bool 4:after:bytes\
+       5:serializable:bool 6:live_only:bool
+      Usage                 1:prefix:bytes 2:is_key:bool 3:keys:int64 4:live_bytes:int64\
+       5:history_bytes:int64 6:recent_writes:int64
+      UsageGetResponse      1:header:ResponseHeader 2:children:Usage* 3:total:Usage 4:more:bool\
+       5:recent_seconds:int64
       RevisionGetRequest    1:time:int64
       RevisionGetResponse   1:header:ResponseHeader 2:revision:int64
       """;
@@ -240,6 +246,7 @@ public final class EtcdApi {
       v3electionpb.Election/Resign        election/resign
       conclavepb.History/ChangeList       history/changes
       conclavepb.History/RevisionGet      history/revision
+      conclavepb.History/UsageGet         usage
       grpc.health.v1.Health/Check:HealthCheck
       grpc.health.v1.Health/Watch*:HealthCheck
       """;

@@ -91,6 +91,7 @@ final class V3AuthorizationTest {
       Election/Resign            rights  {'leader':{'key':'</secret/db>'}}
       History/ChangeList         user    {'key':'</secret/>','range_end':'</secret0>','values':true}
       History/RevisionGet        user    {'time':253402300800000}
+      History/UsageGet           user    {'prefix':'</secret/>'}
       Health/Check               anybody {}
       Health/Watch               anybody {}
       """;

@@ -1,0 +1,46 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.history.RevisionChanges.Changed;
+import io.conclave.keyspace.history.RevisionChanges.Part;
+import io.conclave.keyspace.history.RevisionChanges.Removed;
+import io.conclave.keyspace.tree.Directory;
+import java.util.List;
+
+/** Receives the size of each change in a history, as {@link ChangeHistory#bytes} counts it. */
+interface ChangeSizes {
+
+  /** A put or delete of one key, at {@link Origin#time}. */
+  void changed(Bytes key, long bytes, long time);
+
+  /** A bulk removal of the keys below {@code root}. */
+  void removed(Directory root, long time);
+
+  /** Passes on all changes that are not compacted. It reads every page, but no large value. */
+  static void scan(ChangeHistory history, ChangeSizes to) {
+    long next = history.first();
+    if (history instanceof PagedHistory paged) {
+      for (long number = paged.oldestKeptPage(); number < paged.openPage(); number++) {
+        Page page = paged.page(number);
+        PageCodec.scan(page, page.blob().read(), history.first(), to);
+        next = page.last() + 1;
+      }
+    }
+    for (List<RevisionChanges> some; !(some = history.load(next)).isEmpty(); ) {
+      some.forEach(changes -> scan(changes, to));
+      next = some.getLast().revision() + 1;
+    }
+  }
+
+  private static void scan(RevisionChanges changes, ChangeSizes to) {
+    long time = changes.origin().time();
+    long shared = changes.origin().user().length();
+    for (Part part : changes.parts()) {
+      switch (part) {
+        case Changed one -> to.changed(one.key(), shared + one.size().bytes(), time);
+        case Removed(Directory root) -> to.removed(root, time);
+      }
+      shared = 0;
+    }
+  }
+}

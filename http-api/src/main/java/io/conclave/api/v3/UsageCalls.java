@@ -1,0 +1,128 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.auth.AccessRule;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.history.UsageSearch;
+import io.conclave.keyspace.history.UsageSearch.Usage;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.ValueReads;
+import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.raft.core.ProposalTracker.Failure;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** The call {@code UsageGet}, which etcd does not have: the sizes of the children of a prefix. */
+final class UsageCalls {
+
+  private static final int CHILDREN_DEFAULT = 1000;
+  private static final int CHILDREN_MAX = 10_000;
+
+  /** The heap of the message for one child. */
+  private static final long CHILD_BYTES = 300;
+
+  private static final Duration RECENT = Duration.ofMinutes(5);
+
+  /** A sixteenth of the heap, and at most enough to rank a million children exactly. */
+  private static final long SKETCH_BYTES_MAX =
+      Math.min(Runtime.getRuntime().maxMemory() / 16, 16 << 20);
+
+  private final KeyGateway keys;
+  private final Reads reads;
+  private final ResponseBudget budget;
+  private final ReplyHeader header;
+
+  /** Scans of the history take turns, so that there is only one sketch. */
+  private final Executor scans = ValueReads.threads("value-usage-", 1);
+
+  UsageCalls(KeyGateway keys, Reads reads, ResponseBudget budget, ReplyHeader header) {
+    this.keys = keys;
+    this.reads = reads;
+    this.budget = budget;
+    this.header = header;
+  }
+
+  CompletionStage<Reply> handle(Message request, Credentials from) {
+    if (!request.bytes("after").isEmpty() && !request.flag("by_name")) {
+      return Reply.now(Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: after requires by_name"));
+    }
+    Caller caller = reads.caller(from);
+    Function<Failure, Reply> tooLate = why -> new Reply.Failed(Writes.unavailable(why.cause()));
+    Function<KeySpace, CompletionStage<Reply>> count =
+        tree -> {
+          Supplier<Reply> read = () -> usage(tree, query(request, readable(tree, caller)));
+          return request.flag("live_only")
+              ? keys.readInHeap(read, tooLate)
+              : keys.readOn(scans, read, tooLate);
+        };
+    return request.flag("serializable")
+        ? reads.serializable(from, HistoryCalls.ANY_USER, count)
+        : reads.linearizable(from, HistoryCalls.ANY_USER, count);
+  }
+
+  private static KeyRanges readable(KeySpace tree, Caller caller) {
+    if (Reads.Permission.toRead(KeyRange.ALL).isGranted(tree, caller)) {
+      return KeyRanges.ALL;
+    }
+    return KeyRanges.of(
+        AccessRule.readScopes(tree.auth(), caller).stream()
+            .map(scope -> new KeyRange(scope.key(), scope.end()))
+            .toList());
+  }
+
+  private static UsageSearch.Query query(Message request, KeyRanges readable) {
+    long limit = request.number("limit");
+    Bytes after = request.bytes("after");
+    return new UsageSearch.Query(
+        request.bytes("prefix"),
+        readable,
+        request.flag("by_name"),
+        after.isEmpty() ? Optional.empty() : Optional.of(after),
+        (int) (limit > 0 ? Math.min(limit, CHILDREN_MAX) : CHILDREN_DEFAULT),
+        request.flag("live_only"),
+        System.currentTimeMillis() - RECENT.toMillis(),
+        SKETCH_BYTES_MAX);
+  }
+
+  private Reply usage(KeySpace tree, UsageSearch.Query query) {
+    UsageSearch.Result found = tree.searchUsage(query);
+    Message response =
+        Message.of("UsageGetResponse")
+            .set("header", header.at(tree.revision()))
+            .setAll("children", found.children().stream().map(UsageCalls::message).toList())
+            .set("total", message(found.total()))
+            .set("more", found.more())
+            .set("recent_seconds", RECENT.toSeconds());
+    long bytes = LongResponses.SEND_BYTES_MIN + 2L * query.prefix().length();
+    for (Usage child : found.children()) {
+      bytes += CHILD_BYTES + 2L * child.prefix().length();
+    }
+    Optional<Reservation> reservation = budget.reserve(bytes);
+    return reservation.isPresent()
+        ? new Reply.Done(response, reservation)
+        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
+  }
+
+  private static Message message(Usage usage) {
+    return Message.of("Usage")
+        .set("prefix", usage.prefix())
+        .set("is_key", usage.isKey())
+        .set("keys", usage.keys())
+        .set("live_bytes", usage.liveBytes())
+        .set("history_bytes", usage.historyBytes())
+        .set("recent_writes", usage.recentWrites());
+  }
+}
