@@ -4,7 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.collection.LazyList;
 import io.conclave.net.grpc.MessageType.Field;
-import io.conclave.net.http.ReadAhead;
+import io.conclave.net.http.ValueLoader;
 import io.conclave.net.http.ValueReads;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -106,7 +106,7 @@ public final class Message {
   }
 
   /** Returns a copy for an encoder, whose lists load their values as they are iterated. Blocks. */
-  Message loading(ReadAhead ahead) {
+  Message loading(ValueLoader ahead) {
     if (!isLazy()) {
       return this;
     }
@@ -127,7 +127,7 @@ public final class Message {
     return copy;
   }
 
-  private static Iterator<Message> loading(List<Message> list, ReadAhead ahead) {
+  private static Iterator<Message> loading(List<Message> list, ValueLoader ahead) {
     Iterator<Message> loaded =
         ahead.loaded(
             list.iterator(),
@@ -254,7 +254,8 @@ public final class Message {
     values[field.slot()] = null;
   }
 
-  Object valueOrNull(Field field) {
+  /** Returns a Long, Value or Message, or a list of them; null if the field is not set. */
+  public Object valueOrNull(Field field) {
     return values[field.slot()];
   }
 
@@ -286,6 +287,11 @@ public final class Message {
   @SuppressWarnings("unchecked") // the type of the field decides what is in its list
   public List<Message> messages(String name) {
     return valueOrNull(name) instanceof List<?> list ? (List<Message>) list : List.of();
+  }
+
+  @SuppressWarnings("unchecked") // the type of the field decides what is in its list
+  public List<Bytes> allBytes(String name) {
+    return valueOrNull(name) instanceof List<?> list ? (List<Bytes>) list : List.of();
   }
 
   public List<String> texts(String name) {

@@ -67,17 +67,9 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
     this.encoder = Thread.ofVirtual().unstarted(() -> encode(content, pieceBytes));
   }
 
-  /** Called by the encoder during long work without output. It ends the work of a closed body. */
-  static void yieldToOthers() {
-    if (Thread.currentThread().isInterrupted()) {
-      throw new CancellationException();
-    }
-    Thread.yield();
-  }
-
   private void encode(Content content, int pieceBytes) {
     try {
-      yieldToOthers();
+      Protobuf.yieldToOthers();
       content.write(pieceBytes, values, this::put);
       encoded = true;
       wakeUp.run();
@@ -99,7 +91,7 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
       throw new CancellationException();
     }
     wakeUp.run();
-    yieldToOthers();
+    Protobuf.yieldToOthers();
   }
 
   /** Ends the response because other requests need its memory. Safe for any thread. */

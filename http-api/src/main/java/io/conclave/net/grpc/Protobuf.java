@@ -7,6 +7,7 @@ import io.conclave.net.grpc.MessageType.Kind;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /** Encodes and decodes messages in protobuf's binary format. Unknown fields are skipped. */
@@ -23,6 +24,14 @@ public final class Protobuf {
   private static final int ELEMENTS_PER_TURN = 4_096;
 
   private Protobuf() {}
+
+  /** Called by the encoder during long work without output. It ends the work of a closed body. */
+  static void yieldToOthers() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException();
+    }
+    Thread.yield();
+  }
 
   public static Bytes encode(Message message) {
     if (message.encoded != null) {
@@ -43,7 +52,13 @@ public final class Protobuf {
 
   public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
     byte[] all = bytes.unsafeArray();
-    return new Reader(all).readInto(new Message(type), all.length, 0);
+    return new Reader(all, new ReadLimits()).readInto(new Message(type), all.length, 0);
+  }
+
+  /** Decodes a response in a client, without the limit on the number of fields. */
+  public static Message decodeResponse(MessageType type, Bytes bytes) throws MalformedMessage {
+    byte[] all = bytes.unsafeArray();
+    return new Reader(all, ReadLimits.ofResponse()).readInto(new Message(type), all.length, 0);
   }
 
   /** Returns the encoded size. It is needed twice for each message, so it is cached. */
@@ -60,7 +75,7 @@ public final class Protobuf {
           for (Object each : list) {
             size += size(field, each, true);
             if (++elements % ELEMENTS_PER_TURN == 0 && message.hasLazyList()) {
-              PiecewiseBody.yieldToOthers();
+              yieldToOthers();
             }
           }
         } else if (value != null) {
@@ -164,10 +179,11 @@ public final class Protobuf {
 
   private static final class Reader {
     private final byte[] from;
-    private final ReadLimits limits = new ReadLimits();
+    private final ReadLimits limits;
     private int at;
 
-    private Reader(byte[] from) {
+    private Reader(byte[] from, ReadLimits limits) {
+      this.limits = limits;
       this.from = from;
     }
 

@@ -13,7 +13,14 @@ final class ReadLimits {
 
   private static final int VALUES_MAX = 50_000;
 
-  private int left = VALUES_MAX;
+  private long left = VALUES_MAX;
+
+  /** Returns the limits for a server's response, which may list any number of keys. */
+  static ReadLimits ofResponse() {
+    var limits = new ReadLimits();
+    limits.left = Long.MAX_VALUE;
+    return limits;
+  }
 
   void count() throws MalformedMessage {
     if (--left < 0) {

@@ -20,7 +20,7 @@ import java.util.function.ToLongFunction;
  * evicted. The loading methods block; they throw {@link CancellationException} if the thread is
  * interrupted or the response is evicted.
  */
-public final class ReadAhead {
+public final class ReadAhead implements ValueLoader {
   /** A batch ends when it reaches this size. It amortizes the switch to a reading thread. */
   private static final long BATCH_BYTES = 128 << 10;
 
@@ -38,12 +38,7 @@ public final class ReadAhead {
     this.evict = evict;
   }
 
-  /**
-   * Returns the elements with their values loaded.
-   *
-   * @param storedBytes the bytes to load for an element; at 0, it is returned as it is
-   * @param withValuesOrNull copies an element with its values, or returns null if one is missing
-   */
+  @Override
   public <T> Iterator<T> loaded(
       Iterator<T> elements,
       ToLongFunction<T> storedBytes,
@@ -91,7 +86,7 @@ public final class ReadAhead {
     };
   }
 
-  /** Loads elements that have {@code bytes} of values. The previous batch must have been sent. */
+  @Override
   public <T> List<T> load(
       List<T> batch, long bytes, BiFunction<T, ValueReads, T> withValuesOrNull) {
     reserve(bytes);
