@@ -1,5 +1,8 @@
 package io.conclave.ctl;
 
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Words;
 import io.conclave.go.GoText;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -83,12 +86,6 @@ record Arguments(
   }
 
   private static final class Reader {
-    /**
-     * The character that Java substitutes for undecodable bytes. Accepting it could merge two
-     * distinct keys.
-     */
-    private static final char REPLACEMENT_CHARACTER = '\ufffd';
-
     private final List<String> words;
     private final Map<Option, List<String>> options = new EnumMap<>(Option.class);
     private final List<String> positional = new ArrayList<>();
@@ -101,7 +98,7 @@ record Arguments(
     }
 
     private Arguments read() throws Failure {
-      if (words.stream().anyMatch(word -> word.indexOf(REPLACEMENT_CHARACTER) >= 0)) {
+      if (!Words.areText(words)) {
         throw Failure.usage("an argument is not UTF-8: pass such a value on standard input");
       }
       while (next < words.size()) {

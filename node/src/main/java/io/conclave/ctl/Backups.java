@@ -3,6 +3,8 @@ package io.conclave.ctl;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
 import io.conclave.ctl.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdWriter;

@@ -6,6 +6,8 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.MemberReport;
 import io.conclave.ctl.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import io.conclave.node.flags.BuildVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

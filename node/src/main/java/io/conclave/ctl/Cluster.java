@@ -13,6 +13,8 @@ import io.conclave.client.Exchange;
 import io.conclave.client.Failover;
 import io.conclave.client.Failover.Failed;
 import io.conclave.client.V2Off;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -2,6 +2,10 @@ package io.conclave.ctl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Words;
+import io.conclave.ctl.v3.Root;
 import io.conclave.node.flags.BuildVersion;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -27,7 +31,7 @@ public final class Conclavectl {
     Locale.setDefault(Locale.ROOT); // other locales format digits differently
     var out = new PrintStream(new BufferedOutputStream(new Output()), false, UTF_8);
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
-    int status = run(List.of(words), new Console(System.in, out, err, System.getenv()));
+    int status = run(Words.ofProcess(words), new Console(System.in, out, err, System.getenv()));
     if (status == 0 && out.checkError()) {
       err.println("cannot write the output");
       status = Failure.REFUSED;
@@ -69,7 +73,11 @@ public final class Conclavectl {
   /** Runs a command and returns its exit status, so that the process can continue. */
   public static int run(List<String> words, Console console) {
     try {
-      run(Arguments.parse(words), console);
+      if (ApiChoice.isV3(words, console)) {
+        Root.run(words, console);
+      } else {
+        run(Arguments.parse(words), console);
+      }
       return 0;
     } catch (Failure failure) {
       console.out().flush();

@@ -2,6 +2,8 @@ package io.conclave.ctl;
 
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ServiceRecords;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.TlsFiles;
 import java.io.IOException;

@@ -5,6 +5,8 @@ import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
 import io.conclave.ctl.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

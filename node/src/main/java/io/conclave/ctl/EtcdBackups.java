@@ -2,6 +2,7 @@ package io.conclave.ctl;
 
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.conclave.ctl.process.Console;
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;

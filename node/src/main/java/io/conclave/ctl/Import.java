@@ -2,6 +2,8 @@ package io.conclave.ctl;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,8 @@ import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import java.io.IOException;
 import java.util.Optional;
 

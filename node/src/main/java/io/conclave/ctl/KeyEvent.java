@@ -1,6 +1,7 @@
 package io.conclave.ctl;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.process.Console;
 import java.io.PrintStream;
 import java.util.regex.Pattern;
 

@@ -1,6 +1,10 @@
 package io.conclave.ctl;
 
 import io.conclave.ctl.LockEntry.Position;
+import io.conclave.ctl.process.ChildProcesses;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Signals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,6 +9,7 @@ import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.cluster.StatusGap;
+import io.conclave.ctl.process.Failure;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.conclave.base.Bytes;
 import io.conclave.client.Exchange;
+import io.conclave.ctl.process.Failure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -3,6 +3,7 @@ package io.conclave.ctl;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.process.Failure;
 import java.io.IOException;
 import java.util.List;
 

@@ -6,6 +6,7 @@ import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.process.Failure;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Map;

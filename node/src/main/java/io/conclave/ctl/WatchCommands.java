@@ -1,6 +1,10 @@
 package io.conclave.ctl;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.process.ChildProcesses;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Signals;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.util.List;

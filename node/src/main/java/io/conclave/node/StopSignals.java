@@ -3,7 +3,7 @@ package io.conclave.node;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.conclave.ctl.Signals;
+import io.conclave.ctl.process.Signals;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.TimeUnit;
 

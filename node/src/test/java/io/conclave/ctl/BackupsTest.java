@@ -2,6 +2,8 @@ package io.conclave.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;

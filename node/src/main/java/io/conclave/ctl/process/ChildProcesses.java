@@ -1,4 +1,4 @@
-package io.conclave.ctl;
+package io.conclave.ctl.process;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
  * Manages child processes. Termination signals are forwarded to them, and a child that still runs
  * ten seconds after the signal is killed, so that it does not outlive this process.
  */
-final class ChildProcesses {
+public final class ChildProcesses {
   private static final int SECONDS_TO_END = 10;
 
   private final int max;
@@ -22,7 +22,7 @@ final class ChildProcesses {
    *
    * @param max maximum number running at once; a further start waits for the oldest to exit
    */
-  ChildProcesses(int max) {
+  public ChildProcesses(int max) {
     this.max = max;
   }
 
@@ -31,7 +31,7 @@ final class ChildProcesses {
    *
    * @param afterInterrupt the exit status after Ctrl-C
    */
-  void forwardSignals(int afterInterrupt) {
+  public void forwardSignals(int afterInterrupt) {
     Signals.TERMINATING.forEach(
         (name, number) -> {
           int status = name.equals("INT") ? afterInterrupt : Signals.EXIT_STATUS_BASE + number;
@@ -40,7 +40,7 @@ final class ChildProcesses {
   }
 
   /** Starts a child. If the maximum number is running, first waits for the oldest to exit. */
-  Process start(ProcessBuilder command) throws IOException, InterruptedException {
+  public Process start(ProcessBuilder command) throws IOException, InterruptedException {
     Process oldest = null;
     synchronized (running) {
       running.removeIf(child -> !child.isAlive());
@@ -59,7 +59,7 @@ final class ChildProcesses {
   /**
    * Sends a signal to the children and waits for them. Those that do not exit in time are killed.
    */
-  void stop(String signal) {
+  public void stop(String signal) {
     List<ProcessHandle> all = new ArrayList<>();
     synchronized (running) {
       running.forEach(child -> all.addAll(Signals.withDescendants(child)));
@@ -69,7 +69,7 @@ final class ChildProcesses {
   }
 
   /** Waits up to {@code nanos} for the processes to exit, and kills the rest. */
-  static void awaitEnd(List<ProcessHandle> all, long nanos) {
+  public static void awaitEnd(List<ProcessHandle> all, long nanos) {
     long deadlineNanos = System.nanoTime() + nanos;
     for (ProcessHandle one : all) {
       try {

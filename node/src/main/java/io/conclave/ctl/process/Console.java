@@ -1,4 +1,4 @@
-package io.conclave.ctl;
+package io.conclave.ctl.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -24,12 +24,12 @@ public record Console(
   private static final int INPUT_BYTES_MAX = 64 << 20;
 
   /** Returns an environment variable, or an empty string if it is not set. */
-  String variable(String name) {
+  public String variable(String name) {
     return variables.getOrDefault(name, "");
   }
 
   /** Writes raw bytes and a newline. Values are not always text. */
-  void line(Bytes bytes) {
+  public void line(Bytes bytes) {
     out.write(bytes.unsafeArray(), 0, bytes.length());
     out.write('\n');
   }
@@ -39,7 +39,7 @@ public record Console(
    *
    * @throws Failure if it cannot be read, or is longer than any value may be
    */
-  Bytes rest() throws Failure {
+  public Bytes rest() throws Failure {
     try {
       Bytes bytes = Bytes.adopt(in.readNBytes(INPUT_BYTES_MAX + 1));
       if (bytes.length() > INPUT_BYTES_MAX) {
@@ -52,7 +52,7 @@ public record Console(
   }
 
   /** Prompts for one line of input without echoing it, and returns it stripped of whitespace. */
-  String secret(String prompt) throws Failure {
+  public String secret(String prompt) throws Failure {
     out.print(prompt);
     out.flush();
     // Not java.io.Console, which echoes the input when the output is redirected to a file.
@@ -79,7 +79,7 @@ public record Console(
   }
 
   /** Sleeps. If interrupted, returns early with the interrupt flag set. */
-  static void pause(Duration time) {
+  public static void pause(Duration time) {
     try {
       Thread.sleep(time);
     } catch (InterruptedException ended) {
@@ -91,12 +91,12 @@ public record Console(
    * Sets terminal modes with {@code stty}. Returns false, without a message, if the input is not a
    * terminal.
    */
-  static boolean terminal(String... modes) {
+  public static boolean terminal(String... modes) {
     return succeeds(Stream.concat(Stream.of("stty"), Stream.of(modes)).toArray(String[]::new));
   }
 
   /** Runs a program, discards its output, and returns whether it exists and exits with 0. */
-  static boolean succeeds(String... words) {
+  public static boolean succeeds(String... words) {
     try {
       return new ProcessBuilder(words)
               .redirectInput(Redirect.INHERIT)

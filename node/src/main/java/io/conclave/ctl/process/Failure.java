@@ -1,42 +1,42 @@
-package io.conclave.ctl;
+package io.conclave.ctl.process;
 
 /** Ends a command with a message for stderr and an exit status. */
-final class Failure extends Exception {
+public class Failure extends Exception {
   private static final long serialVersionUID = 1L;
 
   /** Exit status for bad arguments, and for failures of commands that are not about keys. */
-  static final int REFUSED = 1;
+  public static final int REFUSED = 1;
 
   /** Exit status if no endpoint could be reached at the start. */
-  static final int NO_CONNECTION = 2;
+  public static final int NO_CONNECTION = 2;
 
   /** Exit status if a key command failed. */
-  static final int SERVER = 4;
+  public static final int SERVER = 4;
 
   /** Exit status if no member is healthy, or {@code doctor} has findings. */
-  static final int UNHEALTHY = 5;
+  public static final int UNHEALTHY = 5;
 
   /** Exit status if {@code compare} found differences. */
-  static final int DIFFERENT = 5;
+  public static final int DIFFERENT = 5;
 
   private final int status;
 
-  Failure(int status, String text) {
+  public Failure(int status, String text) {
     super(text);
     this.status = status;
   }
 
   /** Creates a failure with the {@code Error:} prefix that key commands use. */
-  static Failure error(int status, String text) {
+  public static Failure error(int status, String text) {
     return new Failure(status, "Error:  " + text);
   }
 
   /** Creates a usage error. The text should say what is wrong and how to correct it. */
-  static Failure usage(String text) {
+  public static Failure usage(String text) {
     return new Failure(REFUSED, text);
   }
 
-  int status() {
+  public int status() {
     return status;
   }
 }

@@ -1,4 +1,4 @@
-package io.conclave.ctl;
+package io.conclave.ctl.process;
 
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -31,7 +31,7 @@ public final class Signals {
   private Signals() {}
 
   /** Returns a process and all its descendants, because a shell does not forward signals. */
-  static List<ProcessHandle> withDescendants(Process first) {
+  public static List<ProcessHandle> withDescendants(Process first) {
     return Stream.concat(Stream.of(first.toHandle()), first.descendants()).toList();
   }
 
@@ -39,7 +39,7 @@ public final class Signals {
    * Sends a signal to the processes. A Ctrl-C is not forwarded: the terminal has already sent it to
    * all of them, and many programs react more drastically to a second one.
    */
-  static void send(String name, List<ProcessHandle> to) {
+  public static void send(String name, List<ProcessHandle> to) {
     if (name.equals("INT") && isInForeground()) {
       return;
     }

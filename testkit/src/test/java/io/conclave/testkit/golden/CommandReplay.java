@@ -3,7 +3,7 @@ package io.conclave.testkit.golden;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.Console;
+import io.conclave.ctl.process.Console;
 import io.conclave.testkit.golden.CommandRecording.Outcome;
 import io.conclave.testkit.golden.CommandRecording.Step;
 import io.conclave.testkit.golden.ReplayResult.Mismatch;

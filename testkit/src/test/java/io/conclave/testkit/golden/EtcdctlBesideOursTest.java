@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.Console;
+import io.conclave.ctl.process.Console;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.Readiness;
 import java.io.ByteArrayInputStream;

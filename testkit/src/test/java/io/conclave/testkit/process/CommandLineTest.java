@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.Console;
+import io.conclave.ctl.process.Console;
 import io.conclave.member.peer.FreePort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

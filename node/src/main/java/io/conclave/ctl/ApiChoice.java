@@ -1,0 +1,89 @@
+package io.conclave.ctl;
+
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Words;
+import io.conclave.ctl.v3.Root;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Decides whether a command line is one of etcdctl 2 or of etcdctl 3. {@code ETCDCTL_API} decides
+ * for the commands that both have. Without it, a valid v2 command line stays v2, and v3 gets those
+ * that only it accepts.
+ */
+final class ApiChoice {
+  /** The global flags of v3 that take a value, apart from those that v2 has too. */
+  private static final Set<String> V3_FLAGS_WITH_VALUE =
+      Set.of(
+          "cacert",
+          "cert",
+          "key",
+          "user",
+          "password",
+          "w",
+          "write-out",
+          "d",
+          "discovery-srv-name",
+          "command-timeout",
+          "dial-timeout",
+          "keepalive-time",
+          "keepalive-timeout");
+
+  private ApiChoice() {}
+
+  static boolean isV3(List<String> words, Console console) throws Failure {
+    List<String> names = names(words);
+    String first = names.isEmpty() ? "" : names.getFirst();
+    if (Root.OWN_COMMANDS.contains(first)) {
+      return true;
+    }
+    boolean inV2 = Command.firstWords().contains(first);
+    boolean inV3 = Root.COMMANDS.contains(first);
+    String version = console.variable("ETCDCTL_API");
+    return switch (version) {
+      case "2" -> false;
+      case "3" -> inV3 || !inV2;
+      case "" -> inV3 && (!inV2 || isOnlyValidInV3(words, names));
+      default ->
+          throw Failure.usage(
+              "unsupported API version " + version + ": ETCDCTL_API must be 2 or 3");
+    };
+  }
+
+  private static boolean isOnlyValidInV3(List<String> words, List<String> names) {
+    try {
+      Arguments.parse(words);
+      return false;
+    } catch (Failure notV2) {
+      boolean isGroup = Command.named(names.getFirst()).isEmpty() && names.size() > 1;
+      return isGroup && Command.named(String.join(" ", names)).isEmpty()
+          ? Root.hasSubcommand(names.getFirst(), names.getLast())
+          : Words.areText(words) && Root.accepts(words);
+    }
+  }
+
+  /** Returns the first two words that are no flags, values of global flags, or {@code help}. */
+  private static List<String> names(List<String> words) {
+    List<String> names = new ArrayList<>();
+    for (int i = 0; i < words.size() && names.size() < 2; i++) {
+      String word = words.get(i);
+      if (word.startsWith("-")) {
+        i += takesValue(word.substring(word.startsWith("--") ? 2 : 1)) ? 1 : 0;
+      } else if (!word.equals("help")) {
+        names.add(word);
+      }
+    }
+    return names;
+  }
+
+  private static boolean takesValue(String flag) {
+    for (Option option : Option.values()) {
+      if (option.isNamed(flag)) {
+        return !option.isSwitch();
+      }
+    }
+    return V3_FLAGS_WITH_VALUE.contains(flag);
+  }
+}

@@ -1,0 +1,68 @@
+package io.conclave.ctl.grpc;
+
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+
+/** A failed call. Unless a command handles it, it is printed as etcdctl 3 prints it. */
+public final class CallFailure extends Failure {
+  private static final long serialVersionUID = 1L;
+
+  static final String DEADLINE_EXCEEDED = "context deadline exceeded";
+
+  private final Code code;
+  private final String description;
+  private final String detail;
+
+  /**
+   * @param detail what happened at the endpoints, printed before the error; may be empty
+   */
+  CallFailure(int exitStatus, Code code, String description, String detail) {
+    super(
+        exitStatus, (detail.isEmpty() ? "" : detail + "\n") + "Error: " + text(code, description));
+    this.code = code;
+    this.description = description;
+    this.detail = detail;
+  }
+
+  CallFailure(Code code, String description) {
+    this(REFUSED, code, description, "");
+  }
+
+  /** etcd's client prints its own errors without the gRPC code. */
+  private static String text(Code code, String description) {
+    return description.startsWith("etcdserver: ") || description.equals(DEADLINE_EXCEEDED)
+        ? description
+        : new Status(code, description).toGoString();
+  }
+
+  public Code code() {
+    return code;
+  }
+
+  /** Returns the message of the gRPC status, such as {@code etcdserver: permission denied}. */
+  public String description() {
+    return description;
+  }
+
+  /** Returns the error as etcdctl prints it after {@code Error: }. */
+  public String text() {
+    return text(code, description);
+  }
+
+  /** Returns why the endpoints could not be used, one a line; empty if a member responded. */
+  public String detail() {
+    return detail;
+  }
+
+  /** Returns whether the call may succeed later or at another member. */
+  public boolean isTemporary() {
+    return code == Code.UNAVAILABLE || code == Code.DEADLINE_EXCEEDED;
+  }
+
+  /** Returns whether a new token is needed. */
+  public boolean isAboutToken() {
+    return description.endsWith("etcdserver: invalid auth token")
+        || description.endsWith("etcdserver: revision of auth store is old");
+  }
+}

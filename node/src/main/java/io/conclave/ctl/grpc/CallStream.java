@@ -1,0 +1,157 @@
+package io.conclave.ctl.grpc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.EtcdApi.Call;
+import io.conclave.net.grpc.MalformedMessage;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.Status.Code;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** One gRPC call in progress. One thread may send while another receives; any may close it. */
+public final class CallStream implements AutoCloseable {
+  private static final int PREFIX_BYTES = 5;
+
+  private final Connection connection;
+  private final Call call;
+  private final Map<String, String> headers = new HashMap<>();
+  private ByteBuffer data = ByteBuffer.allocate(0);
+  private boolean ended;
+
+  CallStream(Connection connection, Call call, List<String> metadata) throws CallFailure {
+    this.connection = connection;
+    this.call = call;
+    Address address = connection.address();
+    List<String> all = new ArrayList<>(List.of(":method", "POST", ":path", "/" + call.path()));
+    all.addAll(List.of(":scheme", address.usesTls() ? "https" : "http"));
+    all.addAll(List.of(":authority", address.authority(), "user-agent", "conclavectl"));
+    all.addAll(List.of("content-type", "application/grpc", "te", "trailers"));
+    all.addAll(metadata);
+    try {
+      connection.begin(all);
+    } catch (IOException failed) {
+      throw failure(failed);
+    }
+  }
+
+  /** Returns the endpoint that serves the call, as the user wrote it. */
+  public String endpoint() {
+    return connection.address().text();
+  }
+
+  /** Sends a further request of a watch or a keep-alive. */
+  public void send(Message request) throws CallFailure {
+    send(request, false);
+  }
+
+  synchronized void send(Message request, boolean isLast) throws CallFailure {
+    Bytes body = Protobuf.encode(request);
+    byte[] prefix = ByteBuffer.allocate(PREFIX_BYTES).put((byte) 0).putInt(body.length()).array();
+    try {
+      connection.send(Bytes.adopt(prefix).concat(body), isLast);
+    } catch (IOException failed) {
+      throw failure(failed);
+    }
+  }
+
+  /** Like {@link #next()}, but the call fails if no response arrives in time. */
+  public Optional<Message> next(Duration timeout) throws CallFailure {
+    var timer = connection.failAfter(timeout);
+    try {
+      return next();
+    } finally {
+      timer.complete(false);
+    }
+  }
+
+  /** Waits for the next response. Returns empty if the call has ended successfully. */
+  public Optional<Message> next() throws CallFailure {
+    try {
+      byte[] prefix = read(PREFIX_BYTES);
+      if (prefix.length == PREFIX_BYTES) {
+        int length = ByteBuffer.wrap(prefix).getInt(1);
+        byte[] body = read(length);
+        if (body.length == length) {
+          return Optional.of(Protobuf.decodeResponse(call.response(), Bytes.adopt(body)));
+        }
+      }
+      checkStatus();
+      if (prefix.length > 0) {
+        throw new CallFailure(Code.INTERNAL, "the response is truncated");
+      }
+      return Optional.empty();
+    } catch (IOException failed) {
+      throw failure(failed);
+    } catch (MalformedMessage malformed) {
+      throw new CallFailure(Code.INTERNAL, "the response is malformed: " + malformed.getMessage());
+    }
+  }
+
+  /** Reads {@code length} bytes of the body, or fewer at its end. */
+  private byte[] read(int length) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    while (bytes.size() < length && (data.hasRemaining() || !ended)) {
+      if (data.hasRemaining()) {
+        int count = Math.min(length - bytes.size(), data.remaining());
+        bytes.write(data.array(), data.position(), count);
+        data.position(data.position() + count);
+      } else {
+        Connection.Part part = connection.receive();
+        headers.putAll(part.headers());
+        data = ByteBuffer.wrap(part.data());
+        ended = part.isLast();
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  private void checkStatus() throws CallFailure {
+    String status = headers.get("grpc-status");
+    if (status == null) {
+      String http = headers.getOrDefault(":status", "none");
+      throw new CallFailure(
+          http.startsWith("5") ? Code.UNAVAILABLE : Code.UNKNOWN,
+          endpoint() + " did not respond with gRPC (HTTP status " + http + ")");
+    }
+    if (!status.equals("0")) {
+      Code code = Code.UNKNOWN;
+      for (Code known : Code.values()) {
+        code = status.equals(Integer.toString(known.number())) ? known : code;
+      }
+      throw new CallFailure(code, percentDecoded(headers.getOrDefault("grpc-message", "")));
+    }
+  }
+
+  private static String percentDecoded(String text) {
+    try {
+      return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
+    } catch (IllegalArgumentException notEncoded) {
+      return text;
+    }
+  }
+
+  private CallFailure failure(IOException failed) {
+    String detail = endpoint() + ": " + failed.getMessage();
+    return failed instanceof SocketTimeoutException
+        ? new CallFailure(
+            CallFailure.REFUSED, Code.DEADLINE_EXCEEDED, CallFailure.DEADLINE_EXCEEDED, detail)
+        : new CallFailure(Code.UNAVAILABLE, detail);
+  }
+
+  @Override
+  public void close() {
+    connection.close();
+  }
+}

@@ -1,0 +1,308 @@
+package io.conclave.ctl.grpc;
+
+import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Words;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdApi.Call;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Status.Code;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Sends v3 calls to a cluster. Calls are named by service and method, such as {@code KV/Range}.
+ * Until the timeout, the endpoints are tried in turn. A call that may have changed something is not
+ * sent again. With credentials, the client gets a token and renews it when it expires. Thread-safe.
+ */
+public final class Client implements AutoCloseable {
+  /** The timeout of calls that wait for other clients, such as a lock. */
+  public static final Duration NO_TIMEOUT = Duration.ofDays(10_000);
+
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+
+  /** The calls other than reads that have the same effect if they are sent twice. */
+  private static final Set<String> REPEATABLE =
+      Set.of("Authenticate", "HashKV", "Usage", "Lock", "Unlock", "Campaign", "Resign");
+
+  /** The calls of streams in which the client sends more than one request. */
+  private static final Set<String> BIDIRECTIONAL = Set.of("Watch", "LeaseKeepAlive");
+
+  /**
+   * How a client connects.
+   *
+   * @param tls the certificates; if empty, https endpoints are verified with the machine's CAs
+   * @param tlsByDefault whether endpoints without a scheme use TLS
+   * @param debug where each call is logged
+   */
+  public record Settings(
+      Optional<SSLContext> tls,
+      boolean tlsByDefault,
+      Optional<Credentials> credentials,
+      Duration dialTimeout,
+      Duration commandTimeout,
+      Duration keepAliveTime,
+      Duration keepAliveTimeout,
+      Optional<PrintStream> debug) {}
+
+  @FunctionalInterface
+  private interface Attempt<T> {
+    T on(Connection connection) throws CallFailure;
+  }
+
+  private final List<Address> addresses = new ArrayList<>();
+  private final Settings settings;
+  private final AtomicReference<Connection> idle = new AtomicReference<>();
+  private volatile int current;
+
+  /** The token; empty if authentication is disabled, and null if none has been requested yet. */
+  private volatile String tokenOrNull;
+
+  /** Creates a client. It connects at its first call. */
+  public Client(List<String> endpoints, Settings settings) throws Failure {
+    this.settings = settings;
+    for (String endpoint : endpoints) {
+      try {
+        addresses.add(Address.parse(endpoint, settings.tlsByDefault()));
+      } catch (IllegalArgumentException invalid) {
+        throw new Failure(
+            Failure.REFUSED,
+            "Error: cannot use the endpoint '" + endpoint + "': " + invalid.getMessage());
+      }
+    }
+  }
+
+  /** Returns the endpoints as the user wrote them. */
+  public List<String> endpoints() {
+    return addresses.stream().map(Address::text).toList();
+  }
+
+  public Settings settings() {
+    return settings;
+  }
+
+  /** Returns a new client with the same settings for one endpoint. The caller closes it. */
+  public Client at(String endpoint) throws Failure {
+    return new Client(List.of(endpoint), settings);
+  }
+
+  /** Sends a request and returns its response, within {@code --command-timeout}. */
+  public Message call(String name, Message request) throws CallFailure {
+    return call(name, request, settings.commandTimeout());
+  }
+
+  /** Sends a request and returns its response, within {@code timeout}. */
+  public Message call(String name, Message request, Duration timeout) throws CallFailure {
+    Call call = named(name);
+    boolean repeatable = call.isRead() || REPEATABLE.contains(call.name());
+    return attempt(
+        call,
+        timeout,
+        repeatable,
+        connection -> unary(connection, call, request, metadata(connection)));
+  }
+
+  /**
+   * Starts a streaming call with its first request. Only connecting is limited by {@code
+   * --command-timeout}. The caller closes the stream, and reports its failure to {@link #recover}
+   * before it opens another.
+   */
+  public CallStream open(String name, Message request) throws CallFailure {
+    Call call = named(name);
+    return attempt(
+        call,
+        settings.commandTimeout(),
+        true,
+        connection -> {
+          List<String> metadata = new ArrayList<>(metadata(connection));
+          boolean isLong = BIDIRECTIONAL.contains(call.name());
+          if (isLong) {
+            metadata.addAll(List.of("hasleader", "true")); // fails at a member that is cut off
+          }
+          var stream = new CallStream(connection, call, metadata);
+          stream.send(request, !isLong);
+          return stream;
+        });
+  }
+
+  /**
+   * Prepares for another attempt after a stream has failed: chooses the next endpoint or drops the
+   * token, and pauses.
+   *
+   * @throws CallFailure the given failure, if another attempt would not help
+   */
+  public void recover(CallFailure failure) throws CallFailure {
+    if (failure.isAboutToken() && settings.credentials().isPresent()) {
+      tokenOrNull = null;
+    } else if (failure.isTemporary() && !Thread.currentThread().isInterrupted()) {
+      current = (current + 1) % addresses.size();
+      close();
+    } else {
+      throw failure;
+    }
+    Console.pause(RETRY_PAUSE);
+  }
+
+  private <T> T attempt(Call call, Duration timeout, boolean repeatable, Attempt<T> attempt)
+      throws CallFailure {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    Map<Address, String> problems = new LinkedHashMap<>();
+    boolean renewed = false;
+    int first = current;
+    for (int tries = 0; ; tries++) {
+      int index = (first + tries) % addresses.size();
+      if (tries > 0 && index == first) {
+        Console.pause(RETRY_PAUSE);
+      }
+      Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+      if (!left.isPositive() || Thread.currentThread().isInterrupted()) {
+        throw timedOut(problems);
+      }
+      Connection connection;
+      try {
+        connection = connect(addresses.get(index), left);
+      } catch (IOException failed) {
+        problems.putIfAbsent(
+            addresses.get(index), addresses.get(index).text() + ": " + failed.getMessage());
+        continue;
+      }
+      current = index;
+      settings
+          .debug()
+          .ifPresent(log -> log.println(addresses.get(index).text() + ": " + call.path()));
+      var timer = connection.failAfter(Duration.ofNanos(deadlineNanos - System.nanoTime()));
+      boolean sent = false;
+      try {
+        authenticate(connection);
+        sent = true;
+        T result = attempt.on(connection);
+        if (!call.streams()) {
+          keep(connection);
+        }
+        return result;
+      } catch (CallFailure failure) {
+        connection.close();
+        if (failure.isAboutToken() && settings.credentials().isPresent() && !renewed) {
+          tokenOrNull = null;
+          renewed = true;
+        } else if (failure.code() == Code.UNAVAILABLE && (repeatable || !sent)
+            || failure.description().endsWith("not supported for learner")
+                && addresses.size() > 1) {
+          problems.put(
+              connection.address(), addresses.get(index).text() + ": " + failure.description());
+        } else {
+          current = failure.isTemporary() ? (index + 1) % addresses.size() : index;
+          throw failure;
+        }
+      } finally {
+        timer.complete(false);
+      }
+    }
+  }
+
+  private CallFailure timedOut(Map<Address, String> problems) {
+    // etcdctl authenticates while it connects, and has a status of its own for that step.
+    boolean connecting = settings.credentials().isPresent() && tokenOrNull == null;
+    return new CallFailure(
+        connecting ? Failure.NO_CONNECTION : Failure.REFUSED,
+        Code.DEADLINE_EXCEEDED,
+        CallFailure.DEADLINE_EXCEEDED,
+        String.join("\n", problems.values()));
+  }
+
+  private Connection connect(Address address, Duration left) throws IOException {
+    Connection kept = idle.getAndSet(null);
+    if (kept != null && kept.isUsable() && kept.address() == address) {
+      return kept;
+    }
+    if (kept != null) {
+      kept.close();
+    }
+    Duration dial = settings.dialTimeout();
+    boolean limited = addresses.size() > 1 && dial.isPositive() && dial.compareTo(left) < 0;
+    return Connection.open(address, settings, limited ? dial : left);
+  }
+
+  private void keep(Connection connection) {
+    if (!idle.compareAndSet(null, connection)) {
+      connection.close();
+    }
+  }
+
+  private void authenticate(Connection connection) throws CallFailure {
+    if (tokenOrNull != null || settings.credentials().isEmpty()) {
+      return;
+    }
+    if (!maySendSecrets(connection)) {
+      throw new CallFailure(
+          Code.UNAVAILABLE,
+          "credentials are not sent without TLS, because another endpoint uses it");
+    }
+    Credentials user = settings.credentials().get();
+    Message request =
+        Message.of("AuthenticateRequest")
+            .set("name", Words.bytes(user.user()))
+            .set("password", Words.bytes(user.password()));
+    try {
+      tokenOrNull =
+          unary(connection, named("Auth/Authenticate"), request, List.of()).bytes("token").utf8();
+    } catch (CallFailure failure) {
+      if (failure.description().equals("etcdserver: authentication is not enabled")) {
+        tokenOrNull = "";
+      } else {
+        throw new CallFailure(
+            Failure.NO_CONNECTION, failure.code(), failure.description(), failure.detail());
+      }
+    }
+  }
+
+  private boolean maySendSecrets(Connection connection) {
+    return connection.address().usesTls() || addresses.stream().noneMatch(Address::usesTls);
+  }
+
+  private List<String> metadata(Connection connection) {
+    String token = tokenOrNull;
+    return token == null || token.isEmpty() || !maySendSecrets(connection)
+        ? List.of()
+        : List.of("token", token);
+  }
+
+  private static Message unary(
+      Connection connection, Call call, Message request, List<String> metadata) throws CallFailure {
+    var stream = new CallStream(connection, call, metadata);
+    stream.send(request, true);
+    Optional<Message> response = stream.next();
+    if (response.isEmpty() || stream.next().isPresent()) {
+      throw new CallFailure(Code.INTERNAL, "the server did not send exactly one response");
+    }
+    return response.get();
+  }
+
+  private static Call named(String name) {
+    for (Call call : EtcdApi.grpcCalls().values()) {
+      if (call.path().endsWith("." + name)) {
+        return call;
+      }
+    }
+    throw new IllegalArgumentException("there is no call " + name);
+  }
+
+  /** Closes the idle connection. A later call connects again. */
+  @Override
+  public void close() {
+    Connection kept = idle.getAndSet(null);
+    if (kept != null) {
+      kept.close();
+    }
+  }
+}

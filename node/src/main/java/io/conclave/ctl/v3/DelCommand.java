@@ -1,0 +1,47 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code del}. */
+@Command(name = "del", description = "delete a key or a range of keys")
+final class DelCommand extends V3Command implements Operation {
+  @Parameters(
+      paramLabel = "KEY [RANGE_END]",
+      hideParamSyntax = true,
+      description = "the range does not include its end")
+  List<Bytes> arguments = new ArrayList<>();
+
+  @Option(names = "--prefix", description = "delete all keys that begin with KEY")
+  boolean prefix;
+
+  @Option(names = "--from-key", description = "delete KEY and all keys after it")
+  boolean fromKey;
+
+  @Option(names = "--prev-kv", description = "print the deleted keys and values")
+  boolean previous;
+
+  @Override
+  public Message request(Console console) throws Failure {
+    if (arguments.isEmpty() || arguments.size() > 2) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "del command needs one argument as key and an optional argument as range_end");
+    }
+    return KeyRange.of(arguments, prefix, fromKey)
+        .request("DeleteRangeRequest")
+        .set("prev_kv", previous);
+  }
+
+  @Override
+  void run() throws Failure {
+    Message request = request(console());
+    new KeyPrinter(printer()).print(client().call("KV/DeleteRange", request));
+  }
+}

@@ -1,0 +1,139 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code get}. */
+@Command(name = "get", description = "print a key or a range of keys")
+final class GetCommand extends V3Command implements Operation {
+  @Parameters(
+      paramLabel = "KEY [RANGE_END]",
+      hideParamSyntax = true,
+      description = "the range does not include its end")
+  List<Bytes> arguments = new ArrayList<>();
+
+  @Option(names = "--prefix", description = "get all keys that begin with KEY")
+  boolean prefix;
+
+  @Option(names = "--from-key", description = "get KEY and all keys after it")
+  boolean fromKey;
+
+  @Option(
+      names = "--consistency",
+      paramLabel = "l|s",
+      description = "linearizable (l), or serializable (s) from one member's state")
+  String consistency = "l";
+
+  @Option(names = "--order", paramLabel = "ORDER", description = "ASCEND or DESCEND")
+  String order = "";
+
+  @Option(
+      names = "--sort-by",
+      paramLabel = "FIELD",
+      description = "CREATE, KEY, MODIFY, VALUE or VERSION")
+  String sortBy = "";
+
+  @Option(names = "--limit", paramLabel = "COUNT", description = "maximum number of keys")
+  long limit;
+
+  @Option(
+      names = "--rev",
+      paramLabel = "REVISION",
+      description = "read the keys as they were at this revision")
+  long revision;
+
+  @Option(
+      names = "--min-mod-rev",
+      paramLabel = "REVISION",
+      description = "only keys last modified at or after this revision")
+  long minModified;
+
+  @Option(
+      names = "--max-mod-rev",
+      paramLabel = "REVISION",
+      description = "only keys last modified at or before this revision")
+  long maxModified;
+
+  @Option(
+      names = "--min-create-rev",
+      paramLabel = "REVISION",
+      description = "only keys created at or after this revision")
+  long minCreated;
+
+  @Option(
+      names = "--max-create-rev",
+      paramLabel = "REVISION",
+      description = "only keys created at or before this revision")
+  long maxCreated;
+
+  @Option(names = "--keys-only", description = "get no values")
+  boolean keysOnly;
+
+  @Option(
+      names = "--count-only",
+      description = "get only the number of keys; needs -w fields or -w json")
+  boolean countOnly;
+
+  @Option(names = "--print-value-only", description = "print no keys; needs -w simple")
+  boolean valuesOnly;
+
+  @Override
+  public Message request(Console console) throws Failure {
+    if (arguments.isEmpty()) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "get command needs one argument as key and an optional argument as range_end");
+    }
+    KeyRange range = KeyRange.of(arguments, prefix, fromKey);
+    if (keysOnly && countOnly) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
+    }
+    if (!consistency.equals("l") && !consistency.equals("s")) {
+      throw Exit.BAD_FEATURE.because("unknown consistency flag \"" + consistency + "\"");
+    }
+    return range
+        .request("RangeRequest")
+        .set("serializable", consistency.equals("s"))
+        .set("sort_order", number(order, List.of("", "ASCEND", "DESCEND"), "order"))
+        .set(
+            "sort_target",
+            number(sortBy, List.of("KEY", "VERSION", "CREATE", "MODIFY", "VALUE"), "target"))
+        .set("limit", limit)
+        .set("revision", revision)
+        .set("min_mod_revision", minModified)
+        .set("max_mod_revision", maxModified)
+        .set("min_create_revision", minCreated)
+        .set("max_create_revision", maxCreated)
+        .set("keys_only", keysOnly)
+        .set("count_only", countOnly);
+  }
+
+  private static long number(String given, List<String> names, String what) throws Failure {
+    int number = given.isEmpty() ? 0 : names.indexOf(given.toUpperCase(Locale.ROOT));
+    if (number < 0) {
+      throw Exit.BAD_FEATURE.because("bad sort " + what + " " + given);
+    }
+    return number;
+  }
+
+  @Override
+  void run() throws Failure {
+    Message request = request(console());
+    Printer.Format format = printer().format();
+    if (countOnly && format != Printer.Format.FIELDS && format != Printer.Format.JSON) {
+      throw Exit.BAD_ARGUMENTS.because("--count-only is only for `--write-out=fields`");
+    }
+    if (valuesOnly && format != Printer.Format.SIMPLE) {
+      throw Exit.BAD_ARGUMENTS.because("print-value-only is only for `--write-out=simple`");
+    }
+    new KeyPrinter(printer(), valuesOnly).print(client().call("KV/Range", request));
+  }
+}

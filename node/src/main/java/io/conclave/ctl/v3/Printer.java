@@ -1,0 +1,81 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Protobuf;
+import java.io.PrintStream;
+import java.util.HexFormat;
+import java.util.Locale;
+
+/**
+ * Prints responses in the format of {@code --write-out}.
+ *
+ * @param hex whether {@code --hex} is set
+ */
+record Printer(PrintStream out, Format format, boolean hex) {
+  /** The values of {@code --write-out}. */
+  enum Format {
+    SIMPLE,
+    JSON,
+    TABLE,
+    FIELDS,
+    PROTOBUF
+  }
+
+  /** Prints a response. JSON and protobuf are the same for all commands; a table is refused. */
+  void print(Message response, Runnable simple, Runnable fields) throws Failure {
+    switch (format) {
+      case SIMPLE -> simple.run();
+      case FIELDS -> fields.run();
+      case JSON -> line(GoJson.of(response));
+      case PROTOBUF -> out.writeBytes(Protobuf.encode(response).unsafeArray());
+      case TABLE -> throw unsupported();
+    }
+  }
+
+  /** Prints a response whose only fields are those of its header. */
+  void print(Message response, Runnable simple) throws Failure {
+    print(response, simple, () -> header(response));
+  }
+
+  /** Returns the failure for a format that the command does not have. */
+  Failure unsupported() {
+    return Exit.BAD_FEATURE.because(
+        format.name().toLowerCase(Locale.ROOT) + " not supported as output format");
+  }
+
+  void line(String text) {
+    out.print(text);
+    out.write('\n');
+  }
+
+  /** Prints a key or a value on a line: as it is, or with {@code --hex} as {@code \x6b\x31}. */
+  void line(Bytes bytes) {
+    if (hex) {
+      out.print(HexFormat.of().withPrefix("\\x").formatHex(bytes.unsafeArray()));
+    } else {
+      out.writeBytes(bytes.unsafeArray());
+    }
+    out.write('\n');
+  }
+
+  /** Prints a line of the format {@code fields} with the value as it is. */
+  void field(String name, Object value) {
+    line("\"" + name + "\" : " + value);
+  }
+
+  /** Prints a line of the format {@code fields} with the value in quotes. */
+  void quotedField(String name, Bytes value) {
+    field(name, GoQuoting.quote(value));
+  }
+
+  /** Prints the header of a response in the format {@code fields}. */
+  void header(Message response) {
+    Message header = response.message("header").orElse(Message.of("ResponseHeader"));
+    field("ClusterID", Long.toUnsignedString(header.number("cluster_id")));
+    field("MemberID", Long.toUnsignedString(header.number("member_id")));
+    field("Revision", header.number("revision"));
+    field("RaftTerm", Long.toUnsignedString(header.number("raft_term")));
+  }
+}

@@ -1,0 +1,187 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Words;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+
+/** The root of the v3 commands: parses a command line, and runs its command or prints help. */
+@Command(
+    name = "conclavectl",
+    description =
+        "The commands of etcdctl 3. Each global flag can also be set by a variable, such as"
+            + " ETCDCTL_ENDPOINTS.",
+    footer =
+        "%nThe v2 commands, and doctor, top, backup and others: ETCDCTL_API=2 conclavectl help")
+public final class Root {
+  /** The first words of the commands that etcdctl 3 has. */
+  public static final List<String> COMMANDS =
+      List.of(
+          "put",
+          "get",
+          "del",
+          "txn",
+          "watch",
+          "compaction",
+          "lease",
+          "lock",
+          "elect",
+          "member",
+          "endpoint",
+          "alarm",
+          "defrag",
+          "move-leader",
+          "snapshot",
+          "user",
+          "role",
+          "auth",
+          "version");
+
+  /** The commands that only Conclave has. They work with any {@code ETCDCTL_API}. */
+  public static final List<String> OWN_COMMANDS = List.of("history", "undo", "du");
+
+  @Mixin private final GlobalFlags flags = new GlobalFlags();
+  private final Console console;
+  private final List<String> words;
+  private Client clientOrNull;
+
+  private Root(Console console, List<String> words) {
+    this.console = console;
+    this.words = words;
+  }
+
+  /** Creates a command or a group. A switch loads only the class that is needed. */
+  private static Optional<Object> create(String name) {
+    return Optional.ofNullable(
+        switch (name) {
+          case "put" -> new PutCommand();
+          case "get" -> new GetCommand();
+          case "del" -> new DelCommand();
+          case "version" -> new VersionCommand();
+
+          // Administration
+
+          // Conclave's own
+
+          default -> null;
+        });
+  }
+
+  /** Runs a command line. */
+  public static void run(List<String> words, Console console) throws Failure {
+    if (words.stream().anyMatch(Words::hasLostBytes)) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "an argument is not UTF-8: pass such a value on standard input");
+    }
+    try {
+      new Root(console, words).run();
+    } catch (ParameterException invalid) {
+      String command = invalid.getCommandLine().getCommandSpec().qualifiedName();
+      throw Exit.ERROR.because(
+          Syntax.describe(invalid) + "\nRun '" + command + " --help' for usage.");
+    }
+  }
+
+  /** Returns whether the v3 commands have all the flags of a command line. */
+  public static boolean accepts(List<String> words) {
+    try {
+      new Root(null, words).commandLine(words).parseArgs(words.toArray(String[]::new));
+      return true;
+    } catch (ParameterException invalid) {
+      return false;
+    }
+  }
+
+  /** Returns whether a group, such as {@code member}, has this command. */
+  public static boolean hasSubcommand(String group, String name) {
+    return create(group)
+        .filter(found -> new CommandLine(found).getSubcommands().containsKey(name))
+        .isPresent();
+  }
+
+  /** Returns the description of all commands. */
+  public static CommandLine allCommands() {
+    List<String> names = new ArrayList<>(COMMANDS);
+    names.addAll(OWN_COMMANDS);
+    return new Root(null, List.of()).commandLine(names);
+  }
+
+  /** Builds only the commands that the words name, because reflection on all of them is slow. */
+  private CommandLine commandLine(List<String> names) {
+    var line = new CommandLine(this);
+    for (String name : names) {
+      if (!line.getSubcommands().containsKey(name)) {
+        create(name).ifPresent(command -> line.addSubcommand(name, command));
+      }
+    }
+    return Syntax.configure(line);
+  }
+
+  private void run() throws Failure {
+    List<String> given = new ArrayList<>(words);
+    if (!given.isEmpty() && given.getFirst().equals("help")) {
+      given.removeFirst();
+      given.add("--help");
+    }
+    CommandLine line = commandLine(given);
+    ParseResult parsed = line.parseArgs(given.toArray(String[]::new));
+    CommandLine last = parsed.asCommandLineList().getLast();
+    if (flags.help || !(last.getCommand() instanceof V3Command)) {
+      console.out().print((last == line ? allCommands() : last).getUsageMessage(Ansi.OFF));
+      return;
+    }
+    boolean isOwn = OWN_COMMANDS.contains(parsed.subcommand().commandSpec().name());
+    List<String> fromVariables = Variables.flags(parsed, console, isOwn);
+    if (!fromVariables.isEmpty()) {
+      given.addAll(0, fromVariables);
+      var complete = new Root(console, words);
+      complete.execute(complete.commandLine(given).parseArgs(given.toArray(String[]::new)));
+    } else {
+      execute(parsed);
+    }
+  }
+
+  private void execute(ParseResult parsed) throws Failure {
+    printer(); // refuses an unknown format before anything is changed
+    try {
+      parsed.asCommandLineList().getLast().<V3Command>getCommand().run();
+    } finally {
+      if (clientOrNull != null) {
+        clientOrNull.close();
+      }
+    }
+  }
+
+  Console console() {
+    return console;
+  }
+
+  /** Returns the command line as it was typed. */
+  List<String> words() {
+    return words;
+  }
+
+  GlobalFlags flags() {
+    return flags;
+  }
+
+  Client client() throws Failure {
+    if (clientOrNull == null) {
+      clientOrNull = flags.client(console);
+    }
+    return clientOrNull;
+  }
+
+  Printer printer() throws Failure {
+    return flags.printer(console);
+  }
+}
