@@ -45,6 +45,7 @@
     <prometheus.version>1.10.0</prometheus.version>
     <picocli.version>4.7.7</picocli.version>
     <bcrypt.version>0.10.2</bcrypt.version>
+    <diff.utils.version>4.16</diff.utils.version>
     <dnsjava.version>3.6.3</dnsjava.version>
     <google.java.format.version>1.37.0</google.java.format.version>
     <!-- check fails on a file that differs, write puts it right -->
@@ -98,6 +99,11 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${diff.utils.version}</version>
       </dependency>
       <dependency>
         <groupId>dnsjava</groupId>

@@ -71,6 +71,8 @@ public final class Root {
           // Administration
 
           // Conclave's own
+          case "history" -> new HistoryCommand();
+          case "undo" -> new UndoCommand();
 
           default -> null;
         });

@@ -57,6 +57,7 @@ final class ManualTest {
         "README.md",
         "docs/backup.md",
         "docs/command-line.md",
+        "docs/history.md",
         "docs/logging.md",
         "docs/tls.md"
       })

@@ -1,0 +1,182 @@
+package io.conclave.ctl.history;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Message;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.StringWriter;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Prints the changes of keys as they arrive. Remarks about the list go to standard error. */
+public final class ChangeListing {
+  /** The values of a change's field {@code action}. */
+  public static final List<String> ACTIONS =
+      List.of("put", "delete", "expire", "revoke", "refresh");
+
+  private final Store store;
+  private final Query query;
+  private final ZoneId zone;
+  private final PrintStream out;
+  private final PrintStream err;
+  private final String row;
+  private long printed;
+
+  /**
+   * What to list, and how.
+   *
+   * @param actions the actions to list; empty for all
+   * @param limit the maximum number of changes; 0 for all
+   */
+  public record Query(
+      Scope scope,
+      Optional<Moment> since,
+      Optional<Moment> until,
+      Optional<String> user,
+      Set<String> actions,
+      long limit,
+      boolean oldestFirst,
+      boolean diff,
+      boolean json) {}
+
+  public ChangeListing(Store store, Query query, ZoneId zone, PrintStream out, PrintStream err) {
+    this.store = store;
+    this.query = query;
+    this.zone = zone;
+    this.out = out;
+    this.err = err;
+    this.row = "%-9s %-" + Moment.format(Instant.EPOCH, zone).length() + "s  %-12s %-8s %s%n";
+  }
+
+  public void print() throws StoreFailure, IOException {
+    Store.Extent extent = store.extent(query.scope.keys());
+    long first = query.since.isPresent() ? firstRevision(query.since.get()) : 0;
+    Message request =
+        Store.about("ChangeListRequest", query.scope.keys())
+            .set("newest_first", !query.oldestFirst)
+            .set("min_revision", first > extent.first() ? first : 0)
+            .set("values", query.diff);
+    if (query.until.isPresent()) {
+      request.set("max_revision", Math.max(1, store.revisionAt(query.until.get())));
+    }
+    boolean isFiltered = query.user.isPresent() || !query.actions.isEmpty();
+    request.set("limit", isFiltered ? 0 : query.limit);
+    long oldest = store.changes(request, this::visit).first();
+    out.flush();
+    if (printed == 0) {
+      boolean isComplete = !isFiltered && query.since.isEmpty() && query.until.isEmpty();
+      err.printf(
+          "No %schanges of %s were found.%s%n",
+          isComplete ? "" : "matching ", query.scope, isComplete ? query.scope.advice() : "");
+    }
+    if (!store.mayRead(query.scope.keys())) {
+      err.println("Keys that you may not read are not listed.");
+    }
+    if (first <= oldest && (query.oldestFirst || printed != query.limit || printed == 0)) {
+      err.println(
+          oldest <= 1
+              ? "The history begins with the first revision."
+              : "The history begins at revision %d; older changes are compacted."
+                  .formatted(oldest));
+    }
+  }
+
+  private long firstRevision(Moment since) throws StoreFailure {
+    try {
+      return switch (since) {
+        case Moment.Revision(long number) -> number;
+        case Moment.Time(Instant time) ->
+            store.revisionAt(new Moment.Time(time.minusMillis(1))) + 1;
+      };
+    } catch (StoreFailure failure) {
+      if (failure.isUnknownTime()) {
+        return 0;
+      }
+      throw failure;
+    }
+  }
+
+  private boolean visit(Message change) throws IOException {
+    String action = change.bytes("action").utf8();
+    if (!query.user.map(change.bytes("user").utf8()::equals).orElse(true)
+        || !query.actions.isEmpty() && !query.actions.contains(action)) {
+      return true;
+    }
+    if (query.json) {
+      out.println(json(change));
+    } else {
+      printRow(change, action);
+    }
+    return ++printed != query.limit;
+  }
+
+  private void printRow(Message change, String action) {
+    if (printed == 0) {
+      out.printf(row, "REVISION", "TIME", "USER", "ACTION", "KEY");
+    }
+    Bytes user = change.bytes("user");
+    out.printf(
+        row,
+        change.number("revision"),
+        time(change, zone).orElse("-"),
+        user.isEmpty() ? "-" : TerminalText.of(user).replace(" ", "\\x20"),
+        action,
+        TerminalText.of(change.bytes("key")));
+    if (query.diff) {
+      diff(change).forEach(line -> out.println("    " + TerminalText.line(line)));
+    }
+  }
+
+  static Optional<String> time(Message change, ZoneId zone) {
+    long time = change.number("time");
+    return time == 0
+        ? Optional.empty()
+        : Optional.of(Moment.format(Instant.ofEpochMilli(time), zone));
+  }
+
+  private static List<String> diff(Message change) {
+    return ValueDiff.between(value(change, "prev_kv"), value(change, "kv"));
+  }
+
+  private static Bytes value(Message change, String state) {
+    return change.message(state).map(kv -> kv.bytes("value")).orElse(Bytes.EMPTY);
+  }
+
+  /** Returns one line of JSON. Keys and values are in base64, as in the JSON of etcdctl. */
+  private String json(Message change) throws IOException {
+    StringWriter line = new StringWriter();
+    try (JsonGenerator json = Json.FACTORY.createGenerator(line)) {
+      json.setHighestNonEscapedChar('~');
+      json.writeStartObject();
+      json.writeNumberField("revision", change.number("revision"));
+      json.writeStringField("time", time(change, zone).orElse(null));
+      for (String field : List.of("user", "action", "api")) {
+        json.writeStringField(field, change.bytes(field).utf8());
+      }
+      json.writeBinaryField("key", change.bytes("key").unsafeArray());
+      for (String prefix : List.of("", "prev_")) {
+        if (change.message(prefix + "kv").isPresent()) {
+          json.writeNumberField(prefix + "value_size", change.number(prefix + "value_size"));
+          if (query.diff) {
+            json.writeBinaryField(prefix + "value", value(change, prefix + "kv").unsafeArray());
+          }
+        }
+      }
+      if (query.diff) {
+        json.writeStringField("diff", String.join("\n", diff(change)));
+      }
+      json.writeEndObject();
+    }
+    return line.toString();
+  }
+
+  /** Loads Jackson only if JSON is requested. */
+  private static final class Json {
+    static final JsonFactory FACTORY = new JsonFactory();
+  }
+}

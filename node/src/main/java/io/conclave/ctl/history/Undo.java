@@ -1,0 +1,191 @@
+package io.conclave.ctl.history;
+
+import io.conclave.ctl.history.Step.State;
+import io.conclave.ctl.process.Console;
+import io.conclave.net.grpc.Message;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Puts keys back as they were: makes a plan, shows it, asks, and carries it out. */
+public final class Undo {
+  private static final int ANSWER_BYTES_MAX = 100;
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
+
+  private final Store store;
+  private final Request request;
+  private final Console console;
+  private long lastProgress;
+
+  /** Whether the plan is carried out. */
+  public enum Consent {
+    ASK,
+    YES,
+    DRY_RUN
+  }
+
+  /**
+   * What to undo, and how.
+   *
+   * @param skipsChanged whether to begin even if keys have changed since the plan was made
+   * @param listsAll whether lists of keys are printed in full
+   * @param patience the time for which the writes wait for an unavailable cluster
+   * @param program the beginning of the commands that are suggested, with the connection flags
+   */
+  public record Request(
+      Scope scope,
+      Moment to,
+      Expiring expiring,
+      Consent consent,
+      boolean skipsChanged,
+      boolean listsAll,
+      Duration patience,
+      String program) {}
+
+  public Undo(Store store, Request request, Console console) {
+    this.store = store;
+    this.request = request;
+    this.console = console;
+  }
+
+  /**
+   * @throws StoreFailure unless the whole plan was carried out, or only shown as requested
+   * @throws IOException if the temporary file fails before the first write
+   */
+  public void run() throws StoreFailure, IOException {
+    try (ValueSpool values = new ValueSpool()) {
+      UndoPlan plan = plan(values);
+      UndoReport report = new UndoReport(plan, request, console.out());
+      report.printPlan();
+      if (!store.mayRead(request.scope.keys())) {
+        console.out().println("Keys that you may not read are not in the plan.");
+      }
+      List<Step> planned = plan.matching(Step::isPending);
+      if (plan.steps.isEmpty()) {
+        explainEmpty(plan, report);
+      } else if (request.consent == Consent.DRY_RUN) {
+        console.out().println("This was a dry run; nothing was written.");
+      } else if (planned.isEmpty()) {
+        throw new StoreFailure("none of the changed keys can be restored; nothing was written");
+      } else if (request.consent == Consent.YES || isConfirmed()) {
+        carryOut(plan, planned, report);
+      } else {
+        throw new StoreFailure(
+            "the plan was not confirmed, so nothing was written; answer y, or add --yes");
+      }
+    }
+  }
+
+  private UndoPlan plan(ValueSpool values) throws StoreFailure, IOException {
+    try {
+      long target = store.revisionAt(request.to);
+      long current = store.extent(request.scope.keys()).current();
+      if (target > current) {
+        throw new StoreFailure(
+            "revision %d is in the future; the store is at revision %d".formatted(target, current));
+      }
+      return UndoPlan.make(store, request.scope, target, request.expiring, values);
+    } catch (StoreFailure failure) {
+      if (!failure.isCompacted() && !failure.isUnknownTime()) {
+        throw failure;
+      }
+      throw new StoreFailure(
+          "%s; the oldest possible target is --to %d, and older states need a backup"
+              .formatted(
+                  failure.isCompacted()
+                      ? "the required revision has been compacted"
+                      : "the revision at that time is compacted, or has no recorded time",
+                  Math.max(1, store.extent(request.scope.keys()).first() - 1)));
+    }
+  }
+
+  /** Users often name the revision of the mistake, instead of the one before it. */
+  private void explainEmpty(UndoPlan plan, UndoReport report) throws StoreFailure, IOException {
+    List<Message> last = new ArrayList<>();
+    Message newest =
+        Store.about("ChangeListRequest", plan.scope.keys())
+            .set("newest_first", true)
+            .set("limit", 1);
+    store.changes(newest, change -> !last.add(change));
+    console
+        .out()
+        .printf(
+            "Nothing to undo for %s: no key differs from revision %d.%s%n",
+            plan.scope, plan.target, last.isEmpty() ? plan.scope.advice() : "");
+    if (!last.isEmpty() && last.getFirst().number("revision") <= plan.target) {
+      Message change = last.getFirst();
+      console
+          .out()
+          .printf(
+              "The last change (%s) has revision %d%s. To undo it: %s%n",
+              change.bytes("action").utf8(),
+              change.number("revision"),
+              ChangeListing.time(change, ZoneId.systemDefault()).map(", at "::concat).orElse(""),
+              report.command(change.number("revision") - 1, ""));
+    }
+  }
+
+  private boolean isConfirmed() throws IOException {
+    console.out().print("Apply this plan? [y/N] ");
+    console.out().flush();
+    StringBuilder answer = new StringBuilder();
+    int next = console.in().read();
+    while (next >= 0 && next != '\n' && answer.length() < ANSWER_BYTES_MAX) {
+      answer.append((char) next);
+      next = console.in().read();
+    }
+    if (next != '\n' || System.console() == null) {
+      console.out().println();
+    }
+    return List.of("y", "yes").contains(answer.toString().strip().toLowerCase(Locale.ROOT));
+  }
+
+  private void carryOut(UndoPlan plan, List<Step> planned, UndoReport report) throws StoreFailure {
+    // On Ctrl-C or SIGTERM, the process ends only after the current transaction and the report.
+    AtomicBoolean interrupted = new AtomicBoolean();
+    Semaphore reported = new Semaphore(0);
+    Thread hook =
+        new Thread(
+            () -> {
+              interrupted.set(true);
+              reported.acquireUninterruptibly();
+            });
+    Runtime.getRuntime().addShutdownHook(hook);
+    UndoRun run = new UndoRun(store, plan, request.skipsChanged);
+    Optional<String> stop;
+    try {
+      console.out().flush();
+      lastProgress = System.nanoTime();
+      stop =
+          run.run(request.patience, interrupted::get, done -> showProgress(done, planned.size()));
+      report.printResult(planned, run);
+      console.out().flush();
+    } finally {
+      reported.release();
+      try {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      } catch (IllegalStateException shuttingDown) {
+        // The hook is running, and the JVM exits with the status of the signal.
+      }
+    }
+    if (stop.isPresent()) {
+      throw new StoreFailure("the undo stopped: " + stop.get());
+    }
+    if (planned.stream().anyMatch(step -> step.state != State.DONE)) {
+      throw new StoreFailure("some keys changed during the undo; run it again for a new plan");
+    }
+  }
+
+  private void showProgress(long written, int total) {
+    if (System.nanoTime() - lastProgress >= PROGRESS_INTERVAL.toNanos()) {
+      lastProgress = System.nanoTime();
+      console.err().printf("%d of %d keys are written%n", written, total);
+    }
+  }
+}

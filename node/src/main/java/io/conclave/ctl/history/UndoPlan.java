@@ -1,0 +1,202 @@
+package io.conclave.ctl.history;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.Step.State;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.Message;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The writes that put keys back as they were at a target revision. The first change of a key after
+ * that revision has its old state, and the last change has its current state. So the work depends
+ * on the number of changes, and not on the number of keys in the prefix.
+ */
+final class UndoPlan {
+  /** The heap of a step and its entry in the map, without the key. */
+  private static final int STEP_BYTES = 220;
+
+  /** Keys that the user may not write are found by bisection, with at most this many requests. */
+  private static final int PERMISSION_PROBES_MAX = 2000;
+
+  final Scope scope;
+  final long target;
+  final Expiring expiring;
+  final ValueSpool values;
+
+  /** The keys that differ from their state at the target revision. */
+  final SortedMap<Bytes, Step> steps = new TreeMap<>();
+
+  /** The revision that the plan is based on. */
+  long revision;
+
+  TxnLimits limits = TxnLimits.BATCH;
+  boolean isAtomic = true;
+  boolean hasV2Changes;
+
+  private final Store store;
+  private long heapBytesLeft = Runtime.getRuntime().maxMemory() / 2;
+  private int probesLeft = PERMISSION_PROBES_MAX;
+
+  private UndoPlan(Store store, Scope scope, long target, Expiring expiring, ValueSpool values) {
+    this.store = store;
+    this.scope = scope;
+    this.target = target;
+    this.expiring = expiring;
+    this.values = values;
+  }
+
+  static UndoPlan make(Store store, Scope scope, long target, Expiring expiring, ValueSpool values)
+      throws StoreFailure, IOException {
+    UndoPlan plan = new UndoPlan(store, scope, target, expiring, values);
+    Message request =
+        Store.about("ChangeListRequest", scope.keys())
+            .set("min_revision", target + 1)
+            .set("values", true);
+    plan.revision = store.changes(request, plan::add).current();
+    plan.steps.values().removeIf(plan::isUnchanged);
+    plan.leaveOutDenied(plan.matching(Step::isPending));
+    plan.leaveOutExpiring();
+    plan.fitIntoTransactions();
+    return plan;
+  }
+
+  List<Step> matching(Predicate<Step> wanted) {
+    return steps.values().stream().filter(wanted).toList();
+  }
+
+  private boolean add(Message change) throws StoreFailure, IOException {
+    Step step = steps.get(change.bytes("key"));
+    if (step == null) {
+      step = firstChange(change);
+      steps.put(step.key, step);
+    }
+    boolean isV2 = change.bytes("api").utf8().equals("v2");
+    hasV2Changes |= isV2;
+    if (isV2 && change.bytes("action").utf8().equals("expire") && !change.flag("prev_has_ttl")) {
+      step.expiring |= !step.isDelete() && step.lease == 0; // its directory had the TTL
+    }
+    Optional<Message> now = change.message("kv");
+    step.modRevision = now.map(kv -> kv.number("mod_revision")).orElse(0L);
+    step.currentLease = now.map(kv -> kv.number("lease")).orElse(0L);
+    step.hasCurrentTtl = change.flag("has_ttl");
+    step.hasSameValue = now.isPresent() ? hasOldValue(step, now.get()) : step.isDelete();
+    return true;
+  }
+
+  private Step firstChange(Message change) throws StoreFailure, IOException {
+    Step step = new Step(change.bytes("key"));
+    heapBytesLeft -= STEP_BYTES + step.key.length();
+    if (heapBytesLeft < 0) {
+      throw new StoreFailure(
+          ("the plan has more than %d keys, which do not fit into the memory; undo longer prefixes"
+                  + " one by one, or raise the heap, as with JAVA_OPTS=-Xmx4g")
+              .formatted(steps.size()));
+    }
+    Optional<Message> before = change.message("prev_kv");
+    if (before.isPresent()) {
+      step.valueOrNull = values.add(before.get().bytes("value"));
+      step.lease = before.get().number("lease");
+      step.expiring = change.flag("prev_has_ttl");
+    } else if (change.message("kv").map(kv -> kv.number("version") > 1).orElse(true)) {
+      // The key existed, but the history came from an etcd that had compacted that state.
+      step.state = State.COMPACTED;
+    }
+    return step;
+  }
+
+  boolean hasOldValue(Step step, Message kv) throws IOException {
+    Bytes value = kv.bytes("value");
+    return !step.isDelete()
+        && step.valueOrNull.length() == value.length()
+        && values.read(step.valueOrNull).equals(value);
+  }
+
+  private boolean isUnchanged(Step step) {
+    if (!step.isPending() || !step.hasSameValue) {
+      return false;
+    }
+    if (!step.expiring) {
+      return step.lease == step.currentLease && !step.hasCurrentTtl;
+    }
+    // A client that has registered the same value again keeps its own TTL or lease.
+    return step.hasCurrentTtl || step.currentLease != 0 || expiring instanceof Expiring.Permanent;
+  }
+
+  private void leaveOutDenied(List<Step> sorted) throws StoreFailure {
+    if (sorted.isEmpty() || store.mayWrite(span(sorted))) {
+      return;
+    }
+    if (sorted.size() == 1) {
+      sorted.getFirst().state = State.DENIED;
+      return;
+    }
+    probesLeft -= 2;
+    if (probesLeft < 0) {
+      throw new StoreFailure(
+          ("permission denied: you may not write many of the changed keys, such as %s; name a"
+               + " prefix that you may write, or use another user")
+              .formatted(
+                  TerminalText.of(matching(step -> step.state == State.DENIED).getFirst().key)));
+    }
+    leaveOutDenied(sorted.subList(0, sorted.size() / 2));
+    leaveOutDenied(sorted.subList(sorted.size() / 2, sorted.size()));
+  }
+
+  private KeyRange span(List<Step> sorted) {
+    Bytes first = sorted.getFirst().key;
+    if (sorted.size() == 1) {
+      return KeyRange.of(first);
+    }
+    Bytes last = sorted.getLast().key;
+    return sorted.size() == steps.size()
+        ? scope.keys()
+        : new KeyRange(first, last.concat(Bytes.adopt(new byte[1])));
+  }
+
+  private void leaveOutExpiring() throws StoreFailure {
+    List<Step> leased = matching(step -> step.isPending() && step.lease != 0);
+    Set<Long> alive = leased.isEmpty() ? Set.of() : store.leases();
+    leased.forEach(step -> step.expiring = !alive.contains(step.lease));
+    steps.values().removeIf(this::isUnchanged);
+    for (Step step : matching(step -> step.isPending() && step.expiring)) {
+      if (expiring instanceof Expiring.Skip) {
+        step.state = step.lease == 0 ? State.HAD_TTL : State.LEASE_ENDED;
+      }
+      step.lease = 0;
+    }
+  }
+
+  private void fitIntoTransactions() throws StoreFailure {
+    List<Step> pending = matching(Step::isPending);
+    if (pending.isEmpty()) {
+      return;
+    }
+    TxnLimits whole = sizeOf(pending);
+    boolean mayFit = whole.min(TxnLimits.LARGEST).equals(whole);
+    int largest = pending.stream().mapToInt(Step::requestBytes).max().orElseThrow();
+    TxnLimits batch =
+        new TxnLimits(TxnLimits.BATCH.operations(), Math.max(largest, TxnLimits.BATCH.bytes()));
+    // The number of operations is tested first, because a probe of many bytes takes longer.
+    int operations = TxnLimits.findOperations(store, (mayFit ? whole : batch).operations());
+    mayFit &= operations == whole.operations();
+    int bytes = TxnLimits.findBytes(store, (mayFit ? whole : batch).bytes());
+    limits = new TxnLimits(operations, bytes);
+    pending.stream()
+        .filter(step -> step.requestBytes() > bytes)
+        .forEach(step -> step.state = State.TOO_LARGE);
+    TxnLimits rest = sizeOf(matching(Step::isPending));
+    isAtomic = rest.min(limits).equals(rest);
+    limits = isAtomic ? limits : limits.min(TxnLimits.BATCH);
+  }
+
+  private static TxnLimits sizeOf(List<Step> steps) {
+    long bytes = steps.stream().mapToLong(Step::requestBytes).sum();
+    return new TxnLimits(steps.size(), (int) Math.min(bytes, Integer.MAX_VALUE));
+  }
+}

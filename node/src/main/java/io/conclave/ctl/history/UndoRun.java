@@ -1,0 +1,287 @@
+package io.conclave.ctl.history;
+
+import io.conclave.ctl.history.Step.State;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.Message;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+
+/**
+ * Carries out a plan, in key order.
+ *
+ * <p>Each write compares the key's mod revision with that in the plan. This also makes it safe to
+ * repeat a transaction whose response was lost. A comparison cannot see that a key was created and
+ * deleted again, so the run reads the history before its first write, and again whenever another
+ * client has written something.
+ *
+ * <p>If a key has changed before the first write, the run writes nothing. After the first write it
+ * leaves such keys alone and finishes the others, since a compaction may prevent a second attempt.
+ */
+final class UndoRun {
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+
+  /** The number of {@code MOD} in the enum {@code CompareTarget}. */
+  private static final int MOD_REVISION = 2;
+
+  private final Store store;
+  private final UndoPlan plan;
+  private final List<Step> steps;
+  private final boolean skipsChanged;
+
+  /** The number of keys that have been written. */
+  long written;
+
+  /** The revision before the first write. */
+  long revisionBefore;
+
+  /** The keys of a transaction that was sent, and of which it is not known whether it applied. */
+  List<Step> unsettled = List.of();
+
+  boolean hasLostResponse;
+
+  /** Whether a compaction removed changes before the run had read them. */
+  boolean hasHistoryGap;
+
+  /** The lease for keys that were to expire, or 0. */
+  long newLease;
+
+  private TxnLimits limits;
+  private int next;
+  private boolean isOutdated;
+
+  /** The history has been read up to this revision. */
+  private long checked;
+
+  private boolean mustCheck = true;
+
+  /** The revision that the next transaction gets if no other client writes. */
+  private long expectedRevision;
+
+  /**
+   * @param skipsChanged whether to begin even if keys have changed since the plan was made
+   */
+  UndoRun(Store store, UndoPlan plan, boolean skipsChanged) {
+    this.store = store;
+    this.plan = plan;
+    this.steps = plan.matching(Step::isPending);
+    this.skipsChanged = skipsChanged;
+    this.limits = plan.limits;
+    this.checked = plan.revision;
+  }
+
+  /**
+   * @param patience the time for which temporary failures are retried
+   * @param progress receives the number of written keys after each transaction
+   * @return the reason if the run stopped before its end
+   */
+  Optional<String> run(Duration patience, BooleanSupplier isInterrupted, LongConsumer progress) {
+    long lastProgress = System.nanoTime();
+    while (true) {
+      try {
+        checkHistory();
+        settle();
+        if (isOutdated && written == 0 && !skipsChanged) {
+          return Optional.of(
+              "the plan is out of date; run the command again for a new plan,"
+                  + " or add --skip-changed to restore the other keys");
+        }
+        List<Step> batch = nextBatch();
+        if (batch.isEmpty()) {
+          return Optional.empty();
+        }
+        if (isInterrupted.getAsBoolean()) {
+          return Optional.of("interrupted");
+        }
+        send(batch);
+        progress.accept(written);
+        lastProgress = System.nanoTime();
+      } catch (StoreFailure failure) {
+        if (!failure.isTemporary()
+            || isInterrupted.getAsBoolean()
+            || System.nanoTime() - lastProgress >= patience.toNanos()) {
+          return Optional.of(failure.getMessage());
+        }
+        LockSupport.parkNanos(RETRY_DELAY.toNanos());
+      } catch (IOException failure) {
+        return Optional.of("cannot read the temporary file: " + failure.getMessage());
+      }
+    }
+  }
+
+  private void checkHistory() throws StoreFailure, IOException {
+    long from = checked + 1;
+    while (mustCheck) {
+      Message request =
+          Store.about("ChangeListRequest", plan.scope.keys()).set("min_revision", from);
+      try {
+        checked = store.changes(request, this::notice).current();
+        mustCheck = false;
+      } catch (StoreFailure failure) {
+        if (!failure.isCompacted()) {
+          throw failure;
+        }
+        hasHistoryGap = true;
+        from = store.extent(plan.scope.keys()).first();
+      }
+    }
+  }
+
+  private boolean notice(Message change) {
+    Step step = plan.steps.get(change.bytes("key"));
+    if (step != null && step.isPending()) {
+      leaveOut(step, State.CHANGED);
+    } else if (step != null && change.number("revision") < step.writtenAt) {
+      step.state = State.RACED;
+    }
+    return true;
+  }
+
+  private void leaveOut(Step step, State reason) {
+    step.state = reason;
+    isOutdated = true;
+  }
+
+  /** Finds out from the keys themselves what became of a transaction that did not succeed. */
+  private void settle() throws StoreFailure, IOException {
+    if (unsettled.isEmpty()) {
+      return;
+    }
+    List<Message> reads = new ArrayList<>();
+    for (Step step : unsettled) {
+      Message read = Store.about("RangeRequest", KeyRange.of(step.key)).set("keys_only", true);
+      reads.add(Store.range(read));
+    }
+    List<Message> found =
+        store.txn(Message.of("TxnRequest").setAll("success", reads)).messages("responses");
+    for (int i = 0; i < found.size(); i++) {
+      Step step = unsettled.get(i);
+      List<Message> kvs = found.get(i).message("response_range").orElseThrow().messages("kvs");
+      long modRevision = kvs.isEmpty() ? 0 : kvs.getFirst().number("mod_revision");
+      if (modRevision != step.modRevision && step.state != State.DONE) {
+        if (hasLostResponse && isRestored(step)) {
+          step.state = State.DONE;
+          written++;
+        } else {
+          leaveOut(step, State.CHANGED);
+        }
+      }
+    }
+    unsettled = List.of();
+  }
+
+  private boolean isRestored(Step step) throws StoreFailure, IOException {
+    List<Message> kvs = store.get(step.key);
+    return kvs.isEmpty()
+        ? step.isDelete()
+        : plan.hasOldValue(step, kvs.getFirst()) && kvs.getFirst().number("lease") == leaseOf(step);
+  }
+
+  private List<Step> nextBatch() {
+    while (next < steps.size() && !steps.get(next).isPending()) {
+      next++;
+    }
+    List<Step> batch = new ArrayList<>();
+    long bytes = 0;
+    for (int i = next; i < steps.size() && batch.size() < limits.operations(); i++) {
+      Step step = steps.get(i);
+      if (step.isPending()) {
+        bytes += step.requestBytes();
+        if (bytes > limits.bytes() && !batch.isEmpty()) {
+          break;
+        }
+        batch.add(step);
+      }
+    }
+    return batch;
+  }
+
+  private void send(List<Step> batch) throws StoreFailure, IOException {
+    if (newLease == 0
+        && plan.expiring instanceof Expiring.Leased(long seconds)
+        && batch.stream().anyMatch(step -> step.expiring)) {
+      newLease = store.grantLease(seconds);
+    }
+    revisionBefore = revisionBefore == 0 ? checked : revisionBefore;
+    Message response;
+    try {
+      response = store.txn(transaction(batch));
+    } catch (StoreFailure failure) {
+      recover(batch, failure);
+      return;
+    }
+    if (!response.flag("succeeded")) {
+      unsettled = batch;
+      mustCheck = true;
+      return;
+    }
+    long revision = Store.revisionOf(response);
+    for (Step step : batch) {
+      step.state = State.DONE;
+      step.writtenAt = revision;
+    }
+    written += batch.size();
+    mustCheck = revision != expectedRevision;
+    checked = mustCheck ? checked : revision;
+    expectedRevision = revision + batch.size(); // each write takes one index
+  }
+
+  private void recover(List<Step> batch, StoreFailure failure) throws StoreFailure {
+    mustCheck = true;
+    if (failure.isTemporary()) {
+      unsettled = batch;
+      hasLostResponse = true;
+      throw failure;
+    }
+    if (failure.isUnknownLease()) {
+      Set<Long> alive = store.leases();
+      steps.stream()
+          .filter(step -> step.isPending() && leaseOf(step) != 0 && !alive.contains(leaseOf(step)))
+          .forEach(step -> leaveOut(step, State.LEASE_ENDED));
+      if (!batch.stream().allMatch(Step::isPending)) {
+        return;
+      }
+    }
+    // After a failover, the next member may have lower limits.
+    if ((failure.isTooLarge() || failure.hasTooManyOperations())
+        && !plan.isAtomic
+        && batch.size() > 1) {
+      limits = new TxnLimits(batch.size() / 2, limits.bytes());
+      return;
+    }
+    throw failure;
+  }
+
+  private Message transaction(List<Step> batch) throws IOException {
+    List<Message> compares = new ArrayList<>();
+    List<Message> writes = new ArrayList<>();
+    for (Step step : batch) {
+      compares.add(
+          Message.of("Compare")
+              .set("key", step.key)
+              .set("target", MOD_REVISION)
+              .set("mod_revision", step.modRevision));
+      writes.add(step.isDelete() ? Store.delete(KeyRange.of(step.key)) : put(step));
+    }
+    return Message.of("TxnRequest").setAll("compare", compares).setAll("success", writes);
+  }
+
+  private Message put(Step step) throws IOException {
+    Message put =
+        Message.of("PutRequest")
+            .set("key", step.key)
+            .set("value", plan.values.read(step.valueOrNull))
+            .set("lease", leaseOf(step));
+    return Message.of("RequestOp").set("request_put", put);
+  }
+
+  private long leaseOf(Step step) {
+    return step.expiring ? newLease : step.lease;
+  }
+}

@@ -1,0 +1,106 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.Expiring;
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.StoreFailure;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.history.Undo;
+import io.conclave.ctl.history.Undo.Consent;
+import io.conclave.ctl.process.Failure;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code undo}. */
+@Command(name = "undo", description = "put a key or a prefix back as it was, by new writes")
+final class UndoCommand extends PastCommand {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @Option(
+      names = "--to",
+      paramLabel = "REVISION|TIME",
+      description = "the state to restore, such as 1200, 2026-03-01T14:30:00Z, 14:30 or 10m")
+  String toOrNull;
+
+  @Option(names = "--dry-run", description = "only show the plan")
+  boolean dryRun;
+
+  @Option(
+      names = {"--yes", "-y"},
+      description = "apply the plan without asking")
+  boolean yes;
+
+  @Option(names = "--list-all", description = "list all keys of the plan")
+  boolean listsAll;
+
+  @Option(
+      names = "--expiring",
+      paramLabel = "skip|permanent|TTL",
+      description = "what to do with keys that had a v2 TTL or a lease that has ended (skip)")
+  String expiring = "skip";
+
+  @Option(
+      names = "--skip-changed",
+      description = "if keys change after the plan is made, still restore the others")
+  boolean skipsChanged;
+
+  @Override
+  void run(Scope scope) throws Failure, StoreFailure, IOException {
+    if (printer().format() != Printer.Format.SIMPLE) {
+      throw printer().unsupported();
+    }
+    if (toOrNull == null) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "undo needs --to with a revision or a time; conclavectl history lists them");
+    }
+    var request =
+        new Undo.Request(
+            scope,
+            moment("--to", toOrNull),
+            expiring(),
+            dryRun ? Consent.DRY_RUN : yes ? Consent.YES : Consent.ASK,
+            skipsChanged,
+            listsAll,
+            PATIENCE,
+            program());
+    new Undo(store(), request, console()).run();
+  }
+
+  private Expiring expiring() throws Failure {
+    try {
+      return Expiring.parse(expiring);
+    } catch (IllegalArgumentException invalid) {
+      throw Exit.BAD_ARGUMENTS.because(invalid.getMessage());
+    }
+  }
+
+  /**
+   * Returns the beginning of a command that reaches the same cluster as the same user. It has the
+   * flags that were typed, but no password. Flags from variables must not be repeated.
+   */
+  private String program() {
+    GlobalFlags flags = root().flags();
+    List<String> words = new ArrayList<>(List.of("conclavectl"));
+    repeat("--endpoints", String.join(",", flags.endpoints), words);
+    repeat("--discovery-srv", flags.domain, words);
+    repeat("--discovery-srv-name", flags.serviceName, words);
+    repeat("--cacert", flags.authority, words);
+    repeat("--cert", flags.certificate, words);
+    repeat("--key", flags.key, words);
+    repeat("--user", flags.password.isEmpty() ? flags.user.split(":", 2)[0] : flags.user, words);
+    repeat("--insecure-transport", String.valueOf(flags.insecureTransport), words);
+    repeat("--insecure-skip-tls-verify", String.valueOf(flags.skipVerify), words);
+    return String.join(" ", words);
+  }
+
+  private void repeat(String flag, String value, List<String> words) {
+    List<String> names = List.of(spec.findOption(flag).names());
+    if (root().words().stream().anyMatch(word -> names.contains(word.split("=", 2)[0]))) {
+      words.add(flag + "=" + TerminalText.shellWord(Bytes.utf8(value)));
+    }
+  }
+}
