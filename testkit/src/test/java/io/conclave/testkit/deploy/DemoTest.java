@@ -53,6 +53,7 @@ final class DemoTest {
         "grow-and-shrink",
         "bad-member-add",
         "discovery",
+        "undo",
         "move-from-etcd",
         "move-kubernetes",
         "from-v2-to-v3",
