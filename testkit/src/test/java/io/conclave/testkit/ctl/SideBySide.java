@@ -1,0 +1,125 @@
+package io.conclave.testkit.ctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.conclave.testkit.ctl.Etcdctl.Outcome;
+import io.conclave.testkit.golden.InProcessServer;
+import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.Readiness;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Runs the same v3 commands with etcdctl and with conclavectl, and compares their output and exit
+ * status. Each has a member of its own, so that keys, users and revisions are equal.
+ *
+ * <p>A script has one command a line. Words may be in single quotes, and leading {@code NAME=value}
+ * words are variables. Text after {@code <<<} is the input, with Java's escapes. {@code $LEASE} is
+ * the lease that was granted last.
+ */
+public final class SideBySide implements AutoCloseable {
+  private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
+  private static final Pattern GRANTED = Pattern.compile("lease (\\w{16}) granted");
+
+  private final Side real = new Side(true);
+  private final Side ours = new Side(false);
+
+  /** Starts the members with these further flags. */
+  public SideBySide(String... flags) throws Exception {
+    for (Side side : List.of(real, ours)) {
+      side.member.start(List.of(flags));
+    }
+    for (Side side : List.of(real, ours)) {
+      Readiness.await(side.member.clientUrl(), Duration.ZERO, ProcessCluster.PATIENCE, () -> {});
+    }
+  }
+
+  public void assertSame(String script) throws Exception {
+    assertSame(script, UnaryOperator.identity());
+  }
+
+  /**
+   * @param mask replaces further parts of the output that necessarily differ
+   */
+  public void assertSame(String script, UnaryOperator<String> mask) throws Exception {
+    assumeTrue(Etcdctl.isInstalled(), "there is no etcdctl on this machine");
+    List<String> differences = new ArrayList<>();
+    for (String line : script.lines().toList()) {
+      Outcome expected = real.run(line, mask);
+      Outcome actual = ours.run(line, mask);
+      if (!expected.equals(actual)) {
+        differences.add((line + "\n  etcdctl " + expected + "\n  ours    " + actual));
+      }
+    }
+    assertEquals(0, differences.size(), () -> String.join("\n", differences));
+  }
+
+  /** Splits a command into words, which may be in single quotes. */
+  public static List<String> words(String command) {
+    return WORD.matcher(command)
+        .results()
+        .map(word -> word.group(word.group(1) == null ? 2 : 1))
+        .toList();
+  }
+
+  @Override
+  public void close() throws IOException {
+    try {
+      real.member.close();
+    } finally {
+      ours.member.close();
+    }
+  }
+
+  private static final class Side {
+    private final InProcessServer member = new InProcessServer("m1");
+    private final boolean isReal;
+    private String lease = "$LEASE";
+
+    Side(boolean isReal) throws IOException {
+      this.isReal = isReal;
+    }
+
+    Outcome run(String line, UnaryOperator<String> mask) throws Exception {
+      String[] parts = line.replace("$LEASE", lease).split(" <<< ", 2);
+      String input = parts.length > 1 ? parts[1].translateEscapes() : "";
+      Map<String, String> variables = new HashMap<>();
+      variables.put("ETCDCTL_API", "3");
+      variables.put("ETCDCTL_ENDPOINTS", member.clientUrl().getAuthority());
+      variables.put("ETCDCTL_COMMAND_TIMEOUT", "60s");
+      variables.put("ETCDCTL_DIAL_TIMEOUT", "60s");
+      List<String> words = new ArrayList<>(words(parts[0]));
+      while (words.getFirst().matches("[A-Z_]+=.*")) {
+        String[] variable = words.removeFirst().split("=", 2);
+        variables.put(variable[0], variable[1]);
+      }
+      Outcome outcome =
+          isReal ? Etcdctl.real(variables, input, words) : Etcdctl.ours(variables, input, words);
+      Matcher granted = GRANTED.matcher(outcome.out());
+      lease = granted.find() ? granted.group(1) : lease;
+      return new Outcome(
+          outcome.status(), mask.apply(masked(outcome.out())), mask.apply(masked(outcome.err())));
+    }
+
+    /** Removes the log lines of etcd's client, and the identifiers of the member and the lease. */
+    private String masked(String text) {
+      String id = lease.startsWith("$") ? lease : Long.toString(Long.parseLong(lease, 16));
+      return text.replaceAll("(?m)^\\{\"level\".*\n", "")
+          .replaceAll(
+              "(\"(cluster_id|member_id|raft_term)\":|\"(ClusterID|MemberID|RaftTerm)\" : )\\d+",
+              "$1N")
+          .replace(member.clientUrl().getAuthority(), "CLIENT")
+          .replace(member.peerUrl().getAuthority(), "PEER")
+          .replace(lease, "$LEASE")
+          .replace(id, "$LEASE_IN_DECIMAL");
+    }
+  }
+}
