@@ -51,15 +51,15 @@ final class EtcdStoreJson {
   /**
    * Writes the JSON of the store to {@code out}.
    *
-   * @param self the only member of the cluster
+   * @param members the members of the cluster
    * @return the number of keys that were left to the v3 store although v2 can name them
    */
-  static long write(KeySpace tree, ClusterMember self, Version version, OutputStream out)
+  static long write(KeySpace tree, List<ClusterMember> members, Version version, OutputStream out)
       throws IOException {
     try (JsonGenerator json = EtcdSnapshot.JSON.createGenerator(out)) {
       KeySpace content = version == Version.THREE_SIX ? KeySpace.initial(EtcdStore.HISTORY) : tree;
       var writer = new EtcdStoreJson(content, version, json);
-      writer.write(self);
+      writer.write(members);
       return writer.onlyInV3;
     }
   }
@@ -75,17 +75,19 @@ final class EtcdStoreJson {
         });
   }
 
-  private void write(ClusterMember self) throws IOException {
+  private void write(List<ClusterMember> members) throws IOException {
     json.writeStartObject();
     json.writeFieldName("Root");
     paths.push("");
     node("/", 0, 0, EtcdSnapshot.ZERO_TIME, "", true);
     open("0");
     open("members");
-    open(self.id().toString());
-    leaf("attributes", text(object -> attributes(object, self)));
-    leaf("raftAttributes", text(object -> list(object, "peerURLs", self.peerUrls())));
-    close();
+    for (ClusterMember member : members) {
+      open(member.id().toString());
+      leaf("attributes", text(object -> attributes(object, member)));
+      leaf("raftAttributes", text(object -> list(object, "peerURLs", member.peerUrls())));
+      close();
+    }
     close();
     leaf("version", version.clusterVersion);
     close();

@@ -3,8 +3,10 @@ package io.conclave.etcd;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
+import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.DurableFiles;
@@ -19,6 +21,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,7 +35,8 @@ import java.util.zip.CheckedOutputStream;
  * Writes a data directory on which an etcd starts as the only member of a cluster: one snapshot, a
  * log that begins with it, and for etcd 3 the database. The snapshot is the v2 store, with indexes,
  * events and TTLs. The database is the v3 store, with revisions, history and leases. Both have the
- * users and roles.
+ * users and roles. {@link #restore} writes the same layout around an existing database, for a
+ * cluster of any size.
  *
  * @see "etcd 2.3.8 store/store.go, snap/snapshotter.go, wal/wal.go; etcd 3.4 etcdserver/backend.go"
  */
@@ -47,6 +51,7 @@ public final class EtcdWriter {
   private final LogPosition position;
   private final Version version;
   private final ClusterMember self;
+  private final List<ClusterMember> members;
   private final Consumer<String> progress;
 
   /** The version of etcd for which the directory is written. */
@@ -106,7 +111,67 @@ public final class EtcdWriter {
     this.position = new LogPosition(Math.max(1, position.term()), Math.max(1, position.index()));
     this.version = version;
     this.self = v2Tree.members().getFirst();
+    this.members = List.of(self);
     this.progress = progress;
+  }
+
+  /** Creates a writer whose v2 store has only the members. */
+  private EtcdWriter(
+      LogPosition position,
+      ClusterMember self,
+      List<ClusterMember> members,
+      Consumer<String> progress) {
+    this.tree = KeySpace.initial(EtcdStore.HISTORY);
+    this.v2Tree = tree;
+    this.position = position;
+    this.version = Version.THREE;
+    this.self = self;
+    this.members = members;
+    this.progress = progress;
+  }
+
+  /**
+   * Writes the data directory of one member of a new cluster, with a copy of a database. The log
+   * begins at the database's own index, so that the copy needs no change. The {@code member}
+   * directory appears only when it is complete.
+   *
+   * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
+   * @param logDirectory the member's {@code --wal-dir}, which must be empty or missing
+   */
+  public static void restore(
+      Path source,
+      ClusterMember self,
+      List<ClusterMember> members,
+      Path directory,
+      Optional<Path> logDirectory,
+      Consumer<String> progress)
+      throws IOException {
+    try (BoltFile database = BoltFile.open(source)) {
+      var position = new LogPosition(1, Math.max(1, V3Replay.consistentIndex(database)));
+      var writer = new EtcdWriter(position, self, members, progress);
+      writer.write(directory, logDirectory, file -> writer.copyDatabase(database, file));
+    }
+  }
+
+  private long copyDatabase(BoltFile database, Path file) throws IOException {
+    long size = database.sizeBytes();
+    try (OutputStream out = open(file, "copying the v3 store", size)) {
+      WritableByteChannel target = Channels.newChannel(out);
+      for (long copied = 0; copied < size; ) {
+        long count = database.channel().transferTo(copied, size - copied, target);
+        if (count == 0) {
+          throw database.damage("it became shorter while it was read");
+        }
+        copied += count;
+      }
+    }
+    DurableFiles.force(file);
+    return size;
+  }
+
+  /** Writes the v3 store to a file, and returns its size. */
+  private interface DatabaseWriter {
+    long write(Path file) throws IOException;
   }
 
   /** Throws unless {@code directory} is without a {@code member} directory. */
@@ -119,19 +184,25 @@ public final class EtcdWriter {
 
   /** Writes the data directory. Its {@code member} directory appears only when it is complete. */
   public Written write(Path directory) throws IOException {
+    return write(directory, Optional.empty(), this::writeDatabase);
+  }
+
+  private Written write(Path directory, Optional<Path> logDirectory, DatabaseWriter database)
+      throws IOException {
     refuseExisting(directory);
     Path unfinished = directory.resolve("member.tmp");
     DurableFiles.deleteTree(unfinished);
     try {
       Path snap = unfinished.resolve("snap");
       DurableFiles.createDirectories(snap);
-      DurableFiles.createDirectories(unfinished.resolve("wal"));
-      long databaseBytes = version == Version.TWO ? 0 : writeDatabase(snap.resolve("db"));
+      Path wal = logDirectory.orElse(unfinished.resolve("wal"));
+      DurableFiles.createDirectories(wal);
+      long databaseBytes = version == Version.TWO ? 0 : database.write(snap.resolve("db"));
       Path snapshot = snap.resolve("%016x-%016x.snap".formatted(position.term(), position.index()));
       long onlyInV3 = writeSnapshot(snapshot);
       long snapshotBytes = Files.size(snapshot);
       DurableFiles.forceDirectory(snap);
-      writeLog(unfinished.resolve("wal").resolve("%016x-%016x.wal".formatted(0, 0)));
+      writeLog(wal.resolve("%016x-%016x.wal".formatted(0, 0)));
       DurableFiles.forceDirectory(unfinished);
       DurableFiles.replace(unfinished, directory.resolve("member"));
       return new Written(self, v2Tree.revision(), databaseBytes, snapshotBytes, onlyInV3);
@@ -186,13 +257,14 @@ public final class EtcdWriter {
     Path json = file.resolveSibling("tmp" + file.getFileName());
     long onlyInV3;
     try (OutputStream out = open(json, "encoding the v2 store", 0)) {
-      onlyInV3 = EtcdStoreJson.write(v2Tree, self, version, out);
+      onlyInV3 = EtcdStoreJson.write(v2Tree, members, version, out);
     }
-    Bytes voters = message().writeByte(0x08).writeVarint(self.id().value()).finish();
+    BinaryWriter voters = message();
+    members.forEach(member -> voters.writeByte(0x08).writeVarint(member.id().value()));
     Bytes metadata =
         message()
             .writeByte(0x0a)
-            .writeBytes(voters)
+            .writeBytes(voters.finish())
             .writeByte(0x10)
             .writeVarint(position.index())
             .writeByte(0x18)
@@ -249,7 +321,7 @@ public final class EtcdWriter {
 
   private void writeLog(Path file) throws IOException {
     var log = new ByteArrayOutputStream();
-    long cluster = MemberIds.ofCluster(List.of(self.id()));
+    long cluster = MemberIds.ofCluster(members.stream().map(ClusterMember::id).toList());
     Bytes identity =
         message()
             .writeByte(0x08)

@@ -147,6 +147,18 @@ public final class BoltFile implements Closeable {
     return !find(bucket).isEmpty();
   }
 
+  /** Returns the names of the top-level buckets, in order. */
+  public List<Bytes> bucketNames() throws IOException {
+    List<Bytes> names = new ArrayList<>();
+    new Scan(true, (name, _, _) -> names.add(name)).storedPage(meta.rootPage, 0, PATH_BYTES_MAX);
+    return names;
+  }
+
+  /** Returns the size of all pages. The file may be longer. */
+  public long sizeBytes() {
+    return meta.pageCount * meta.pageBytes;
+  }
+
   /** Returns the header of a top-level bucket, or nothing if it does not exist. */
   private List<Header> find(String bucket) throws IOException {
     Bytes name = Bytes.utf8(bucket);

@@ -9,9 +9,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /** The SHA-256 that {@code etcdctl snapshot save} appends to the pages of a database. */
-final class SnapshotHash {
+public final class SnapshotHash {
 
-  static final int BYTES = 32;
+  public static final int BYTES = 32;
 
   /** Every page size is a multiple of this. */
   private static final int SECTOR_BYTES = 512;
@@ -20,7 +20,7 @@ final class SnapshotHash {
 
   private SnapshotHash() {}
 
-  static MessageDigest newDigest() {
+  public static MessageDigest newDigest() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException impossible) {
