@@ -29,6 +29,9 @@ public final class Client implements AutoCloseable {
   /** The timeout of calls that wait for other clients, such as a lock. */
   public static final Duration NO_TIMEOUT = Duration.ofDays(10_000);
 
+  private static final String NO_SECRETS_WITHOUT_TLS =
+      "credentials are not sent without TLS, because another endpoint uses it";
+
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** The calls other than reads that have the same effect if they are sent twice. */
@@ -93,7 +96,11 @@ public final class Client implements AutoCloseable {
 
   /** Returns a new client with the same settings for one endpoint. The caller closes it. */
   public Client at(String endpoint) throws Failure {
-    return new Client(List.of(endpoint), settings);
+    var one = new Client(List.of(endpoint), settings);
+    if (settings.credentials().isPresent() && !maySendSecrets(one.addresses.getFirst())) {
+      throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
+    }
+    return one;
   }
 
   /** Sends a request and returns its response, within {@code --command-timeout}. */
@@ -243,10 +250,8 @@ public final class Client implements AutoCloseable {
     if (tokenOrNull != null || settings.credentials().isEmpty()) {
       return;
     }
-    if (!maySendSecrets(connection)) {
-      throw new CallFailure(
-          Code.UNAVAILABLE,
-          "credentials are not sent without TLS, because another endpoint uses it");
+    if (!maySendSecrets(connection.address())) {
+      throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
     Credentials user = settings.credentials().get();
     Message request =
@@ -266,13 +271,13 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  private boolean maySendSecrets(Connection connection) {
-    return connection.address().usesTls() || addresses.stream().noneMatch(Address::usesTls);
+  private boolean maySendSecrets(Address address) {
+    return address.usesTls() || addresses.stream().noneMatch(Address::usesTls);
   }
 
   private List<String> metadata(Connection connection) {
     String token = tokenOrNull;
-    return token == null || token.isEmpty() || !maySendSecrets(connection)
+    return token == null || token.isEmpty() || !maySendSecrets(connection.address())
         ? List.of()
         : List.of("token", token);
   }

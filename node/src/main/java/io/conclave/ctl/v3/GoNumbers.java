@@ -21,10 +21,21 @@ final class GoNumbers {
       return Long.parseLong(text, radix);
     } catch (NumberFormatException invalid) {
       boolean isNumber = text.matches(radix == 16 ? "[-+]?\\p{XDigit}+" : "[-+]?\\d+");
-      String why = isNumber ? "value out of range" : "invalid syntax";
-      throw exit.because(
-          message.formatted(
-              "strconv.ParseInt: parsing " + GoQuoting.quote(Words.bytes(text)) + ": " + why));
+      throw exit.because(message.formatted(error("ParseInt", text, isNumber)));
     }
+  }
+
+  /** Parses the id of a member, which is unsigned and hexadecimal. */
+  static long parseId(String text, String message) throws Failure {
+    if (text.matches("0*\\p{XDigit}{1,16}")) {
+      return Long.parseUnsignedLong(text, 16);
+    }
+    throw Exit.BAD_ARGUMENTS.because(
+        message.formatted(error("ParseUint", text, text.matches("\\p{XDigit}+"))));
+  }
+
+  private static String error(String function, String text, boolean isNumber) {
+    String why = isNumber ? "value out of range" : "invalid syntax";
+    return "strconv." + function + ": parsing " + GoQuoting.quote(Words.bytes(text)) + ": " + why;
   }
 }

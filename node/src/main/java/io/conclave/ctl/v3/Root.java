@@ -44,6 +44,10 @@ public final class Root {
           "user",
           "role",
           "auth",
+          "check",
+          "make-mirror",
+          "migrate",
+          "downgrade",
           "version");
 
   /** The commands that only Conclave has. They work with any {@code ETCDCTL_API}. */
@@ -69,6 +73,18 @@ public final class Root {
           case "version" -> new VersionCommand();
 
           // Administration
+          case "member" -> new MemberGroup();
+          case "endpoint" -> new EndpointGroup();
+          case "alarm" -> new AlarmGroup();
+          case "defrag" -> new DefragCommand();
+          case "move-leader" -> new MoveLeaderCommand();
+          case "snapshot" -> new SnapshotGroup();
+          case "user" -> new UserGroup();
+          case "role" -> new RoleGroup();
+          case "auth" -> new AuthGroup();
+          case "check", "make-mirror" -> new OmittedCommand("use the etcdctl of etcd 3 for it");
+          case "migrate" -> new OmittedCommand("Conclave serves v2 and v3 from the same keys");
+          case "downgrade" -> new OmittedCommand("it applies only to versions of etcd");
 
           // Conclave's own
           case "history" -> new HistoryCommand();

@@ -15,11 +15,11 @@ import java.util.Set;
  * Compares peer URLs by the addresses that they resolve to: a host name equals any of its IP
  * addresses (etcd 2.3.8 {@code netutil.URLStringsEqual}). Each name is resolved once.
  */
-final class UrlAddresses {
+public final class UrlAddresses {
   private final Map<String, Set<InetAddress>> byHost = new HashMap<>();
 
   /** Returns whether the URLs of the two lists match one to one, in any order. */
-  boolean areSame(List<MemberUrl> some, List<MemberUrl> others) {
+  public boolean areSame(List<MemberUrl> some, List<MemberUrl> others) {
     if (some.size() != others.size()) {
       return false;
     }

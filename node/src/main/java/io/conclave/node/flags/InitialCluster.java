@@ -25,12 +25,11 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
 
   /** Returns the flag's default value for a member called {@code name}. */
   static String ofOne(String name, List<MemberUrl> peerUrls) {
-    String own = name.isEmpty() ? Flag.NAME.defaultText() : name;
-    return peerUrls.stream().map(url -> own + "=" + url).collect(Collectors.joining(","));
+    return peerUrls.stream().map(url -> name + "=" + url).collect(Collectors.joining(","));
   }
 
   /** Returns why {@code text} is invalid, in the words of etcd 2.3.8, or empty if it is valid. */
-  static Optional<String> problem(String text) {
+  public static Optional<String> problem(String text) {
     return items(text).stream()
         .map(item -> MemberUrl.problemOfList(item.url()))
         .flatMap(Optional::stream)
@@ -38,7 +37,7 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
   }
 
   /** Parses a text that has no problem. One name may occur several times, with a URL each. */
-  static InitialCluster parse(String text) {
+  public static InitialCluster parse(String text) {
     var members = new TreeMap<String, List<MemberUrl>>();
     for (Item item : items(text)) {
       members

@@ -306,10 +306,11 @@ public record NodeSettings(
   /** Without {@code --initial-cluster}, the cluster is this member alone. */
   private static InitialCluster initialCluster(FlagValues values, List<MemberUrl> ownUrls)
       throws StartRefused {
+    String name = values.text(Flag.NAME);
     String text =
         values.isGiven(Flag.INITIAL_CLUSTER)
             ? values.text(Flag.INITIAL_CLUSTER)
-            : InitialCluster.ofOne(values.text(Flag.NAME), ownUrls);
+            : InitialCluster.ofOne(name.isEmpty() ? Flag.NAME.defaultText() : name, ownUrls);
     Optional<String> problem = InitialCluster.problem(text);
     if (problem.isPresent()) {
       throw StartRefused.because("error setting up initial cluster: %s", problem.get());

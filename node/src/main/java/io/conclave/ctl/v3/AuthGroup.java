@@ -1,0 +1,78 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code auth} and its commands. */
+@Command(
+    name = "auth",
+    description = "enable, disable or show authentication",
+    subcommands = {AuthGroup.Enable.class, AuthGroup.Disable.class, AuthGroup.Status.class})
+final class AuthGroup {
+  /** A command of this group. */
+  abstract static class AuthCommand extends AdminCommand {
+    @Parameters(hidden = true)
+    List<String> arguments = new ArrayList<>();
+
+    final Message send(String method) throws Failure {
+      requireCount(arguments, 0, "auth " + spec.name() + " command does not accept any arguments");
+      return call("Auth/" + method, method + "Request");
+    }
+  }
+
+  @Command(name = "enable", description = "require authentication; the user root must exist")
+  static final class Enable extends AuthCommand {
+    @Override
+    void run() throws Failure {
+      try {
+        send("AuthEnable");
+      } catch (CallFailure failure) {
+        if (!failure.description().equals("etcdserver: root user does not have root role")) {
+          throw failure;
+        }
+        grantRootRole();
+        send("AuthEnable");
+      }
+      printLines("Authentication Enabled");
+    }
+
+    private void grantRootRole() throws Failure {
+      try {
+        client().call("Auth/RoleAdd", Message.of("AuthRoleAddRequest").set("name", "root"));
+      } catch (CallFailure failure) {
+        if (!failure.description().equals("etcdserver: role name already exists")) {
+          throw failure;
+        }
+      }
+      Message grant =
+          Message.of("AuthUserGrantRoleRequest").set("user", "root").set("role", "root");
+      client().call("Auth/UserGrantRole", grant);
+    }
+  }
+
+  @Command(name = "disable", description = "let every client read and write")
+  static final class Disable extends AuthCommand {
+    @Override
+    void run() throws Failure {
+      send("AuthDisable");
+      printLines("Authentication Disabled");
+    }
+  }
+
+  @Command(name = "status", description = "show whether authentication is enabled")
+  static final class Status extends AuthCommand {
+    @Override
+    void run() throws Failure {
+      Message response = send("AuthStatus");
+      printWithoutFields(
+          response,
+          "Authentication Status: " + response.flag("enabled"),
+          "AuthRevision: " + Long.toUnsignedString(response.number("authRevision")));
+    }
+  }
+}

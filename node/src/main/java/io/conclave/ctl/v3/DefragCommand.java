@@ -1,0 +1,48 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code defrag}. It calls one endpoint at a time, because the call blocks a member of etcd. */
+@Command(name = "defrag", description = "defragment each endpoint; Conclave never needs this")
+final class DefragCommand extends PerEndpointCommand {
+  @Option(names = "--cluster", description = "use the client URLs of all members")
+  boolean cluster;
+
+  @Option(names = "--data-dir", hidden = true)
+  String directory = "";
+
+  @Override
+  boolean isForCluster() {
+    return cluster;
+  }
+
+  @Override
+  void run() throws Failure {
+    if (!directory.isEmpty()) {
+      throw Exit.BAD_FEATURE.because(
+          "defrag --data-dir is not included, because Conclave reclaims space while it runs: leave"
+              + " this step out");
+    }
+    boolean failed = false;
+    for (String endpoint : endpoints()) {
+      Result result =
+          callOne(
+              client(),
+              endpoint,
+              one -> one.call("Maintenance/Defragment", Message.of("DefragmentRequest")));
+      if (result.response().isPresent()) {
+        printLines("Finished defragmenting etcd member[" + endpoint + "]");
+        console().out().flush();
+      } else {
+        printFailure("Failed to defragment etcd member[%s] (%s)", result);
+        failed = true;
+      }
+    }
+    if (failed) {
+      throw Exit.ERROR.silently();
+    }
+  }
+}

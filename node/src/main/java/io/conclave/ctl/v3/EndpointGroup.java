@@ -1,0 +1,247 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.process.Failure;
+import io.conclave.go.GoText;
+import io.conclave.net.grpc.Message;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.ScopeType;
+
+/** {@code endpoint} and its commands. */
+@Command(
+    name = "endpoint",
+    description = "show the health, status or hash of each endpoint",
+    subcommands = {
+      EndpointGroup.Health.class,
+      EndpointGroup.Status.class,
+      EndpointGroup.Hash.class
+    })
+final class EndpointGroup {
+  @Option(
+      names = "--cluster",
+      scope = ScopeType.INHERIT,
+      description = "use the client URLs of all members")
+  boolean cluster;
+
+  /** A command of this group. */
+  abstract static class Report extends PerEndpointCommand {
+    @ParentCommand EndpointGroup group;
+
+    @Override
+    final boolean isForCluster() {
+      return group.cluster;
+    }
+
+    /** Prints the failures, and returns the other results. */
+    final List<Result> responses(List<Result> results, String subject) {
+      for (Result result : results) {
+        if (result.response().isEmpty()) {
+          printFailure("Failed to get the " + subject + " of endpoint %s (%s)", result);
+        }
+      }
+      return results.stream().filter(result -> result.response().isPresent()).toList();
+    }
+
+    /** Returns a JSON array that has each response in the field {@code name}. */
+    static String json(List<Result> responses, String name) {
+      return responses.stream()
+          .map(
+              result ->
+                  "{\"Endpoint\":%s,\"%s\":%s}"
+                      .formatted(
+                          GoJson.string(result.endpoint()),
+                          name,
+                          GoJson.of(result.response().orElseThrow())))
+          .collect(Collectors.joining(",", "[", "]"));
+    }
+  }
+
+  @Command(name = "health", description = "check that each endpoint has a quorum and no alarm")
+  static final class Health extends Report {
+    @Override
+    void run() throws Failure {
+      List<Result> results = callAll(Health::check);
+      Printer printer = printer();
+      if (printer.format() == Printer.Format.SIMPLE) {
+        results.forEach(this::printSentence);
+      } else {
+        Table table = new Table("endpoint", "health", "took", "error");
+        for (Result result : results) {
+          printDetail(result.detail());
+          table.add(result.endpoint(), isHealthy(result), took(result), result.error());
+        }
+        String json = results.stream().map(Health::json).collect(Collectors.joining(",", "[", "]"));
+        printReport(table, json, () -> results.forEach(result -> fields(printer, result)));
+      }
+      if (!results.stream().allMatch(Health::isHealthy)) {
+        throw Exit.ERROR.because("unhealthy cluster");
+      }
+    }
+
+    /** Reads a key through the quorum, and then the alarms. A user needs no permission for it. */
+    private static Message check(Client endpoint) throws Failure {
+      callIfPermitted(endpoint, "KV/Range", Message.of("RangeRequest").set("key", "health"));
+      Message alarms =
+          callIfPermitted(endpoint, "Maintenance/Alarm", Message.of("AlarmRequest"))
+              .orElse(Message.of("AlarmResponse"));
+      if (!alarms.messages("alarms").isEmpty()) {
+        throw Exit.ERROR.because(
+            alarms.messages("alarms").stream()
+                .map(alarm -> AlarmGroup.typeOf(alarm) + " ")
+                .collect(Collectors.joining("", "Active Alarm(s): ", "")));
+      }
+      return alarms;
+    }
+
+    private static Optional<Message> callIfPermitted(Client endpoint, String name, Message request)
+        throws CallFailure {
+      try {
+        return Optional.of(endpoint.call(name, request));
+      } catch (CallFailure failure) {
+        if (failure.description().equals("etcdserver: permission denied")) {
+          return Optional.empty();
+        }
+        throw failure;
+      }
+    }
+
+    private static boolean isHealthy(Result result) {
+      return result.response().isPresent();
+    }
+
+    private void printSentence(Result result) {
+      if (isHealthy(result)) {
+        printLines(
+            "%s is healthy: successfully committed proposal: took = %s"
+                .formatted(result.endpoint(), took(result)));
+      } else {
+        printFailure("%s is unhealthy: failed to commit proposal: %s", result);
+      }
+    }
+
+    private static String json(Result result) {
+      return "{\"endpoint\":%s,\"health\":%s,\"took\":\"%s\"%s}"
+          .formatted(
+              GoJson.string(result.endpoint()),
+              isHealthy(result),
+              took(result),
+              isHealthy(result) ? "" : ",\"error\":" + GoJson.string(result.error()));
+    }
+
+    private static void fields(Printer printer, Result result) {
+      printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
+      printer.field("Health", isHealthy(result));
+      printer.field("Took", took(result));
+      printer.field("Error", result.error());
+      printer.line("");
+    }
+
+    private static String took(Result result) {
+      return GoText.text(result.took());
+    }
+  }
+
+  @Command(
+      name = "status",
+      description =
+          "print for each endpoint: ID, version, size, is leader, is learner, term, index, applied"
+              + " index, errors")
+  static final class Status extends Report {
+    @Override
+    void run() throws Failure {
+      List<Result> results =
+          callAll(endpoint -> endpoint.call("Maintenance/Status", Message.of("StatusRequest")));
+      List<Result> responses = responses(results, "status");
+      Table table =
+          new Table(
+              "endpoint",
+              "ID",
+              "version",
+              "db size",
+              "is leader",
+              "is learner",
+              "raft term",
+              "raft index",
+              "raft applied index",
+              "errors");
+      for (Result result : responses) {
+        Message status = result.response().orElseThrow();
+        long id = header(status).number("member_id");
+        table.add(
+            result.endpoint(),
+            Long.toHexString(id),
+            status.bytes("version").utf8(),
+            Table.size(status.number("dbSize")),
+            status.number("leader") == id,
+            status.flag("isLearner"),
+            status.number("raftTerm"),
+            status.number("raftIndex"),
+            status.number("raftAppliedIndex"),
+            String.join(", ", status.texts("errors")));
+      }
+      Printer printer = printer();
+      printReport(
+          table, json(responses, "Status"), () -> responses.forEach(one -> fields(printer, one)));
+      if (responses.size() < results.size()) {
+        throw Exit.ERROR.silently();
+      }
+    }
+
+    private static void fields(Printer printer, Result result) {
+      Message status = result.response().orElseThrow();
+      printer.header(status);
+      printer.quotedField("Version", status.bytes("version"));
+      printer.field("DBSize", status.number("dbSize"));
+      printer.field("Leader", Long.toUnsignedString(status.number("leader")));
+      printer.field("IsLearner", status.flag("isLearner"));
+      printer.field("RaftIndex", status.number("raftIndex"));
+      printer.field("RaftTerm", status.number("raftTerm"));
+      printer.field("RaftAppliedIndex", status.number("raftAppliedIndex"));
+      printer.field("Errors", "[" + String.join(" ", status.texts("errors")) + "]");
+      printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
+      printer.line("");
+    }
+  }
+
+  @Command(name = "hashkv", description = "print a hash of the keys of each endpoint")
+  static final class Hash extends Report {
+    @Option(names = "--rev", paramLabel = "REVISION", description = "hash this revision (newest)")
+    long revision;
+
+    @Override
+    void run() throws Failure {
+      List<Result> results =
+          callAll(
+              endpoint ->
+                  endpoint.call(
+                      "Maintenance/HashKV", Message.of("HashKVRequest").set("revision", revision)));
+      List<Result> responses = responses(results, "hash");
+      Table table = new Table("endpoint", "hash");
+      responses.forEach(
+          one -> table.add(one.endpoint(), one.response().orElseThrow().number("hash")));
+      Printer printer = printer();
+      printReport(
+          table, json(responses, "HashKV"), () -> responses.forEach(one -> fields(printer, one)));
+      for (Result result : results.reversed()) {
+        if (result.response().isEmpty()) {
+          throw Exit.ERROR.because(result.error());
+        }
+      }
+    }
+
+    private static void fields(Printer printer, Result result) {
+      Message hash = result.response().orElseThrow();
+      printer.header(hash);
+      printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
+      printer.field("Hash", hash.number("hash"));
+      printer.line("");
+    }
+  }
+}

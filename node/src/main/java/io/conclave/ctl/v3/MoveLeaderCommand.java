@@ -1,0 +1,46 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code move-leader}. As in etcdctl, the leader must be among the endpoints. */
+@Command(name = "move-leader", description = "transfer the leadership to another member")
+final class MoveLeaderCommand extends AdminCommand {
+  @Parameters(paramLabel = "ID", hideParamSyntax = true, description = "the new leader")
+  List<String> arguments = new ArrayList<>();
+
+  @Override
+  void run() throws Failure {
+    long target = GoNumbers.parseId(only(arguments, "move-leader command needs 1 argument"), "%s");
+    List<String> endpoints = client().endpoints();
+    Failure failure =
+        Exit.BAD_ARGUMENTS.because(
+            "no leader endpoint given at [" + String.join(" ", endpoints) + "]");
+    for (String endpoint : endpoints) {
+      try (Client one = client().at(endpoint)) {
+        Message status;
+        try {
+          status = one.call("Maintenance/Status", Message.of("StatusRequest"));
+        } catch (CallFailure unavailable) {
+          failure = unavailable; // It matters only if no other endpoint is the leader.
+          continue;
+        }
+        long leader = status.number("leader");
+        if (leader == header(status).number("member_id")) {
+          Message request = Message.of("MoveLeaderRequest").set("targetID", target);
+          printWithoutFields(
+              one.call("Maintenance/MoveLeader", request),
+              "Leadership transferred from %x to %x".formatted(leader, target));
+          return;
+        }
+      }
+    }
+    throw failure;
+  }
+}
