@@ -11,8 +11,11 @@ import java.util.List;
  * {@code --max-request-bytes}, so they are found with requests that change nothing.
  */
 record TxnLimits(int operations, int bytes) {
-  /** Even if the member accepts more, a transaction is not larger than this. */
-  static final TxnLimits LARGEST = new TxnLimits(200_000, 64 << 20);
+  /**
+   * No transaction is larger than this, whatever the member's flags are. A request may have 50,000
+   * fields, and a guarded write has nine.
+   */
+  static final TxnLimits LARGEST = new TxnLimits(5000, 64 << 20);
 
   /** The size of each transaction if a plan needs several, so that other clients wait little. */
   static final TxnLimits BATCH = new TxnLimits(1000, 1 << 20);

@@ -51,7 +51,7 @@ final class UndoReport {
           "To restore keys that were to expire, add a new TTL such as --expiring 10m,"
               + " or --expiring permanent.");
     }
-    if (plan.hasV2Changes) {
+    if (plan.hasV2Changes && !plan.scope.keys().isOneKey()) {
       out.println(
           "The history has no v2 directories: empty directories and the TTLs of directories are"
               + " not restored, and new directories remain.");
