@@ -6,6 +6,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult;
@@ -34,6 +35,7 @@ import io.conclave.keyspace.tree.Node;
 import io.conclave.keyspace.tree.RangeReader;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.keyspace.tree.StoredNodes;
+import io.conclave.keyspace.tree.TreeBrowser;
 import io.conclave.keyspace.tree.TreeEdit;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
@@ -363,6 +365,10 @@ public final class KeySpace {
   /** Returns the number of v3 keys, in constant time. */
   public int keyCount() {
     return root.keys();
+  }
+
+  public KeyBrowser browser() {
+    return new TreeBrowser(root, leases);
   }
 
   public int leaseCount() {

@@ -255,6 +255,11 @@ public final class Directory extends Node {
     return nodes(children.iteratorFrom(first));
   }
 
+  /** Returns the names of the children that have a deadline, or have a descendant with one. */
+  Iterator<byte[]> namesWithDeadlines() {
+    return expiry.names();
+  }
+
   private static Iterator<Node> nodes(Iterator<Object> entries) {
     return new Iterator<>() {
       @Override

@@ -1,5 +1,6 @@
 package io.conclave.keyspace.tree;
 
+import io.conclave.collection.LazyList;
 import io.conclave.collection.OrderedMap;
 import io.conclave.keyspace.key.Deadline;
 import java.util.ArrayList;
@@ -46,6 +47,11 @@ final class ExpiryIndex {
   /** The earliest deadline of all, or {@link Deadline#NEVER}. */
   long earliest() {
     return earliest;
+  }
+
+  /** Returns the names of all children in the index, earliest deadline first. */
+  Iterator<byte[]> names() {
+    return LazyList.map(entries.iterator(), ExpiryIndex::name);
   }
 
   /** Returns the name of the child with the earliest deadline. The index must not be empty. */

@@ -1,0 +1,127 @@
+package io.conclave.keyspace.tree;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.KeyBrowser;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.lease.Lease;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Browses one version of the tree. A page costs only the children that it examines. */
+public final class TreeBrowser implements KeyBrowser {
+  private static final Bytes SLASH = Bytes.utf8("/");
+
+  /** A page ends after this many children, even if the caller may see none of them. */
+  private static final int EXAMINED_MAX = 50_000;
+
+  /** A page ends with the entry whose key reaches this total. */
+  private static final int KEY_BYTES_MAX = 1 << 20;
+
+  private final Directory root;
+  private final Leases leases;
+
+  public TreeBrowser(Directory root, Leases leases) {
+    this.root = root;
+    this.leases = leases;
+  }
+
+  @Override
+  public Page list(Bytes prefix, Bytes from, int limit, Predicate<Entry> visible) {
+    Bytes stem = Bytes.adopt(FlatKey.name(prefix));
+    Bytes parent = prefix.slice(0, prefix.length() - stem.length());
+    List<Entry> entries = new ArrayList<>();
+    if (prefix.isEmpty() && from.isEmpty()) {
+      rooted().filter(visible).ifPresent(entries::add);
+    }
+    Iterator<Node> children = children(parent, from.compareTo(stem) > 0 ? from : stem);
+    long bytes = 0;
+    for (int examined = 0; children.hasNext(); examined++) {
+      Node child = children.next();
+      Bytes name = Bytes.adopt(child.name());
+      if (!name.startsWith(stem)) {
+        break;
+      }
+      boolean isFull = entries.size() >= limit || bytes >= KEY_BYTES_MAX;
+      // An empty name can't begin a page, because it also stands for the first page.
+      if (!name.isEmpty() && (isFull || examined == EXAMINED_MAX)) {
+        return new Page(entries, Optional.of(name));
+      }
+      for (Entry entry : entries(parent, child)) {
+        if (visible.test(entry)) {
+          entries.add(entry);
+          bytes += entry.key().length();
+        }
+      }
+    }
+    return new Page(entries, Optional.empty());
+  }
+
+  /** Returns the entry of one key, if the key exists. */
+  Optional<Entry> find(Bytes key) {
+    return Optional.ofNullable(root.keyOrNull(key)).map(file -> entry(key, file));
+  }
+
+  @Override
+  public int count(KeyRange keys) {
+    return KeyCount.of(root, keys);
+  }
+
+  @Override
+  public Locks locks() {
+    return new LockSearch(this).run(root, leases);
+  }
+
+  private Entry entry(Bytes key, FileNode file) {
+    Lease lease = file.hasLease() ? leases.findOrNull(file.lease()) : null;
+    long deadline = lease == null ? file.deadline() : leases.clock().deadline(lease);
+    return new Entry(key, Optional.of(file.toKeyValue(key)), 0, deadline);
+  }
+
+  /** Returns the directory {@code /}, unless it is empty. */
+  private Optional<Entry> rooted() {
+    int bare = root.childOrNull(FlatKey.BARE) instanceof Directory keys ? keys.keys() : 0;
+    for (Iterator<Node> children = root.children(); children.hasNext(); ) {
+      if (!isBare(children.next())) {
+        return Optional.of(new Entry(SLASH, Optional.empty(), root.keys() - bare, Deadline.NEVER));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Iterator<Node> children(Bytes parent, Bytes first) {
+    Node node;
+    if (parent.isEmpty()) {
+      node = root.childOrNull(FlatKey.BARE);
+    } else if (parent.equals(SLASH)) {
+      node = root;
+    } else {
+      node = root.descendantOrNull(FlatKey.names(parent.slice(0, parent.length() - 1)));
+    }
+    return node instanceof Directory directory
+        ? directory.childrenFrom(first.unsafeArray())
+        : Collections.emptyIterator();
+  }
+
+  private List<Entry> entries(Bytes parent, Node child) {
+    List<Entry> entries = new ArrayList<>(2);
+    Bytes key = parent.concat(Bytes.adopt(child.name()));
+    if (child.fileOrNull() != null) {
+      entries.add(entry(key, child.fileOrNull()));
+    }
+    if (child instanceof Directory below && !isBare(below)) {
+      entries.add(new Entry(key.concat(SLASH), Optional.empty(), below.keys(), below.deadline()));
+    }
+    return entries;
+  }
+
+  static boolean isBare(Node child) {
+    return Arrays.equals(child.name(), FlatKey.BARE);
+  }
+}
