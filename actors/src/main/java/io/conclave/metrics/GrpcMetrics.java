@@ -56,6 +56,11 @@ public final class GrpcMetrics extends Declarations {
               LABELS)
           .register(registry);
 
+  // These three are not exported. RecentRates samples them, whether or not all calls are timed.
+  final Histogram reads = unexported("reads");
+  final Histogram writes = unexported("writes");
+  final Histogram transactions = unexported("transactions");
+
   private final List<Method> methods = new CopyOnWriteArrayList<>();
 
   public GrpcMetrics(PrometheusRegistry registry) {
@@ -68,6 +73,10 @@ public final class GrpcMetrics extends Declarations {
         "grpc_server_handled_total",
         "Calls of v3 that have ended, by status code.",
         with(LABELS, "grpc_code"));
+  }
+
+  private static Histogram unexported(String name) {
+    return histogram(name, name).classicExponentialUpperBounds(0.000_05, 2, 19).build();
   }
 
   private void perMethod(String name, String help, Function<Method, LongAdder> count) {
@@ -112,17 +121,27 @@ public final class GrpcMetrics extends Declarations {
     /** Null unless the durations are recorded. */
     private final DistributionDataPoint secondsOrNull;
 
+    /** Null unless the method is one of the KV service that {@link RecentRates} samples. */
+    private final Histogram sampledOrNull;
+
     private Method(String[] labels, boolean showsAllCodes, boolean isTimed) {
       this.labels = labels;
       this.showsAllCodes = showsAllCodes;
       this.secondsOrNull = isTimed ? durations.labelValues(labels) : null;
+      this.sampledOrNull =
+          switch (labels[2]) {
+            case "Range" -> reads;
+            case "Put", "DeleteRange" -> writes;
+            case "Txn" -> transactions;
+            default -> null;
+          };
       Arrays.setAll(handledByCode, _ -> new LongAdder());
     }
 
     /** Counts the start of a call, and returns the value to pass to {@link #handled}. */
     public long started() {
       started.increment();
-      return secondsOrNull == null ? 0 : System.nanoTime();
+      return secondsOrNull == null && sampledOrNull == null ? 0 : System.nanoTime();
     }
 
     /** Counts a request message. */
@@ -143,6 +162,9 @@ public final class GrpcMetrics extends Declarations {
      */
     public void handled(int code, long start) {
       handledByCode[code].increment();
+      if (sampledOrNull != null) {
+        sampledOrNull.observe(Unit.nanosToSeconds(System.nanoTime() - start));
+      }
       if (secondsOrNull != null) {
         secondsOrNull.observe(Unit.nanosToSeconds(System.nanoTime() - start));
       }
