@@ -4,133 +4,201 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
+import io.conclave.api.v3.GatewayRoute;
+import io.conclave.api.v3.V3Access;
 import io.conclave.auth.AccessRule.Caller;
-import io.conclave.auth.AuthState;
-import io.conclave.auth.Role;
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.metrics.Metrics;
+import io.conclave.metrics.RecentRates;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.http.ClientAddress;
+import io.conclave.net.http.Cors;
+import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MessageErrors;
+import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.Base64;
+import java.net.URLDecoder;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Serves {@code GET /ui}, a web page that displays data from the other routes. Its content security
- * policy allows only the page's own script, so that no stored value can inject one. {@code GET
- * /ui/user} reports to the page which user is logged in, and which keys that user may read.
+ * Serves the data of the page at {@code /ui}. A member refuses every POST of a web page (ADR 10),
+ * so the page makes its v3 calls with GET, at {@code /ui/read/}. Only calls that read are served
+ * there.
  */
 public final class UiRoute {
-  private static final String SCRIPT = "<script>";
+  /** The gateway paths of the calls that the page may make. */
+  public static final Set<String> READS =
+      Set.of(
+          "kv/range", "history/changes", "usage", "browse/keys", "browse/leases", "browse/locks");
 
-  private static final Bytes EVERYTHING = Bytes.utf8("/*");
+  private static final HttpHeader NO_STORE = RawHeader.create("Cache-Control", "no-store");
 
+  private static final String CLOSED =
+      "this member serves no keys over HTTP, because both the v2 API and the JSON gateway are off;"
+          + " use conclavectl or etcdctl to see them";
+
+  private static final String UNLISTED_HOST =
+      "the v2 API is off, so keys are shown under a host name only to a user who has logged in;"
+          + " open the page by the member's IP address, or name the host in --host-whitelist";
+
+  private final HttpSettings settings;
   private final MemberGateways gateways;
   private final AccessControl access;
-  private final boolean showsKeys;
-  private final HttpResponse page;
+  private final V3Access v3Access;
+  private final GatewayRoute gateway;
+  private final Metrics metrics;
+  private final RecentRates rates;
 
-  /**
-   * @param showsKeys whether the v2 API is served, from which the page reads keys
-   */
-  public UiRoute(MemberGateways gateways, AccessControl access, boolean showsKeys) {
-    this.showsKeys = showsKeys;
+  public UiRoute(
+      HttpSettings settings,
+      MemberGateways gateways,
+      AccessControl access,
+      V3Access v3Access,
+      GatewayRoute gateway,
+      Metrics metrics,
+      RecentRates rates) {
+    this.metrics = metrics;
+    this.settings = settings;
     this.gateways = gateways;
     this.access = access;
-    String text = text();
-    String policy =
-        "default-src 'none'; connect-src 'self'; img-src data:; style-src 'unsafe-inline';"
-            + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'; script-src 'sha256-"
-            + sha256(
-                text.substring(text.indexOf(SCRIPT) + SCRIPT.length(), text.indexOf("</script>")))
-            + "'";
-    this.page =
-        Responses.of(
-            200,
-            Responses.HTML,
-            ByteString.fromString(text),
-            List.of(
-                RawHeader.create("Content-Security-Policy", policy),
-                RawHeader.create("Cache-Control", "no-cache")));
+    this.v3Access = v3Access;
+    this.gateway = gateway;
+    this.rates = rates;
   }
 
-  public HttpResponse page() {
-    return page;
+  /** Whether a request for {@code /} comes from a browser, which is sent on to the page. */
+  public static boolean wantsPage(HttpRequest request) {
+    return request.method().value().equals("GET")
+        && request.getHeader("Accept").filter(a -> a.value().contains("text/html")).isPresent();
   }
 
-  /** Reports the user of the request, and the keys that this user may read. */
+  /**
+   * Makes a v3 call, whose request is the query string, as JSON.
+   *
+   * @param path one of {@link #READS}
+   */
+  public CompletionStage<HttpResponse> read(
+      String path, HttpRequest request, RequestTarget target) {
+    if (!settings.access().v2() && !settings.v3Api().gateway()) {
+      return refusal(403, CLOSED);
+    }
+    if (!settings.access().v2() && mayBeRebound(request)) {
+      return refusal(403, UNLISTED_HOST);
+    }
+    String json;
+    try {
+      json = URLDecoder.decode(target.rawQuery(), UTF_8);
+    } catch (IllegalArgumentException malformed) {
+      return refusal(400, "the query must be the call's request as percent-encoded JSON");
+    }
+    return gateway
+        .read(EtcdApi.ofGateway(path).orElseThrow(), Bytes.utf8(json), request)
+        .thenApply(response -> response.addHeader(NO_STORE));
+  }
+
+  /**
+   * Whether the request may come from a foreign page after a DNS rebinding, and would be served
+   * without a password. Without v2 such a page has no other way to read keys.
+   */
+  private boolean mayBeRebound(HttpRequest request) {
+    boolean hasToken =
+        request.getHeader("Authorization").filter(token -> !token.value().isEmpty()).isPresent();
+    return !(hasToken && checksUsers())
+        && settings.access().hosts().allowsAll()
+        && !ClientAddress.from(request).isTls()
+        && !Cors.hasAddressAsHost(request);
+  }
+
+  private boolean checksUsers() {
+    return access.applies() && access.auth().isEnabled();
+  }
+
+  /** Reports the APIs that are on, the user of the request, and a v3 token for that user. */
   public CompletionStage<HttpResponse> user(HttpRequest request) {
-    if (!showsKeys) {
-      return Responses.now(Responses.of(200, Responses.JSON, "{\"v2Off\":true}"));
+    if (!checksUsers()) {
+      return Responses.now(user(false, "", Optional.empty()));
     }
-    AuthState auth = gateways.published().tree().get().auth();
-    if (!auth.isEnabled()) {
-      return Responses.now(user(false, "", List.of(EVERYTHING)));
-    }
+    KeySpace tree = gateways.published().tree().get();
     return access
         .caller(request)
         .handle(
             (caller, failure) ->
                 switch (caller) {
-                  case null -> MessageErrors.of(503, "passwords can't be checked now", List.of());
-                  case Caller.Known known -> user(true, known.name().utf8(), readable(auth, known));
-                  case Caller.InvalidCredentials() ->
-                      MessageErrors.of(401, "wrong user name or password", List.of());
-                  case Caller.Guest() -> user(true, "", readable(auth, List.of(Role.GUEST)));
-                  case Caller.Owner() -> user(false, "", List.of(EVERYTHING));
-                });
+                  case null -> refusal(503, "passwords can't be checked now");
+                  case Caller.InvalidCredentials() -> refusal(401, "wrong user name or password");
+                  case Caller.Known known when known.passwordHash().isEmpty() ->
+                      Responses.now(user(true, known.name().utf8(), Optional.empty()));
+                  case Caller.Known known -> loggedIn(known, tree);
+                  case Caller.Guest _, Caller.Owner _ ->
+                      Responses.now(user(true, "", Optional.empty()));
+                })
+        .thenCompose(Function.identity());
   }
 
-  private static List<Bytes> readable(AuthState auth, Caller.Known known) {
-    List<Bytes> roles = auth.user(known.name()).map(user -> user.roles().list()).orElse(List.of());
-    return roles.contains(Role.ROOT) ? List.of(EVERYTHING) : readable(auth, roles);
+  private CompletionStage<HttpResponse> loggedIn(Caller.Known known, KeySpace tree) {
+    return v3Access
+        .token(known, tree)
+        .thenCompose(
+            token ->
+                token.isPresent()
+                    ? Responses.now(user(true, known.name().utf8(), token))
+                    : refusal(403, "this member has no key to sign tokens; log in at another one"));
   }
 
-  private static List<Bytes> readable(AuthState auth, List<Bytes> roles) {
-    return roles.stream()
-        .flatMap(role -> auth.role(role).stream())
-        .flatMap(role -> role.permissions().read().list().stream())
-        .distinct()
-        .toList();
-  }
-
-  /**
-   * @param patterns the key patterns that the user may read
-   */
-  private static HttpResponse user(boolean enabled, String name, List<Bytes> patterns) {
-    ByteString body =
+  private HttpResponse user(boolean enabled, String name, Optional<String> token) {
+    return respond(
         JsonDocument.of(
             json -> {
               json.writeBooleanField("enabled", enabled);
               json.writeStringField("user", name);
-              JsonDocument.writeStrings(json, "read", patterns.stream().map(Bytes::utf8).toList());
-            });
-    return Responses.of(200, Responses.JSON, body);
+              json.writeStringField("token", token.orElse(""));
+              json.writeBooleanField("v2", settings.access().v2());
+              json.writeBooleanField("v3", settings.v3());
+            }));
   }
 
-  private static String text() {
-    try (InputStream file = UiRoute.class.getResourceAsStream("ui.html")) {
-      return new String(Objects.requireNonNull(file).readAllBytes(), UTF_8);
-    } catch (IOException damaged) {
-      throw new UncheckedIOException(damaged);
-    }
+  /** Reports each series of {@link RecentRates}. A sample is the rate, the median and the p99. */
+  public HttpResponse rates() {
+    Map<String, List<RecentRates.Sample>> all = rates.samples();
+    return respond(
+        JsonDocument.of(
+            json -> {
+              json.writeNumberField("intervalSeconds", RecentRates.INTERVAL.toSeconds());
+              json.writeNumberField("samplesMax", RecentRates.SAMPLES_MAX);
+              json.writeNumberField("waitingWrites", metrics.proposalsPending.current().sum());
+              json.writeNumberField(
+                  "watches", metrics.watchers.current().sum() + metrics.v3.watches.current().sum());
+              json.writeNumberField("slowWatches", metrics.watchesSlow.current().sum());
+              for (Map.Entry<String, List<RecentRates.Sample>> series : all.entrySet()) {
+                json.writeArrayFieldStart(series.getKey());
+                for (RecentRates.Sample sample : series.getValue()) {
+                  json.writeStartArray();
+                  json.writeNumber((float) sample.perSecond());
+                  json.writeNumber((float) sample.medianSeconds());
+                  json.writeNumber((float) sample.p99Seconds());
+                  json.writeEndArray();
+                }
+                json.writeEndArray();
+              }
+            }));
   }
 
-  private static String sha256(String script) {
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(script.getBytes(UTF_8));
-      return Base64.getEncoder().encodeToString(hash);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+  private static HttpResponse respond(ByteString json) {
+    return Responses.of(200, Responses.JSON, json, List.of(NO_STORE));
+  }
+
+  private static CompletionStage<HttpResponse> refusal(int status, String message) {
+    return Responses.now(MessageErrors.of(status, message, List.of()));
   }
 }

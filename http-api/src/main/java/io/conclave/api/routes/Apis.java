@@ -11,6 +11,7 @@ import io.conclave.api.admin.DiagnosisRoute;
 import io.conclave.api.admin.LogLevelRoute;
 import io.conclave.api.admin.MetricsRoutes;
 import io.conclave.api.admin.StatusRoutes;
+import io.conclave.api.admin.UiFiles;
 import io.conclave.api.admin.UiRoute;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.SimpleTokens;
@@ -27,6 +28,7 @@ import io.conclave.api.v2.KeysRoute;
 import io.conclave.api.v2.MembersRoute;
 import io.conclave.api.v2.StatsRoute;
 import io.conclave.api.v3.AuthCalls;
+import io.conclave.api.v3.BrowseCalls;
 import io.conclave.api.v3.ClusterCalls;
 import io.conclave.api.v3.ElectionCalls;
 import io.conclave.api.v3.EtcdCalls;
@@ -44,6 +46,7 @@ import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.WatchCalls;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.metrics.Metrics;
+import io.conclave.metrics.RecentRates;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
@@ -85,6 +88,7 @@ public final class Apis {
   final LogLevelRoute logLevel;
   final BackupRoute backup;
   final UiRoute ui;
+  final UiFiles uiFiles = new UiFiles();
   final DiagnosisRoute diagnosis;
   final GatewayRoute gateway;
   final SlowRequests slow;
@@ -157,7 +161,6 @@ public final class Apis {
     this.metrics = new MetricsRoutes(system, gateways, bodies, version);
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
-    this.ui = new UiRoute(gateways, access, settings.access().v2());
     this.servesV2 = settings.access().v2();
     this.slow = new SlowRequests(gateways, settings.slowRequest());
     this.servesUi = settings.ui();
@@ -199,6 +202,7 @@ public final class Apis {
                 responseBudget,
                 longResponses,
                 settings.idleTimeout()),
+            new BrowseCalls(gateway, v3Access, responseBudget, header),
             new AuthCalls(gateways, v3Access, header),
             new HistoryCalls(gateway, v3Access, responseBudget, header),
             new ResponseValues(responseBudget, gateway::newest));
@@ -220,6 +224,13 @@ public final class Apis {
     this.grpcOnceStarted =
         new HeldConnections(
             grpc, gateways.published().founded(), bodies.budget(), settings.idleTimeout());
+    var rates = new RecentRates(metrics, System.nanoTime());
+    this.ui = new UiRoute(settings, gateways, access, v3Access, this.gateway, metrics, rates);
+    if (servesUi) {
+      Duration interval = RecentRates.INTERVAL;
+      Runnable sample = () -> rates.sample(System.nanoTime());
+      system.scheduler().scheduleAtFixedRate(interval, interval, sample, executor);
+    }
     system.scheduler().scheduleAtFixedRate(SWEEP, SWEEP, this::sweep, executor);
     system.getWhenTerminated().thenRun(this::stop);
   }

@@ -1,6 +1,8 @@
 package io.conclave.api.routes;
 
 import io.conclave.api.Probes;
+import io.conclave.api.admin.UiFiles;
+import io.conclave.api.admin.UiRoute;
 import io.conclave.api.auth.AccessControl.Access;
 import io.conclave.base.Bytes;
 import io.conclave.client.V2Off;
@@ -37,6 +39,8 @@ final class Routes extends HandlerDirectives {
       (request, target) ->
           Responses.now(
               MessageErrors.of(404, V2Off.MESSAGE, List.of(RawHeader.create(V2Off.HEADER, "off"))));
+
+  private static final RawHeader TO_PAGE = RawHeader.create("Location", "/ui");
 
   private final Apis apis;
 
@@ -217,10 +221,32 @@ final class Routes extends HandlerDirectives {
             methods(onPut(guarded((request, _) -> apis.logLevel.handle(request))))));
   }
 
+  /** The page's files and rates are open to all, like the metrics. Its reads check the token. */
   private Route ui() {
+    Route toPage = serve(now(() -> Responses.empty(302).addHeader(TO_PAGE)));
     return concat(
-        at("ui", onlyGet(guarded(apis.ui::page))),
-        at("ui/user", onlyGet(guarded((request, _) -> apis.ui.user(request)))));
+        pathSingleSlash(
+            () -> extractRequest(request -> UiRoute.wantsPage(request) ? toPage : reject())),
+        at("ui", onlyGet(guarded(apis.uiFiles::page))),
+        at("ui/user", onlyGet(guarded((request, _) -> apis.ui.user(request)))),
+        at("ui/rates", onlyGet(now(apis.ui::rates))),
+        below("ui", concat(pathSingleSlash(() -> toPage), uiFiles(), below("read", uiReads()))));
+  }
+
+  private Route uiFiles() {
+    return path(
+        PathMatchers.remaining(),
+        name ->
+            UiFiles.NAMES.contains(name) ? onlyGet(now(() -> apis.uiFiles.file(name))) : reject());
+  }
+
+  private Route uiReads() {
+    return path(
+        PathMatchers.remaining(),
+        call ->
+            UiRoute.READS.contains(call)
+                ? onlyGet((request, target) -> apis.ui.read(call, request, target))
+                : reject());
   }
 
   /** {@code /livez}, {@code /readyz}, and the single checks below them. */

@@ -22,6 +22,7 @@ public record EtcdCalls(
     ClusterCalls cluster,
     MaintenanceCalls maintenance,
     SnapshotCalls snapshots,
+    BrowseCalls browse,
     AuthCalls auth,
     HistoryCalls history,
     ResponseValues values)
@@ -55,6 +56,7 @@ public record EtcdCalls(
       case "Lease" -> leases.handle(call, request, from);
       case "Lock" -> locks.handle(call, request, from);
       case "Election" -> values.loaded(elections.handle(call, request, from));
+      case "Browse" -> browse.handle(call, request, from);
       case "Cluster" -> cluster.handle(call, request, from);
       case "Maintenance" -> values.loaded(maintenance.handle(call, request, from));
       case "History" -> values.loaded(history.handle(call, request, from));

@@ -1,5 +1,6 @@
 package io.conclave.api.v3;
 
+import io.conclave.base.Bytes;
 import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
@@ -88,6 +89,20 @@ public final class GatewayRoute {
         ? bodies.read(
             request, bytesMax, body -> respond(call, body, request, StreamedCall::clientEnds))
         : Responses.now(Responses.methodNotAllowed("POST"));
+  }
+
+  /**
+   * Makes a unary call for the member's own page. It is not counted, so that the page does not show
+   * its own requests as load.
+   */
+  public CompletionStage<HttpResponse> read(EtcdApi.Call call, Bytes json, HttpRequest request) {
+    try {
+      return calls
+          .handle(call, MessageJson.read(call.request(), json), credentials(request))
+          .thenApply(reply -> response(call, reply));
+    } catch (MalformedMessage malformed) {
+      return failed(Code.INVALID_ARGUMENT, malformed.getMessage());
+    }
   }
 
   /** The certificate does not identify the sender of a request that a proxy forwarded. */

@@ -34,8 +34,7 @@ public final class LeaseCalls implements Calls {
   private static final long SECONDS_MAX = 9_000_000_000L;
 
   /** A client that may grant a lease may also list leases. */
-  private static final Permission TO_LIST =
-      (tree, caller) -> tree.allows(caller, new Command.Grant(0, 0));
+  static final Permission TO_LIST = (tree, caller) -> tree.allows(caller, new Command.Grant(0, 0));
 
   /** The response for more leases is encoded while it is sent. */
   private static final int COPIED_LEASES_MAX = 1_000;

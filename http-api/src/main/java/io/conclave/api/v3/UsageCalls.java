@@ -73,7 +73,7 @@ final class UsageCalls {
         : reads.linearizable(from, HistoryCalls.ANY_USER, count);
   }
 
-  private static KeyRanges readable(KeySpace tree, Caller caller) {
+  static KeyRanges readable(KeySpace tree, Caller caller) {
     if (Reads.Permission.toRead(KeyRange.ALL).isGranted(tree, caller)) {
       return KeyRanges.ALL;
     }

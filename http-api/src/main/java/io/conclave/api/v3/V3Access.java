@@ -89,7 +89,7 @@ public final class V3Access {
    * Issues the token that a v3 client sends from now on instead of its password. Empty if this
    * member has no key to sign it.
    */
-  CompletionStage<Optional<String>> token(Caller.Known user, KeySpace tree) {
+  public CompletionStage<Optional<String>> token(Caller.Known user, KeySpace tree) {
     return tokens.issue(user, tree.revision(), clusterTime());
   }
 

@@ -171,6 +171,19 @@ public final class EtcdApi {
       AuthRoleGrantPermissionResponse 1:header:ResponseHeader
       AuthRoleRevokePermissionRequest 1:role:string 2:key:bytes 3:range_end:bytes
       AuthRoleRevokePermissionResponse 1:header:ResponseHeader
+      BrowsedEntry          1:key:bytes 2:dir:bool 3:keys:int64 4:value_size:int64 5:preview:bytes\
+       6:expires:bool 7:TTL:int64 8:lease:int64 9:create_revision:int64\
+       10:mod_revision:int64 11:version:int64
+      BrowseKeysRequest     1:prefix:bytes 2:from:bytes 3:limit:int64
+      BrowseKeysResponse    1:header:ResponseHeader 2:entries:BrowsedEntry* 3:next:bytes 4:keys:int64
+      BrowsedLease          1:ID:int64 2:TTL:int64 3:grantedTTL:int64 4:keys:bytes* 5:key_count:int64\
+       6:next_key:bytes
+      BrowseLeasesRequest   1:from:int64 2:limit:int64 3:ID:int64 4:from_key:bytes
+      BrowseLeasesResponse  1:header:ResponseHeader 2:leases:BrowsedLease* 3:next:int64 4:count:int64
+      BrowsedLock           1:name:bytes 2:queue:BrowsedEntry* 3:waiters:int64
+      BrowseLocksRequest    1:from:bytes 2:limit:int64
+      BrowseLocksResponse   1:header:ResponseHeader 2:locks:BrowsedLock* 3:next:bytes 4:count:int64\
+       5:incomplete:bool
       ChangeListRequest     1:key:bytes 2:range_end:bytes 3:min_revision:int64 4:max_revision:int64\
        5:newest_first:bool 6:skip:int64 7:limit:int64 8:values:bool\
        9:serializable:bool
@@ -244,6 +257,9 @@ public final class EtcdApi {
       v3electionpb.Election/Leader        election/leader
       v3electionpb.Election/Observe*:Leader election/observe
       v3electionpb.Election/Resign        election/resign
+      conclavepb.Browse/BrowseKeys        browse/keys
+      conclavepb.Browse/BrowseLeases      browse/leases
+      conclavepb.Browse/BrowseLocks       browse/locks
       conclavepb.History/ChangeList       history/changes
       conclavepb.History/RevisionGet      history/revision
       conclavepb.History/UsageGet         usage

@@ -105,8 +105,13 @@ public final class Cors implements RequestHandler {
   private static boolean isOwn(HttpRequest request) {
     String host = request.getHeader("Host").map(HttpHeader::value).orElse("");
     String origin = request.getHeader("Origin").map(HttpHeader::value).orElse("");
-    return ADDRESS.matcher(host).matches()
+    return hasAddressAsHost(request)
         && (origin.equals("http://" + host) || origin.equals("https://" + host));
+  }
+
+  /** Whether the request names this member in a way that DNS rebinding cannot produce. */
+  public static boolean hasAddressAsHost(HttpRequest request) {
+    return ADDRESS.matcher(request.getHeader("Host").map(HttpHeader::value).orElse("")).matches();
   }
 
   private Optional<String> allowedOrigin(HttpRequest request) {

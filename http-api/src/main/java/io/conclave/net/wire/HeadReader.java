@@ -281,7 +281,7 @@ final class HeadReader {
         return;
       }
       valueStart = colon + 1;
-      Optional<Header> known = Header.named(line, from, colon);
+      Optional<Header> known = Header.named(line, from, colon).filter(this::isNeeded);
       inKnownLine = known.isPresent();
       if (inKnownLine) {
         readKnownHeader(known.get(), line, valueStart, end);
@@ -310,6 +310,10 @@ final class HeadReader {
       }
     }
     return true;
+  }
+
+  private boolean isNeeded(Header header) {
+    return header != Header.ACCEPT || target.equals("/");
   }
 
   private void readKnownHeader(Header header, byte[] line, int from, int end) {
@@ -350,7 +354,8 @@ final class HeadReader {
           refuse(HeadRefusal.EXPECTATION);
         }
       }
-      case CONTENT_TYPE, ORIGIN, FORWARDED_FOR, AUTHORIZATION -> keep(header, line, from, end);
+      case CONTENT_TYPE, ORIGIN, FORWARDED_FOR, AUTHORIZATION, ACCEPT ->
+          keep(header, line, from, end);
     }
   }
 

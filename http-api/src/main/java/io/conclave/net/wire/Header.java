@@ -15,6 +15,9 @@ public enum Header {
   FORWARDED_FOR("X-Forwarded-For"),
   AUTHORIZATION("Authorization"),
 
+  /** Routes see this header only for the target {@code /}, so other requests don't pay for it. */
+  ACCEPT("Accept"),
+
   /** Routes see this header only in the handshake of a WebSocket. */
   UPGRADE("Upgrade"),
   WEBSOCKET_KEY("Sec-WebSocket-Key"),

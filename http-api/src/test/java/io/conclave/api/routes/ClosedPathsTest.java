@@ -72,8 +72,8 @@ final class ClosedPathsTest {
   }
 
   @Test
-  void thePageLearnsThatItCannotReadKeys() throws IOException {
-    assertEquals("{\"v2Off\":true}", Wire.ask(server.clientPort(), "GET", "/ui/user").body());
+  void thePageStillReadsKeys() throws IOException {
+    assertEquals(200, Wire.ask(server.clientPort(), "GET", "/ui/read/browse/keys?%7B%7D").status());
   }
 
   private static ClusterClient client(String url) {

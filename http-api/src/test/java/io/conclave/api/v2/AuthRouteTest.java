@@ -188,9 +188,9 @@ final class AuthRouteTest {
       assertEquals(201, put(own, "/v2/auth/users/root", user("root", "pw")).status());
       assertEquals(200, Wire.ask(own, "PUT", "/v2/auth/enable").status());
       assertEquals(200, Wire.ask(own, "DELETE", "/v2/auth/roles/guest").status());
-      assertEquals(
-          "{\"enabled\":false,\"user\":\"\",\"read\":[\"/*\"]}",
-          Wire.ask(own, "GET", "/ui/user").body());
+      String user = Wire.ask(own, "GET", "/ui/user").body();
+      assertTrue(user.startsWith("{\"enabled\":false,\"user\":\"\","), user);
+      assertEquals(200, Wire.ask(own, "GET", "/ui/read/browse/keys?%7B%7D").status());
     }
   }
 

@@ -89,6 +89,9 @@ final class V3AuthorizationTest {
       Election/Leader            rights  {'name':'</secret>'}
       Election/Observe           rights  {'name':'</secret>'}
       Election/Resign            rights  {'leader':{'key':'</secret/db>'}}
+      Browse/BrowseKeys          user    {'prefix':'</secret/>'}
+      Browse/BrowseLeases        user    {}
+      Browse/BrowseLocks         user    {}
       History/ChangeList         user    {'key':'</secret/>','range_end':'</secret0>','values':true}
       History/RevisionGet        user    {'time':253402300800000}
       History/UsageGet           user    {'prefix':'</secret/>'}

@@ -1,8 +1,8 @@
 package io.conclave.testkit.process;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -13,7 +13,6 @@ import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -21,12 +20,10 @@ import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -79,91 +76,106 @@ final class BrowserTest {
   }
 
   @Test
-  void thePageShowsWhatIsThereAndWhatChanges() throws Exception {
-    put("app/config/greeting", "<img src=x onerror=document.title='run'>");
-    send("PUT", "/v2/keys/service/db/leader", "value=node-7&ttl=600");
-    put("app/config/port", "80");
-    send("POST", "/v2/keys/jobs/nightly", "value=backup-1&ttl=600");
-    send("POST", "/v2/keys/jobs/nightly", "value=backup-2&ttl=600");
-    browser.open(member.clientUrl().resolve("/ui"));
-    browser.await("document.querySelectorAll('[role=treeitem]').length >= 3");
-    browser.await("document.getElementById('locks').rows.length === 3");
-    String locks = browser.ask("document.getElementById('locks').innerText");
-    assertTrue(locks.contains("backup-1") && locks.contains("node-7"), locks);
-    assertFalse(locks.contains("backup-2"), locks);
-    browser.await("document.getElementById('members').innerText.includes('leader')");
-    assertEquals(
-        "Healthy: a single member, which may not fail.",
-        browser.ask("document.getElementById('headline').textContent"));
-
-    // By keyboard: into app, into config, to its first key.
-    browser.ask("document.querySelector('[role=treeitem]').focus()");
-    for (String key : List.of("ArrowRight", "ArrowDown", "ArrowRight", "ArrowDown")) {
-      browser.press(key);
+  void keysOfBothApisAreListedInPagesAndFoundByPrefix() throws Exception {
+    put("list/svc/a", "below");
+    putV3("/list/svc", "beside its children", 0);
+    putV3("/list/\u00ff\u0000", "binary name", 0);
+    putV3("bare", "no slash", 0);
+    send("PUT", "/v2/keys/list/nothing", "dir=true");
+    send("PUT", "/v2/keys/list/session", "value=1&ttl=6000");
+    for (int i = 100; i < 205; i++) {
+      put("list/many/" + i, "");
     }
-    browser.await("document.getElementById('key').textContent === '/app/config/greeting'");
-    assertEquals(
-        "<img src=x onerror=document.title='run'>",
-        browser.ask("document.getElementById('value').textContent"));
+    browser.ask("location.href = '" + member.clientUrl().resolve("/") + "'");
+    browser.await("location.pathname === '/ui'");
+    awaitText("keys", "no slash");
+    awaitText("headline", "Healthy: a single member, which may not fail.");
+    open("keys?prefix=/list/");
+    awaitText("keys", "beside its children", "svc/", "\\\\xff\\\\x00", "empty", "TTL 1 h");
 
-    put("app/config/greeting", "changed");
-    browser.await("document.getElementById('value').textContent === 'changed'");
-    browser.await("document.getElementById('changes').innerText.includes('changed')");
+    browser.click("#keys a[href$='/many/']");
+    awaitText("directory", "105 keys with this prefix", "199");
+    browser.click("#directory .foot a");
+    awaitText("keys", "204");
+    browser.ask("window.isOld = true; location.reload()");
+    browser.await("!window.isOld && document.querySelectorAll('.entry').length === 5");
+
+    browser.ask("document.getElementById('prefix').value = '/list/many/11'");
+    browser.ask("document.getElementById('search').requestSubmit()");
+    browser.await("document.querySelectorAll('.entry').length === 10");
+    open("sizes?prefix=/list/");
+    awaitText("sizes", "/list/many/", "105");
+  }
+
+  @Test
+  void aKeyHasItsValueAndItsHistoryAsText() throws Exception {
+    String markup = "<img src=x onerror=document.title=1>";
+    put("app/greeting", "same\n" + markup);
+    putV3("/app/" + markup, "\u0000\u00ffA", 0);
+    open("/app/greeting");
+    awaitText("value", markup);
+    put("app/greeting", "same\nchanged");
+    awaitText("value", "changed");
+    assertEquals("- " + markup, browser.ask("document.querySelector('#history del').textContent"));
+    assertEquals("+ changed", browser.ask("document.querySelector('#history ins').textContent"));
     browser.photograph(PICTURES.resolve("ui-light.png"));
-    send("DELETE", "/v2/keys/app/config/greeting", "");
-    browser.await("document.getElementById('key').textContent.endsWith('is gone')");
+    send("DELETE", "/v2/keys/app/greeting", "");
+    awaitText("value-card", "This key does not exist.");
+    awaitText("history", "delete", "- changed");
+
+    browser.click(".entry");
+    awaitText("value-card", markup, "3 B, binary", "00 ff 41", "Download");
+    assertEquals("0", browser.ask("document.images.length"));
     browser.setDark(true);
     browser.setWidth(390);
     assertEquals("true", browser.ask("document.documentElement.scrollWidth <= innerWidth"));
     browser.photograph(PICTURES.resolve("ui-dark.png"));
     browser.setWidth(1280);
     browser.setDark(false);
-    assertEquals("Conclave", browser.ask("document.title"));
   }
 
-  /** A row that is pressed is the row that is released, whatever comes and goes around it. */
   @Test
-  void noClickIsLostWhileKeysChange() throws Exception {
-    put("clicks/m/key", "1");
-    put("clicks/z", "1");
-    browser.open(member.clientUrl().resolve("/ui#/clicks/m/key"));
-    String row = "[data-key='/clicks/m']";
-    browser.await("document.querySelector(\"" + row + "\")?.ariaExpanded === 'true'");
-    var busy = new AtomicBoolean(true);
-    var writes = new AtomicInteger();
-    CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              try {
-                while (busy.get()) {
-                  int number = writes.incrementAndGet();
-                  put("clicks/a" + number % 7, "" + number);
-                  put("clicks/m/key", "" + number);
-                  send("DELETE", "/v2/keys/clicks/a" + (number + 3) % 7, "");
-                }
-              } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
-              }
-            });
-    try {
-      for (int click = 1; click <= 20; click++) {
-        int before = writes.get();
-        browser.click(row);
-        browser.await(
-            "document.querySelector(\"%s\").ariaExpanded === '%b'".formatted(row, click % 2 == 0));
-        while (writes.get() == before && !writer.isDone()) {
-          Thread.onSpinWait();
-        }
-      }
-    } finally {
-      busy.set(false);
-      writer.get(1, TimeUnit.MINUTES);
+  void leasesLocksAndRatesAreShown() throws Exception {
+    // A JavaScript number can't hold these ids. The holder has the larger one.
+    for (long lease : List.of(Long.MAX_VALUE, Long.MAX_VALUE - 1)) {
+      send("POST", "/v3/lease/grant", "{\"TTL\":600,\"ID\":\"" + lease + "\"}");
+      putV3("mutex/" + Long.toHexString(lease), "", lease);
     }
-    assertTrue(writes.get() > 5, "only " + writes + " changes");
+    putV3("primary/7fffffffffffffff", "node-3", Long.MAX_VALUE);
+    send("PUT", "/v2/keys/service/db/leader", "value=node-7&ttl=600");
+    send("POST", "/v2/keys/_locks/nightly", "value=backup-1&ttl=600");
+    send("POST", "/v2/keys/_locks/nightly", "value=backup-2&ttl=600");
+    open("locks");
+    awaitText("locks", "v2 lock", "v3 lock", "v3 election");
+    assertEquals("backup-1 node-7 7fffffffffffffff node-3", texts(".holder"));
+    assertEquals("backup-2 7ffffffffffffffe", texts(".waiter"));
+    browser.click("#locks a[href^='#leases']");
+    awaitText("lease", "9223372036854775807", "mutex/7fffffffffffffff", "2 keys");
+    open("leases");
+    awaitText("leases", "7ffffffffffffffe", "10 min", "2 leases");
+    open("cluster");
+    awaitText("members", "leader");
+    browser.await("/peak [0-9.]+ m?s/.test(document.getElementById('v3Writes').innerText)");
   }
 
   @Test
-  void withUsersThePageAsksForOne() throws Exception {
+  void rowsStayInPlaceBelowTheMouse() throws Exception {
+    put("clicks/b", "1");
+    put("clicks/c", "1");
+    open("keys?prefix=/clicks/");
+    awaitText("directory", "clicks/", "2 keys");
+    browser.click(".entry:last-child");
+    put("clicks/a", "1");
+    send("DELETE", "/v2/keys/clicks/b", "");
+    browser.await("document.querySelector('.gone')");
+    assertEquals("b c", texts(".entry > .mono"));
+    browser.click("h1");
+    browser.await("!document.querySelector('.gone')");
+    assertEquals("a c", texts(".entry > .mono"));
+  }
+
+  @Test
+  void aUserSeesOnlyWhatItMayRead() throws Exception {
     put("secret", "42");
     send("PUT", "/v2/auth/users/root", "{\"user\":\"root\",\"password\":\"secret\"}");
     put("team/a", "of app");
@@ -172,25 +184,55 @@ final class BrowserTest {
     send("PUT", "/v2/auth/enable", "");
     send("DELETE", "/v2/auth/roles/guest", "", ROOT);
     try {
-      browser.open(member.clientUrl().resolve("/ui"));
+      open("keys?prefix=/");
+      awaitText("problem", "Log in to read this.");
       browser.await("!document.getElementById('login').hidden");
-      browser.await(
-          "document.getElementById('problem').textContent.includes('Log in to read keys')");
-      assertEquals("false", browser.ask("document.body.innerText.includes('secret')"));
-      browser.photograph(PICTURES.resolve("ui-login.png"));
       logIn("app", "wrong");
-      browser.await("document.getElementById('problem').textContent.includes('Wrong user name')");
+      awaitText("problem", "Wrong user name");
       logIn("app", "secret");
-      browser.await("document.getElementById('name').textContent === 'app'");
-      browser.await("document.getElementById('tree').innerText.includes('a = of app')");
-      assertEquals("false", browser.ask("document.body.innerText.includes('secret = 42')"));
+      awaitText("keys", "team/");
+      assertEquals("team/", texts(".entry > .mono"));
+      assertEquals("/team/a", texts("#changes .mono"));
+      open("locks");
+      awaitText("locks", "No lock is held.");
+      open("/secret");
+      awaitText("value-card", "This user may not read this.");
       browser.click("#logout");
       browser.await("!document.getElementById('login').hidden");
       logIn("root", "secret");
-      browser.await("document.getElementById('tree').innerText.includes('secret = 42')");
+      awaitText("value", "42");
     } finally {
       send("DELETE", "/v2/auth/enable", "", ROOT);
     }
+  }
+
+  private static void open(String fragment) throws Exception {
+    browser.open(member.clientUrl().resolve("/ui#" + fragment));
+  }
+
+  private static void awaitText(String id, String... parts) throws Exception {
+    for (String part : parts) {
+      browser.await("document.getElementById('%s')?.innerText.includes('%s')".formatted(id, part));
+    }
+  }
+
+  private static String texts(String selector) throws Exception {
+    return browser.ask(
+        "[...document.querySelectorAll('%s')].map(e => e.textContent).join(' ')"
+            .formatted(selector));
+  }
+
+  /** Each character of the key and the value is one byte. */
+  private static void putV3(String key, String value, long lease) throws IOException {
+    Base64.Encoder base64 = Base64.getEncoder();
+    String request =
+        "{\"key\":\"%s\",\"value\":\"%s\",\"lease\":\"%d\"}"
+            .formatted(
+                base64.encodeToString(key.getBytes(ISO_8859_1)),
+                base64.encodeToString(value.getBytes(ISO_8859_1)),
+                lease);
+    String response = send("POST", "/v3/kv/put", request);
+    assertTrue(response.contains("revision"), response);
   }
 
   private static void logIn(String user, String password) throws Exception {

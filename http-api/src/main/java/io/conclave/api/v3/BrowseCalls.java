@@ -1,0 +1,245 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.KeyBrowser;
+import io.conclave.keyspace.command.KeyBrowser.Entry;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
+import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.TransferBudget.Reservation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The service {@code Browse}, which etcd does not have: pages of keys, leases and locks for {@code
+ * /ui}. It reads this member's tree, so it works without a quorum, and it omits the keys that the
+ * caller may not read.
+ */
+public final class BrowseCalls {
+  private static final int LIMIT_DEFAULT = 100;
+  private static final int LIMIT_MAX = 1000;
+  private static final int PREVIEW_BYTES_MAX = 120;
+  private static final int KEYS_OF_LISTED_LEASE_MAX = 3;
+  private static final int QUEUE_MAX = 50;
+
+  /** A page ends with the item that reaches this size. */
+  private static final long BYTES_MAX = 1 << 20;
+
+  /** The heap of the message for one item, without its keys. */
+  private static final long ITEM_BYTES = 400;
+
+  private final KeyGateway keys;
+  private final Reads reads;
+  private final ResponseBudget budget;
+  private final ReplyHeader header;
+
+  public BrowseCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
+    this.keys = keys;
+    this.reads = new Reads(keys, access);
+    this.budget = budget;
+    this.header = header;
+  }
+
+  CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    Caller caller = reads.caller(from);
+    return reads.serializable(
+        from,
+        call.name().equals("BrowseLeases") ? LeaseCalls.TO_LIST : HistoryCalls.ANY_USER,
+        tree ->
+            keys.readInHeap(
+                () -> new Listing(tree, caller, request).reply(call.name()),
+                why -> new Reply.Failed(Writes.unavailable(why.cause()))));
+  }
+
+  /** Builds one response. */
+  private final class Listing {
+    private final KeySpace tree;
+    private final KeyBrowser browser;
+    private final Message request;
+    private final KeyRanges readable;
+    private final int limit;
+    private final long now = keys.clusterTime();
+    private long bytes;
+
+    Listing(KeySpace tree, Caller caller, Message request) {
+      this.tree = tree;
+      this.browser = tree.browser();
+      this.request = request;
+      this.readable = UsageCalls.readable(tree, caller);
+      long wanted = request.number("limit");
+      this.limit = (int) (wanted > 0 ? Math.min(wanted, LIMIT_MAX) : LIMIT_DEFAULT);
+    }
+
+    Reply reply(String call) {
+      Message response =
+          switch (call) {
+            case "BrowseKeys" -> listKeys();
+            case "BrowseLeases" -> listLeases();
+            default -> listLocks();
+          };
+      long needed = 2 * bytes + LongResponses.SEND_BYTES_MIN;
+      Optional<Reservation> reservation = budget.reserve(needed);
+      return reservation.isEmpty()
+          ? Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(needed))
+          : new Reply.Done(response.set("header", header.at(tree.revision())), reservation);
+    }
+
+    private Message listKeys() {
+      Bytes prefix = request.bytes("prefix");
+      KeyBrowser.Page page = browser.list(prefix, request.bytes("from"), limit, this::isVisible);
+      return Message.of("BrowseKeysResponse")
+          .setAll("entries", page.entries().stream().map(this::message).toList())
+          .set("next", page.next().orElse(Bytes.EMPTY))
+          .set("keys", mayReadBelow(prefix) ? browser.count(KeyRange.withPrefix(prefix)) : -1);
+    }
+
+    private Message listLeases() {
+      Message response = Message.of("BrowseLeasesResponse").set("count", tree.leaseCount());
+      long id = request.number("ID");
+      if (id != 0) {
+        return response.setAll(
+            "leases", tree.lease(id).map(l -> message(l, limit)).stream().toList());
+      }
+      long from = request.number("from");
+      List<Message> leases = new ArrayList<>();
+      for (Lease lease : tree.allLeases()) {
+        if (leases.size() == limit || bytes >= BYTES_MAX) {
+          response.set("next", lease.id());
+          break;
+        }
+        if (Long.compareUnsigned(lease.id(), from) >= 0) {
+          leases.add(message(lease, KEYS_OF_LISTED_LEASE_MAX));
+        }
+      }
+      return response.setAll("leases", leases);
+    }
+
+    private Message listLocks() {
+      KeyBrowser.Locks found = browser.locks();
+      List<KeyBrowser.Lock> visible = found.all().stream().filter(this::isVisible).toList();
+      Message response =
+          Message.of("BrowseLocksResponse")
+              .set("count", visible.size())
+              .set("incomplete", !found.isComplete());
+      List<Message> locks = new ArrayList<>();
+      for (KeyBrowser.Lock lock : visible) {
+        if (locks.size() == limit || bytes >= BYTES_MAX) {
+          response.set("next", lock.name());
+          break;
+        }
+        if (lock.name().compareTo(request.bytes("from")) >= 0) {
+          locks.add(message(lock));
+        }
+      }
+      return response.setAll("locks", locks);
+    }
+
+    /** A part of a queue would show the wrong holder, so the caller must be able to read all. */
+    private boolean isVisible(KeyBrowser.Lock lock) {
+      return lock.queue().stream().allMatch(this::isVisible);
+    }
+
+    private boolean isVisible(Entry entry) {
+      if (entry.file().isPresent()) {
+        return mayRead(entry.key());
+      }
+      KeyRange below = KeyRange.withPrefix(entry.key());
+      return readable.encloses(below)
+          || readable.within(below).stream().anyMatch(part -> browser.count(part) > 0);
+    }
+
+    private boolean mayRead(Bytes key) {
+      return readable.encloses(KeyRange.of(key));
+    }
+
+    private boolean mayReadBelow(Bytes prefix) {
+      return readable.encloses(KeyRange.withPrefix(prefix));
+    }
+
+    private Message message(Entry entry) {
+      bytes += ITEM_BYTES + entry.key().length();
+      Message message = Message.of("BrowsedEntry").set("key", entry.key());
+      if (entry.deadline() != Deadline.NEVER) {
+        message.set("expires", true).set("TTL", secondsUntil(entry.deadline()));
+      }
+      if (entry.file().isEmpty()) {
+        return message.set("dir", true).set("keys", mayReadBelow(entry.key()) ? entry.keys() : -1);
+      }
+      KeyValue file = entry.file().get();
+      int size = file.content().length();
+      if (size < HeapBytes.SHARED_VALUE_BYTES_MIN) { // a larger value may be on disk
+        message.set("preview", file.value().slice(0, Math.min(size, PREVIEW_BYTES_MAX)));
+      }
+      return message
+          .set("value_size", size)
+          .set("lease", file.lease())
+          .set("create_revision", file.revisions().created())
+          .set("mod_revision", file.revisions().modified())
+          .set("version", file.revisions().version());
+    }
+
+    private Message message(Lease lease, int keysMax) {
+      Message message = Message.of("BrowsedLease");
+      Bytes from = request.bytes("from_key");
+      List<Bytes> listed = new ArrayList<>();
+      boolean isFull = false;
+      long count = 0;
+      bytes += ITEM_BYTES;
+      for (Bytes key : lease.lazyKeys()) {
+        if (!mayRead(key)) {
+          continue;
+        }
+        count++;
+        if (!isFull && key.compareTo(from) >= 0) {
+          bytes += key.length();
+          isFull = listed.size() == keysMax || !listed.isEmpty() && bytes >= BYTES_MAX;
+          if (isFull) {
+            message.set("next_key", key);
+          } else {
+            listed.add(key);
+          }
+        }
+      }
+      return message
+          .set("ID", lease.id())
+          .set("TTL", secondsUntil(tree.leaseClock().deadline(lease)))
+          .set("grantedTTL", lease.seconds())
+          .setAllBytes("keys", listed)
+          .set("key_count", count);
+    }
+
+    private Message message(KeyBrowser.Lock lock) {
+      bytes += ITEM_BYTES + lock.name().length();
+      List<Message> queue = new ArrayList<>();
+      for (Entry entry : lock.queue()) {
+        queue.add(message(entry));
+        if (queue.size() == QUEUE_MAX || bytes >= BYTES_MAX) {
+          break;
+        }
+      }
+      return Message.of("BrowsedLock")
+          .set("name", lock.name())
+          .setAll("queue", queue)
+          .set("waiters", lock.queue().size() - 1);
+    }
+
+    private long secondsUntil(long deadline) {
+      return Math.max(0, deadline - now) / 1000;
+    }
+  }
+}

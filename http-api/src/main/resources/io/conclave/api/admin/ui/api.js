@@ -1,0 +1,88 @@
+// Sends the page's requests, and holds its login. The password and the token stay in memory.
+
+import {fromText} from './bytes.js';
+
+const TIMEOUT_MS = 30_000;
+const PERMISSION_DENIED = 7;
+const UNAUTHENTICATED = 16;
+
+let password = '';
+
+/** The response of /ui/user: the user, its token, and the APIs that are on. */
+export let session = null;
+
+export class Failure extends Error {
+  constructor(message, code) {
+    super(message[0].toUpperCase() + message.slice(1).replace(/\.?$/, '.'));
+    this.code = code;
+  }
+}
+
+export async function get(path, authorization) {
+  const headers = authorization ? {Authorization: authorization} : {};
+  let response, text;
+  try {
+    response = await fetch(path, {headers, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
+    text = await response.text();
+  } catch {
+    throw new Failure('the member does not respond');
+  }
+  if (response.ok) return JSON.parse(text);
+  const {message, code} = text.startsWith('{') ? JSON.parse(text) : {message: text.trim()};
+  throw new Failure((message || `status ${response.status}`).replace(/^etcdserver: /, ''), code);
+}
+
+export async function refreshSession() {
+  const used = password;
+  const fresh = await get('/ui/user', used);
+  if (used === password) session = fresh;
+}
+
+export async function logIn(user, secret) {
+  const basic = 'Basic ' + btoa(fromText(`${user}:${secret}`));
+  session = await get('/ui/user', basic);
+  password = basic;
+}
+
+export function logOut() {
+  password = '';
+  session = {...session, user: '', token: ''};
+}
+
+/** Makes a v3 call that reads. An expired token is replaced once. */
+export async function read(call, request, mayRetry = true) {
+  try {
+    return await get(`/ui/read/${call}?${encodeURIComponent(JSON.stringify(request))}`, session.token);
+  } catch (failure) {
+    if (failure.code === UNAUTHENTICATED && mayRetry) {
+      await refreshSession().catch(refused => {
+        if (/^Wrong user/.test(refused.message)) logOut();
+        throw refused;
+      });
+      return read(call, request, false);
+    }
+    if (failure.message === 'User name is empty.') {
+      if (!session.enabled) await refreshSession();
+      throw new Failure('log in to read this', PERMISSION_DENIED);
+    }
+    throw failure.code === PERMISSION_DENIED ? new Failure('this user may not read this', PERMISSION_DENIED) : failure;
+  }
+}
+
+export const isRefusal = failure => failure.code === PERMISSION_DENIED;
+
+/** Wraps a function so that it is called again only for another id or another login. */
+export function remembering(load, entriesMax) {
+  let results = new Map();
+  let owner;
+  return (id, ...rest) => {
+    if (owner !== session) [owner, results] = [session, new Map()];
+    if (!results.has(id)) {
+      if (results.size >= entriesMax) results.delete(results.keys().next().value);
+      const result = load(...rest);
+      results.set(id, result);
+      result.catch(() => results.delete(id));
+    }
+    return results.get(id);
+  };
+}

@@ -1,0 +1,54 @@
+// The verdict above every view, and the view "Cluster": the members, and this member's charts.
+
+import {address} from './address.js';
+import {get} from './api.js';
+import {charts} from './charts.js';
+import {$, card, dim, h, table, update} from './dom.js';
+import {count, size, time} from './format.js';
+
+const STATUS = '/v2/stats/cluster';
+
+let respondedAt = Date.now();
+
+const isMissing = member => ['silent', 'never started'].includes(member.role);
+const byName = cluster => cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, 'en', {numeric: true}));
+
+export async function showVerdict() {
+  const cluster = await get(STATUS).catch(() => null);
+  if (!cluster) {
+    $('health').className = 'down';
+    update($('health'), h('h2', {id: 'headline'}, `This member has not responded since ${time(respondedAt)}.`));
+    return;
+  }
+  respondedAt = Date.now();
+  const findings = [...cluster.findings, ...cluster.notes.map(text => 'Note: ' + text)];
+  const chips = byName(cluster).map(member => h('a', {class: `chip dim ${isMissing(member) ? 'down' : 'healthy'}`, href: address({view: 'cluster'})},
+    member.name || member.id, member.role !== 'follower' && ` (${member.role})`));
+  $('health').className = cluster.state === 'at risk' ? 'risk' : cluster.state;
+  update($('health'), h('h2', {id: 'headline'}, cluster.headline), h('div', {class: 'chips'}, chips),
+    findings.length > 0 && h('ul', {id: 'findings'}, findings.map(text => h('li', {}, text))));
+  update($('self'), `${cluster.members.find(member => member.id === cluster.self)?.name ?? ''} · term ${cluster.term}`);
+}
+
+export async function clusterView() {
+  const [cluster, rates] = await Promise.all([get(STATUS), get('/ui/rates')]);
+  const columns = [['Name'], ['Role'], ['Behind', 'number'], ['Version'], ['Disk free', 'number'], ['Memory', 'number'],
+    ['Status age', 'number'], ['Clients', 'mono'], ['Id', 'mono dim']];
+  return [
+    card('members', 'Members', null, table(columns, byName(cluster).map(member => row(member, member.id === cluster.self)))),
+    h('h2', {}, 'Rates and latencies ', dim('of this member')),
+    charts(rates),
+    h('p', {class: 'dim'}, `Waiting writes: ${count(rates.waitingWrites)}. Open watches: ${count(rates.watches)}.`,
+      rates.slowWatches > 0 && ` Watches that were closed because they read too slowly: ${count(rates.slowWatches)}.`)];
+}
+
+function row(member, isSelf) {
+  const url = member.clientURLs.find(each => /^https?:/.test(each));
+  const name = member.name || member.id;
+  const ifKnown = (value, format) => value !== undefined && format(value);
+  return [
+    url && !isSelf ? h('a', {href: url.replace(/\/*$/, '/ui#cluster')}, name) : [h('b', {}, name), isSelf && dim(' (this page)')],
+    h('span', {class: isMissing(member) ? 'bad' : ''}, member.role),
+    ifKnown(member.behind, count), member.version, ifKnown(member.diskFree, size), ifKnown(member.memory, size),
+    member.status ? `${Math.floor(member.status.ageMillis / 1000)} s` : 'no status', member.clientURLs.join(' '), member.id];
+}

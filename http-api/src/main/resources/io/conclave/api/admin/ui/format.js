@@ -1,0 +1,51 @@
+// Formats numbers, sizes and times. The v3 API sends 64-bit numbers as strings, and omits zeros.
+
+import {fromBase64, toText} from './bytes.js';
+
+export const count = number => Number(number ?? 0).toLocaleString('en');
+export const counted = (number, noun) => `${count(number)} ${noun}${Number(number) === 1 ? '' : 's'}`;
+export const rounded = number => number >= 100 ? count(Math.round(number)) : String(Number(number.toPrecision(2)));
+
+export function size(bytes) {
+  let number = Number(bytes ?? 0);
+  let unit = 0;
+  for (; number >= 1024 && unit < 4; unit++) number /= 1024;
+  return `${unit && number < 100 ? number.toFixed(1) : Math.round(number)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][unit]}`;
+}
+
+export function duration(seconds) {
+  const all = Number(seconds ?? 0);
+  if (all < 120) return `${all} s`;
+  if (all < 3600) return `${Math.floor(all / 60)} min` + (all % 60 ? ` ${all % 60} s` : '');
+  if (all < 172_800) return `${Math.floor(all / 3600)} h ${Math.floor(all % 3600 / 60)} min`;
+  return `${count(Math.floor(all / 86_400))} days`;
+}
+
+export function time(millis) {
+  const date = new Date(Number(millis));
+  return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
+}
+
+/** Returns a lease id as etcdctl prints it. */
+export function leaseId(decimal) {
+  const id = BigInt(decimal);
+  return id < 0 ? id.toString(16) : id.toString(16).padStart(16, '0');
+}
+
+/** Returns the beginning of a listed key's value, on one line. */
+export function preview(entry) {
+  const bytes = fromBase64(entry.preview);
+  const isCut = bytes.length < Number(entry.value_size ?? 0);
+  return toText(bytes, isCut)?.replace(/\s+/g, ' ').concat(isCut ? '…' : '') ?? '(binary)';
+}
+
+/** Indents JSON, unless parsing would change it, as it does with long numbers. */
+export function indented(text) {
+  if (!/^\s*[[{]/.test(text)) return text;
+  try {
+    const result = JSON.stringify(JSON.parse(text), null, 2);
+    return result.length < 8 * text.length && result.replace(/\s/g, '') === text.replace(/\s/g, '') ? result : text;
+  } catch {
+    return text;
+  }
+}

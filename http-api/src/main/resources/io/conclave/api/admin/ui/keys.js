@@ -1,0 +1,71 @@
+// The view "Keys": one page of a directory, beside the selected key or the latest changes.
+
+import {address} from './address.js';
+import {read} from './api.js';
+import {directoryOf, fromBase64} from './bytes.js';
+import {card, crumbs, h, keyText, note, pager, tag} from './dom.js';
+import {counted, duration, preview, size} from './format.js';
+import {keyHistory, latestChanges} from './history.js';
+import {valueCard} from './value.js';
+
+const PAGE_ENTRIES = 100;
+
+let shown = {id: '', entries: []};
+let isPointedAt = false;
+
+export async function keysView(place) {
+  const orNote = (id, title, pending) => pending.catch(failure => card(id, title, null, note(failure.message)));
+  const [page, ...side] = await Promise.all([
+    listKeys(place),
+    ...place.key
+      ? [orNote('value-card', 'Value', valueCard(place)), orNote('history', 'History', keyHistory(place))]
+      : [orNote('changes', 'Latest changes', latestChanges(place))]]);
+  const entries = steady(address({...place, key: ''}), page.entries ?? []);
+  const total = Number(page.keys ?? 0) < 0 ? 'Only the keys that this user may read' : counted(page.keys, 'key') + (place.prefix && ' with this prefix');
+  return h('div', {class: 'split'},
+    card('directory', crumbs('keys', place.prefix), null,
+      h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note('No keys.')),
+      pager(place, 'from', fromBase64(page.next), total)),
+    h('div', {class: place.key ? 'stack selected' : 'stack'}, side));
+}
+
+/** A page is empty if the user may read none of the keys that the member examined for it. */
+async function listKeys({prefix, from = ''}) {
+  let page = {next: btoa(from)};
+  do {
+    page = await read('browse/keys', {prefix: btoa(prefix), from: page.next, limit: PAGE_ENTRIES});
+  } while (!page.entries && page.next);
+  return page;
+}
+
+/** While the mouse is on the list, no row is added or removed, so that a click hits the row it aims at. */
+function steady(id, fresh) {
+  const name = entry => entry.key + Boolean(entry.dir);
+  const byName = new Map(fresh.map(entry => [name(entry), entry]));
+  const isHeld = isPointedAt && shown.id === id && shown.entries.length > 0;
+  shown = {id, entries: isHeld ? shown.entries.map(old => byName.get(name(old)) ?? {...old, isGone: true}) : fresh};
+  return shown.entries;
+}
+
+function row(place, entry) {
+  const key = fromBase64(entry.key);
+  const name = keyText(key.slice(directoryOf(place.prefix).length)) || '(empty name)';
+  const target = entry.dir ? {view: 'keys', prefix: key} : {view: 'keys', prefix: place.prefix, from: place.from, key};
+  const amount = !entry.dir ? size(entry.value_size) : Number(entry.keys ?? 0) < 0 ? '' : entry.keys ? counted(entry.keys, 'key') : 'empty';
+  const classes = ['entry', entry.dir && 'dir', entry.isGone && 'gone'].filter(Boolean).join(' ');
+  return h('a', {class: classes, href: address(target), 'aria-current': !entry.dir && key === place.key},
+    h('span', {class: 'mono', title: name}, name),
+    h('span', {class: 'dim'}, entry.expires && [tag(`${entry.lease ? 'lease' : 'TTL'} ${duration(entry.TTL)}`, 'risk'), ' '],
+      !entry.dir && h('code', {}, preview(entry))),
+    h('span', {class: 'dim number'}, amount));
+}
+
+addEventListener('pointerover', event => isPointedAt = event.pointerType === 'mouse' && Boolean(event.target.closest('#keys')));
+addEventListener('pointerout', event => isPointedAt &&= Boolean(event.relatedTarget));
+addEventListener('keydown', event => {
+  const entry = event.target.closest('.entry');
+  const target = entry && {ArrowDown: entry.nextElementSibling, ArrowUp: entry.previousElementSibling}[event.key];
+  if (!target) return;
+  target.focus();
+  event.preventDefault();
+});
