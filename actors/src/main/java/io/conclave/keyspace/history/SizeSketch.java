@@ -38,6 +38,15 @@ final class SizeSketch {
     return slot & SUM_MASK;
   }
 
+  /** Returns the largest sum. It visits all slots. */
+  long largest() {
+    long largest = 0;
+    for (long slot : slots) {
+      largest = Math.max(largest, slot & SUM_MASK);
+    }
+    return largest;
+  }
+
   /** Returns the slot of this hash, or else a free one, or else the one with the smallest sum. */
   private int find(long hash) {
     int smallest = (int) hash & slots.length - 1;

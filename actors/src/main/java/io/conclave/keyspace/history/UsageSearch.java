@@ -172,28 +172,46 @@ public final class UsageSearch {
 
   private void selectLargest() {
     scanHistory(this::sum);
+    if (sketchOrNull != null) {
+      selectLargest(sketchOrNull);
+      return;
+    }
     children.forEach(
         live,
         Bytes.EMPTY,
         (name, keys, bytes) -> {
           total.addLive(keys, bytes);
           Tally summed = sums.isEmpty() ? null : sums.remove(name);
-          Tally child = (summed == null ? new Tally(name) : summed).addLive(keys, bytes);
-          selected.offer(child.ranked(sketchOrNull == null ? 0 : sketchOrNull.take(name)));
+          Tally child = summed == null ? new Tally(name) : summed;
+          selected.offer(child.addLive(keys, bytes).ranked(0));
           return true;
         });
     sums.values().forEach(deleted -> selected.offer(deleted.ranked(0)));
-    if (sketchOrNull != null) {
-      // The sketch now has only children without keys. Each is offered at its first change.
-      scanHistory(
-          (name, bytes, writes) -> {
-            long estimate = sketchOrNull.take(name);
-            if (estimate > 0) {
-              selected.offer(new Tally(name).ranked(estimate));
-            }
-            selected.addHistory(name, bytes, writes);
-          });
-    }
+  }
+
+  /** A lookup in the sketch misses the processor's cache, so those that cannot matter are saved. */
+  private void selectLargest(SizeSketch sketch) {
+    long largest = sketch.largest();
+    children.forEach(
+        live,
+        Bytes.EMPTY,
+        (name, keys, bytes) -> {
+          total.addLive(keys, bytes);
+          if (bytes + largest > selected.rankOfCut()) {
+            selected.offer(new Tally(name).addLive(keys, bytes).ranked(sketch.take(name)));
+          }
+          return true;
+        });
+    // The sums that are left and large enough belong to children without keys.
+    boolean needsDeleted = sketch.largest() >= selected.rankOfCut();
+    scanHistory(
+        (name, bytes, writes) -> {
+          long estimate = needsDeleted ? sketch.take(name) : 0;
+          if (estimate > 0) {
+            selected.offer(new Tally(name).ranked(estimate));
+          }
+          selected.addHistory(name, bytes, writes);
+        });
   }
 
   private void sum(Bytes name, long bytes, long writes) {
@@ -286,6 +304,11 @@ public final class UsageSearch {
         }
       }
       return cutOrNull == null;
+    }
+
+    /** No child with a lower rank is taken. */
+    long rankOfCut() {
+      return cutOrNull == null ? 0 : cutOrNull.rank;
     }
 
     private long heapBytes(Tally child) {
