@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
 /** The command {@code conclave-bench}: closed-loop load on one endpoint, or on two alternately. */
 @Command(
     name = "conclave-bench",
-    subcommands = {KubernetesBench.class, SnapshotBench.class},
+    subcommands = {KubernetesBench.class, SnapshotBench.class, UsageBench.class},
     sortOptions = false,
     showDefaultValues = true,
     description = {
@@ -43,7 +43,8 @@ import picocli.CommandLine.Parameters;
       "  conclave-bench http://127.0.0.1:2379",
       "  conclave-bench --workloads put --connections 64 http://127.0.0.1:2379",
       "  conclave-bench kubernetes --size 2GB",
-      "  conclave-bench snapshot --size 2GB"
+      "  conclave-bench snapshot --size 2GB",
+      "  conclave-bench usage --keys 1000000"
     })
 public final class Bench implements Callable<Integer> {
   @Parameters(

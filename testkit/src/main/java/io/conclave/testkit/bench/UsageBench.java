@@ -1,0 +1,141 @@
+package io.conclave.testkit.bench;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.Message;
+import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.wire.GrpcClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command {@code conclave-bench usage}, which times the call behind {@code conclavectl du}. */
+@Command(
+    name = "usage",
+    sortOptions = false,
+    showDefaultValues = true,
+    description = {
+      "Writes keys to a new member, each once, and times the call behind 'conclavectl du'. The keys"
+          + " are first in 1,000 directories, and then, on another new member, all in one.",
+      ""
+    })
+final class UsageBench implements Callable<Integer> {
+  private static final EtcdApi.Call TXN = EtcdApi.ofGrpc("etcdserverpb.KV/Txn").orElseThrow();
+  private static final EtcdApi.Call USAGE =
+      EtcdApi.ofGrpc("conclavepb.History/UsageGet").orElseThrow();
+  private static final int WINDOW_BYTES = 4 << 20;
+  private static final int LOADERS = 4;
+  private static final int KEYS_PER_LOAD = 100;
+  private static final int VALUE_BYTES_MAX = 10_000;
+  private static final int CALLS = 6;
+
+  @Option(names = "--keys", paramLabel = "N", defaultValue = "1000000", description = "keys")
+  private int keys;
+
+  @Mixin private ServerOptions options;
+
+  private final List<List<String>> cells = new ArrayList<>();
+
+  /** Measures and prints; called by the command line library. */
+  @Override
+  public Integer call() throws InterruptedException {
+    try {
+      options.check();
+      if (keys < 1 || options.sizeBytes() / keys > VALUE_BYTES_MAX) {
+        throw new IllegalArgumentException(
+            "--keys must be positive, and --size at most " + VALUE_BYTES_MAX + " bytes for each");
+      }
+    } catch (IllegalArgumentException e) {
+      System.err.println(e.getMessage());
+      return CommandLine.ExitCode.USAGE;
+    }
+    return options.runInDirectory(
+        home -> {
+          cells.add(List.of("call", "first, ms", "median of the next five, ms"));
+          measure("1,000 directories", home.resolve("many"), key -> key % 1000 + "/key-" + key);
+          measure("one directory", home.resolve("one"), key -> "key-" + key);
+          System.out.print(options.render(cells));
+        });
+  }
+
+  private void measure(String layout, Path home, IntFunction<String> names)
+      throws IOException, InterruptedException {
+    LaunchCommand command = LaunchCommand.installed(Path.of(options.launcher()));
+    try (MemberProcess member = options.prepare(command, home)) {
+      member.start(List.of());
+      member.awaitReady();
+      try (var grpc = new GrpcClient(member.clientUrl(), KubernetesClient.TIMEOUT, WINDOW_BYTES)) {
+        System.err.printf("%s: writing %d keys%n", layout, keys);
+        load(grpc, names);
+        time(layout + ": the 20 largest", grpc, request().set("limit", 20));
+        time(layout + ": the same without history", grpc, liveOnly().set("limit", 20));
+        Bytes middle = Bytes.utf8("/du/" + names.apply(keys / 2));
+        time(
+            layout + ": 100 by name without history",
+            grpc,
+            liveOnly().set("limit", 100).set("by_name", true).set("after", middle));
+      }
+    } catch (TimeoutException notReady) {
+      throw new IOException("the member did not start: " + notReady.getMessage(), notReady);
+    }
+  }
+
+  private static Message request() {
+    return Message.of("UsageGetRequest").set("prefix", Bytes.utf8("/du/"));
+  }
+
+  private static Message liveOnly() {
+    return request().set("live_only", true);
+  }
+
+  private void load(GrpcClient grpc, IntFunction<String> names)
+      throws IOException, InterruptedException {
+    Bytes value = Bytes.adopt(new byte[(int) (options.sizeBytes() / keys)]);
+    AtomicInteger next = new AtomicInteger();
+    Tasks.Task loader =
+        () -> {
+          for (int first; (first = next.getAndAdd(KEYS_PER_LOAD)) < keys; ) {
+            List<Message> puts =
+                IntStream.range(first, Math.min(first + KEYS_PER_LOAD, keys))
+                    .mapToObj(key -> put("/du/" + names.apply(key), value))
+                    .toList();
+            grpc.call(TXN, Message.of("TxnRequest").setAll("success", puts));
+          }
+        };
+    Tasks.runAll(Collections.nCopies(LOADERS, loader));
+  }
+
+  private static Message put(String key, Bytes value) {
+    Message put = Message.of("PutRequest").set("key", Bytes.utf8(key)).set("value", value);
+    return Message.of("RequestOp").set("request_put", put);
+  }
+
+  private void time(String name, GrpcClient grpc, Message request) throws IOException {
+    double[] millis = new double[CALLS];
+    for (int call = 0; call < CALLS; call++) {
+      long begun = System.nanoTime();
+      long counted = grpc.call(USAGE, request).message("total").orElseThrow().number("keys");
+      millis[call] = (System.nanoTime() - begun) / 1e6;
+      if (counted != keys) {
+        throw new IOException("%s: %d keys were counted, not %d".formatted(name, counted, keys));
+      }
+    }
+    Arrays.sort(millis, 1, CALLS);
+    cells.add(
+        List.of(
+            name, Report.ifKnown("%,.0f", millis[0]), Report.ifKnown("%,.0f", millis[CALLS / 2])));
+  }
+}
