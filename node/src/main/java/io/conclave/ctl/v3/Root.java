@@ -89,6 +89,7 @@ public final class Root {
           // Conclave's own
           case "history" -> new HistoryCommand();
           case "undo" -> new UndoCommand();
+          case "du" -> new DuCommand();
 
           default -> null;
         });

@@ -1,0 +1,188 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code du}: the sizes of the children of a prefix. */
+@Command(name = "du", description = "show which prefixes fill the store, largest first")
+final class DuCommand extends V3Command {
+  private static final Bytes SLASH = Bytes.utf8("/");
+  private static final int LIMIT_MAX = 10_000;
+  private static final int DEPTH_MAX = 10;
+
+  /** Each listing is one request, for which the member reads its whole history. */
+  private static final int LISTINGS_MAX = 500;
+
+  private static final String ROW = "%11s  %9s  %9s  %13s  %s";
+
+  @Parameters(paramLabel = "[PREFIX]", hideParamSyntax = true, description = "by default all keys")
+  List<Bytes> arguments = new ArrayList<>();
+
+  @Option(names = "--limit", paramLabel = "N", description = "children to list of a prefix (20)")
+  long limit = 20;
+
+  @Option(names = "--depth", paramLabel = "N", description = "levels to list (1)")
+  long depth = 1;
+
+  @Option(names = "--live-only", description = "do not read the history")
+  boolean liveOnly;
+
+  @Option(
+      names = "--consistency",
+      paramLabel = "l|s",
+      description = "linearizable, or serializable, which needs no quorum (l)")
+  String consistency = "l";
+
+  private int listings;
+
+  /**
+   * A prefix or key with its figures.
+   *
+   * @param children those that are listed, largest first
+   * @param more whether it has further children
+   */
+  private record Entry(Message usage, List<Entry> children, boolean more) {
+    Bytes prefix() {
+      return usage.bytes("prefix");
+    }
+  }
+
+  @Override
+  void run() throws Failure {
+    checkArguments();
+    Printer printer = printer();
+    Message response = usage(arguments.isEmpty() ? Bytes.EMPTY : arguments.getFirst());
+    // For /app, a list with the one child /app/ would say nothing.
+    List<Message> children = response.messages("children");
+    Bytes slashed = total(response).bytes("prefix").concat(SLASH);
+    if (children.size() == 1
+        && !response.flag("more")
+        && children.getFirst().bytes("prefix").equals(slashed)) {
+      response = usage(slashed);
+    }
+    Entry all = listed(response, depth);
+    if (printer.format() == Printer.Format.JSON) {
+      printer.line(
+          "{\"revision\":%s,\"recent_seconds\":%s,%s}"
+              .formatted(
+                  response.message("header").map(header -> header.number("revision")).orElse(0L),
+                  response.number("recent_seconds"),
+                  jsonFields(all)));
+      return;
+    }
+    String writes = "WRITES/" + response.number("recent_seconds") / 60 + "MIN";
+    printer.line(ROW.formatted("KEYS", "LIVE", "HISTORY", writes, "PREFIX"));
+    printChildren(printer, all, "");
+    printer.line(row(all.usage::number, "total"));
+  }
+
+  private void checkArguments() throws Failure {
+    if (arguments.size() > 1) {
+      throw Exit.BAD_ARGUMENTS.because("du takes at most one prefix");
+    }
+    if (limit < 1 || limit > LIMIT_MAX) {
+      throw Exit.BAD_ARGUMENTS.because("--limit must be 1 to " + LIMIT_MAX);
+    }
+    if (depth < 1 || depth > DEPTH_MAX) {
+      throw Exit.BAD_ARGUMENTS.because("--depth must be 1 to " + DEPTH_MAX);
+    }
+    if (!List.of("l", "s").contains(consistency)) {
+      throw Exit.BAD_ARGUMENTS.because("--consistency must be l or s");
+    }
+    if (printer().hex()) {
+      throw Exit.BAD_FEATURE.because(
+          "du does not support --hex; it always escapes bytes that are not text");
+    }
+    if (printer().format() == Printer.Format.FIELDS
+        || printer().format() == Printer.Format.PROTOBUF) {
+      throw printer().unsupported();
+    }
+  }
+
+  private Message usage(Bytes prefix) throws Failure {
+    if (++listings > LISTINGS_MAX) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "more than %s prefixes would have to be listed: lower --depth or --limit"
+              .formatted(LISTINGS_MAX));
+    }
+    return client()
+        .call(
+            "History/UsageGet",
+            Message.of("UsageGetRequest")
+                .set("prefix", prefix)
+                .set("limit", limit)
+                .set("live_only", liveOnly)
+                .set("serializable", consistency.equals("s")));
+  }
+
+  private static Message total(Message response) {
+    return response.message("total").orElse(Message.of("Usage"));
+  }
+
+  private Entry listed(Message response, long levels) throws Failure {
+    List<Entry> children = new ArrayList<>();
+    for (Message child : response.messages("children")) {
+      children.add(
+          levels > 1 && !child.flag("is_key")
+              ? listed(usage(child.bytes("prefix")), levels - 1)
+              : new Entry(child, List.of(), false));
+    }
+    return new Entry(total(response), children, response.flag("more"));
+  }
+
+  private void printChildren(Printer printer, Entry parent, String indent) {
+    for (Entry child : parent.children) {
+      printer.line(row(child.usage::number, indent + TerminalText.of(child.prefix())));
+      printChildren(printer, child, indent + "  ");
+    }
+    if (parent.more) {
+      printer.line(row(figure -> unlisted(parent, figure), indent + "(others; raise --limit)"));
+    }
+  }
+
+  /** The levels are read one after the other, so a child can have outgrown its parent's figure. */
+  private static long unlisted(Entry parent, String figure) {
+    long listed = parent.children.stream().mapToLong(child -> child.usage.number(figure)).sum();
+    return Math.max(0, parent.usage.number(figure) - listed);
+  }
+
+  private String row(ToLongFunction<String> figures, String label) {
+    return ROW.formatted(
+        count(figures.applyAsLong("keys")),
+        Table.size(figures.applyAsLong("live_bytes")),
+        liveOnly ? "-" : Table.size(figures.applyAsLong("history_bytes")),
+        liveOnly ? "-" : count(figures.applyAsLong("recent_writes")),
+        label);
+  }
+
+  private static String count(long number) {
+    return String.format(Locale.ROOT, "%,d", number);
+  }
+
+  /** Unlike the response, this has all figures, even those that are 0. */
+  private static String jsonFields(Entry entry) {
+    var json = new StringBuilder("\"prefix\":\"");
+    json.append(Base64.getEncoder().encodeToString(entry.prefix().unsafeArray()));
+    json.append("\",\"name\":").append(GoJson.string(TerminalText.of(entry.prefix())));
+    json.append(",\"is_key\":").append(entry.usage.flag("is_key"));
+    for (String figure : List.of("keys", "live_bytes", "history_bytes", "recent_writes")) {
+      json.append(",\"").append(figure).append("\":").append(entry.usage.number(figure));
+    }
+    json.append(",\"more\":").append(entry.more).append(",\"children\":");
+    return json
+        + entry.children.stream()
+            .map(child -> "{" + jsonFields(child) + "}")
+            .collect(Collectors.joining(",", "[", "]"));
+  }
+}
