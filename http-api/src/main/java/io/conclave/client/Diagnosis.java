@@ -217,12 +217,9 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   }
 
   private static void checkStorage(String name, MemberStatus status, List<String> findings) {
-    double heap = share(status, Figure.KEY_BYTES, Figure.KEY_BYTES_MAX);
-    double quota = share(status, Figure.DATA_BYTES, Figure.QUOTA_BYTES);
-    boolean isDiskFull =
-        status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
-            < status.get(Figure.DISK_RESERVE).orElse(0);
-    boolean isFull = status.get(Figure.NO_SPACE).orElse(0) > 0 && !isDiskFull;
+    double heap = heap(status);
+    double quota = quota(status);
+    boolean isFull = refusesKeys(status);
     String refuses = ", which refuses writes (alarm NOSPACE)";
     if (heap > FULL || isFull && heap > quota) {
       findings.add(
@@ -235,7 +232,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
                   + " larger --quota-backend-bytes.")
               .formatted(100 * quota, name, isFull && heap <= quota ? refuses : ""));
     }
-    if (isDiskFull) {
+    if (isDiskFull(status)) {
       findings.add(
           "the disk of %s is full, so it refuses writes: free some space; no restart is needed."
               .formatted(name));
@@ -246,6 +243,30 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
           "The disk of %s has damaged values (%d, alarm CORRUPT): check that disk. Unless a peer repairs them, write or delete the keys in its file member/damaged-keys and then compact to the current revision, or restore a backup."
               .formatted(name, damaged));
     }
+  }
+
+  /** Whether the keys are near or at one of their limits on some member. */
+  public static boolean isNearlyFull(List<MemberReport> members) {
+    return members.stream()
+        .flatMap(member -> member.current().stream())
+        .anyMatch(status -> refusesKeys(status) || Math.max(heap(status), quota(status)) > FULL);
+  }
+
+  private static boolean refusesKeys(MemberStatus status) {
+    return status.get(Figure.NO_SPACE).orElse(0) > 0 && !isDiskFull(status);
+  }
+
+  private static boolean isDiskFull(MemberStatus status) {
+    return status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
+        < status.get(Figure.DISK_RESERVE).orElse(0);
+  }
+
+  private static double heap(MemberStatus status) {
+    return share(status, Figure.KEY_BYTES, Figure.KEY_BYTES_MAX);
+  }
+
+  private static double quota(MemberStatus status) {
+    return share(status, Figure.DATA_BYTES, Figure.QUOTA_BYTES);
   }
 
   /** Returns the used share of a limit, or 0 if the member has no such limit. */

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Implements {@code doctor}: queries all members of a cluster and prints its {@link Diagnosis}. */
@@ -45,6 +46,9 @@ final class Doctor {
       Diagnosis diagnosis = Diagnosis.of(members);
       console.out().println(diagnosis.headline());
       findings.addAll(0, diagnosis.findings());
+      if (Diagnosis.isNearlyFull(members)) {
+        findings.add(diagnosis.findings().size(), largestPrefix());
+      }
       notes = diagnosis.notes();
     }
     findings.forEach(console.out()::println);
@@ -52,6 +56,21 @@ final class Doctor {
     if (!findings.isEmpty()) {
       throw new Failure(Failure.UNHEALTHY, "");
     }
+  }
+
+  /** The members' diagnosis needs no credentials, so it names no keys. This request does. */
+  private String largestPrefix() {
+    String reason = "no key may be read";
+    try {
+      Optional<LargestPrefix> found = LargestPrefix.find(cluster);
+      if (found.isPresent()) {
+        return found.get().finding();
+      }
+    } catch (Failure refused) {
+      reason = refused.getMessage().lines().findFirst().orElse("").replaceFirst("^Error: +", "");
+    }
+    return "the largest prefix is unknown (%s): run 'conclavectl du' as a user who may read all keys."
+        .formatted(reason);
   }
 
   /** Checks the given endpoints, and returns the findings about them. */

@@ -96,8 +96,12 @@ final class V3Gateway {
   }
 
   static String decode(Json bytes) throws Failure {
+    return decodeBytes(bytes).utf8();
+  }
+
+  static Bytes decodeBytes(Json bytes) throws Failure {
     try {
-      return new String(Base64.getDecoder().decode(bytes.text()), UTF_8);
+      return Bytes.adopt(Base64.getDecoder().decode(bytes.text()));
     } catch (IllegalArgumentException notBase64) {
       throw Failure.error(Failure.SERVER, "a key in a v3 response is not in base64");
     }
