@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
@@ -431,6 +432,10 @@ final class PagedHistoryTest {
   /** Never change the expected bytes: pages are stored, and compared between members. */
   @Test
   void aPageHasTheGoldenBytes() {
+    tree = KeySpace.initial(LIMITS);
+    apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    apply(new Command.SetClusterVersion("2.2.0")); // Each of these takes an index.
+    apply(new Command.SetClusterVersion("2.3.0"));
     apply(put("/d/a", "1"));
     apply(new Txn(List.of(), List.of(put("/d/a", "2"), put("b", "3")), List.of()));
     apply(new Command.Delete(KeyPath.of("/d"), true, true));
@@ -442,6 +447,21 @@ final class PagedHistoryTest {
             + "6205010701013302000104042f642f6106026104030832010001070162060262070509030802620501070101"
             + "330100010c016206026207050903010001010163ec0702630900"
             + "79".repeat(1_000),
+        HexFormat.of().formatHex(disk.getLast().unsafeArray()));
+  }
+
+  /** Never change the expected bytes either. */
+  @Test
+  void aPageWithOriginsHasTheGoldenBytes() {
+    tree = KeySpace.initial(LIMITS);
+    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(
+        new Command.WithCaller(
+            new Caller.Guest(), false, false, Bytes.utf8("x"), new Command.Operate(put("a", "1"))));
+    apply(put("c", "y".repeat(1_020)));
+    assertEquals(
+        "020100810004434e3d7801010161050261010031010081000001010163800802630200"
+            + "79".repeat(1_020),
         HexFormat.of().formatHex(disk.getLast().unsafeArray()));
   }
 

@@ -41,8 +41,9 @@ final class EtcdApiTest {
           "WatchCreateRequest 8 fragment bool",
           "WatchResponse 7 fragment bool");
 
-  /** The messages of services and calls that are newer than those files. */
-  private static final Pattern NEWER = Pattern.compile("(AuthStatus|Downgrade|HealthCheck).*");
+  /** The messages of services and calls that are newer than those files, or Conclave's own. */
+  private static final Pattern NEWER =
+      Pattern.compile("(AuthStatus|Downgrade|HealthCheck|Change|RevisionGet|Usage).*");
 
   private static final Pattern MESSAGE =
       Pattern.compile("message (\\w+) *\\{((?:[^{}]++|\\{[^{}]*\\})*+)\\}");
