@@ -8,6 +8,7 @@ CONCLAVE_ROOT=${CONCLAVE_DEPLOY%/deploy}
 # launch MODULE CLASS ARGUMENT...: becomes java running CLASS, after building MODULE if it was never
 # built. Sources that changed since then are not noticed; `mvn -DskipTests package` builds again.
 # $CONCLAVE_JVM_OPTIONS and $CONCLAVE_CACHE name a file of options and an AOT cache other than the module's.
+# $CONCLAVE_JVM_FLAG overrides one of those options.
 launch() {
   conclave_module=$1
   shift
@@ -35,7 +36,7 @@ launch() {
   name_java
   # JAVA_OPTS is meant to be split into words.
   # shellcheck disable=SC2086
-  exec "$conclave_java" "@$CONCLAVE_DEPLOY/${CONCLAVE_JVM_OPTIONS-jvm.options}" \
+  exec "$conclave_java" "@$CONCLAVE_DEPLOY/${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
     ${conclave_cache:+"-XX:AOTCache=$conclave_cache" -Xlog:aot=off -Xlog:cds=off} ${JAVA_OPTS-} \
     -classpath "$conclave_target/$conclave_module.jar" "$@"
 }
