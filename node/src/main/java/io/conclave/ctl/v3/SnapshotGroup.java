@@ -31,6 +31,9 @@ final class SnapshotGroup {
     if (Files.notExists(file)) {
       throw Exit.ERROR.because("stat " + file + ": no such file or directory");
     }
+    if (Files.isDirectory(file)) {
+      throw Exit.ERROR.because("'" + file + "' is a directory: give the name of a snapshot file");
+    }
     try {
       if (SourceFile.of(file) == SourceFile.BACKUP) {
         throw new IOException(
