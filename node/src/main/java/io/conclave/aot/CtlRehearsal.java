@@ -7,6 +7,8 @@ import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -22,6 +24,12 @@ import java.util.Map;
  * speed depends on it.
  */
 final class CtlRehearsal {
+  private static final int DATA = 0;
+  private static final int HEADERS = 1;
+  private static final int SETTINGS = 4;
+  private static final int END_STREAM = 1;
+  private static final int END_HEADERS = 4;
+
   private static final String NODE =
       "{\"key\":\"/a\",\"value\":\"1\",\"modifiedIndex\":5,\"createdIndex\":4}";
 
@@ -40,6 +48,17 @@ final class CtlRehearsal {
           "exec-watch /a",
           "get",
           "get --nosuch",
+          "put a 1 --command-timeout 5s --prev-kv",
+          "get a --prefix -w json",
+          "get a --prefix --limit 1 -w fields",
+          "del a",
+          "txn",
+          "lease list",
+          "member list -w table",
+          "endpoint status",
+          "history a",
+          "du",
+          "put --help",
           "--help");
 
   private CtlRehearsal() {}
@@ -63,6 +82,10 @@ final class CtlRehearsal {
       try (Socket client = server.accept()) {
         var in = new BufferedReader(new InputStreamReader(client.getInputStream(), ISO_8859_1));
         String first = in.readLine();
+        if (first.startsWith("PRI ")) {
+          serveGrpc(in, new DataOutputStream(client.getOutputStream()));
+          continue;
+        }
         int length = 0;
         for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
           if (line.startsWith("Content-Length: ")) {
@@ -75,6 +98,44 @@ final class CtlRehearsal {
         // The client closed the connection, or the training run has ended.
       }
     }
+  }
+
+  /** Responds to each gRPC call of a connection with a message that has only an empty header. */
+  private static void serveGrpc(BufferedReader in, DataOutputStream out) throws IOException {
+    in.skip("\r\nSM\r\n\r\n".length()); // the rest of the preface
+    frame(out, SETTINGS, 0, 0, "");
+    while (true) {
+      int length = number(in, 3);
+      int type = number(in, 1);
+      int flags = number(in, 1);
+      int stream = number(in, 4);
+      in.skip(length);
+      if (type == DATA && flags == END_STREAM) {
+        frame(out, HEADERS, END_HEADERS, stream, "\210"); // :status 200
+        frame(out, DATA, 0, stream, "\0\0\0\0\2\n\0");
+        frame(out, HEADERS, END_HEADERS | END_STREAM, stream, "\0\13grpc-status\1" + "0");
+      }
+    }
+  }
+
+  private static int number(BufferedReader in, int bytes) throws IOException {
+    int number = 0;
+    for (int i = 0; i < bytes; i++) {
+      int next = in.read();
+      if (next < 0) {
+        throw new EOFException();
+      }
+      number = number << 8 | next;
+    }
+    return number;
+  }
+
+  private static void frame(DataOutputStream out, int type, int flags, int stream, String payload)
+      throws IOException {
+    out.writeInt(payload.length() << 8 | type);
+    out.write(flags);
+    out.writeInt(stream);
+    out.writeBytes(payload);
   }
 
   private static String response(String request, String url) {

@@ -52,6 +52,14 @@ final class ApiChoice {
     };
   }
 
+  /** Parses a command line that is not one of v3. */
+  static Arguments parseV2(List<String> words, Console console) throws Failure {
+    List<String> names = names(words);
+    boolean isShared = names.isEmpty() || Root.COMMANDS.contains(names.getFirst());
+    boolean isStrict = isShared || console.variable("ETCDCTL_API").equals("2");
+    return Arguments.parse(isStrict ? words : V3Spellings.translate(words, console));
+  }
+
   private static boolean isOnlyValidInV3(List<String> words, List<String> names) {
     try {
       Arguments.parse(words);
@@ -78,7 +86,8 @@ final class ApiChoice {
     return names;
   }
 
-  private static boolean takesValue(String flag) {
+  /** Returns whether a v2 option or a global v3 flag of this name takes a value. */
+  static boolean takesValue(String flag) {
     for (Option option : Option.values()) {
       if (option.isNamed(flag)) {
         return !option.isSwitch();

@@ -127,10 +127,10 @@ final class Cluster {
     return cluster;
   }
 
-  private Cluster(Cluster other) {
+  private Cluster(Cluster other, boolean debug) {
     this.console = other.console;
     this.errorFormat = other.errorFormat;
-    this.debug = other.debug;
+    this.debug = debug;
     this.given = other.given;
     this.timeout = other.timeout;
     this.total = other.total;
@@ -144,7 +144,12 @@ final class Cluster {
 
   /** Returns a copy with the same endpoints and user, because an instance is not thread-safe. */
   Cluster forAnotherThread() {
-    return new Cluster(this);
+    return new Cluster(this, debug);
+  }
+
+  /** Returns a copy whose requests {@code --debug} does not print. */
+  Cluster withoutDebug() {
+    return new Cluster(this, false);
   }
 
   /** Restarts the total timeout, for example after waiting for the user's input. */

@@ -1,13 +1,21 @@
 package io.conclave.ctl;
 
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.Root;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Generates shell completion scripts. Commands and options come from the {@link Command} table;
- * keys are completed by querying the cluster. File names are offered only where a file is expected.
+ * Generates shell completion scripts. Commands and options come from the {@link Command} table and
+ * the v3 commands; keys are completed by querying the cluster. File names are offered only where a
+ * file is expected.
  */
 final class Completion {
   private static final List<String> PROGRAMS = List.of("conclavectl", "etcdctl");
@@ -33,24 +41,34 @@ final class Completion {
    * between them.
    */
   private static String bash() {
-    var names = new TreeSet<String>();
-    var cases = new StringBuilder();
-    cases
-        .append("    '') words='")
-        .append(String.join(" ", Command.firstWords()))
-        .append(" help';;\n");
+    Map<String, Set<String>> offers = new TreeMap<>();
+    offer(offers, "", "help");
     for (Command command : Command.values()) {
-      names.add(command.words());
-      List<String> options = new ArrayList<>();
-      command.options().forEach(option -> options.add(option.dashed()));
-      add(cases, command.words(), String.join(" ", options) + " $all", argumentKind(command));
-      if (!command.group().isEmpty() && names.add(command.group())) {
-        List<String> members = new ArrayList<>();
-        Command.of(command.group()).forEach(one -> members.add(lastWord(one)));
-        add(cases, command.group(), String.join(" ", members), "");
-      }
+      offer(offers, "", command.words().split(" ")[0]);
+      offer(offers, command.group(), lastWord(command));
+      offer(offers, command.words(), "$all");
+      command.options().forEach(option -> offer(offers, command.words(), option.dashed()));
     }
     List<String> all = new ArrayList<>();
+    for (V3Word word : v3Words()) {
+      if (word.isOption() && word.command().isEmpty()) {
+        all.add(word.word());
+      } else {
+        offer(offers, word.command(), word.word());
+        offer(
+            offers,
+            word.isOption() ? word.command() : (word.command() + " " + word.word()).strip(),
+            "$all");
+      }
+    }
+    var cases = new StringBuilder();
+    offers.forEach(
+        (command, words) ->
+            add(
+                cases,
+                command,
+                String.join(" ", words),
+                Command.named(command).map(Completion::argumentKind).orElse("")));
     Command.GLOBAL.forEach(option -> all.add(option.dashed()));
     return """
     _conclavectl() {
@@ -65,7 +83,7 @@ final class Completion {
       case "$command" in
     %s  esac
       case "${COMP_WORDS[COMP_CWORD - 1]}" in
-        --*-file | --*-dir | --snap) wanted=file current=${current#=};;
+        --*-file | --*-dir | --snap | --cacert | --cert | --key) wanted=file current=${current#=};;
       esac
       case "$wanted$current" in
         *-*) COMPREPLY=($(compgen -W "$words" -- "$current"));;
@@ -83,9 +101,55 @@ final class Completion {
     """
         .formatted(
             String.join(" ", all),
-            String.join("|", names.stream().map(name -> "'" + name + "'").toList()),
+            String.join(
+                "|",
+                offers.keySet().stream()
+                    .filter(name -> !name.isEmpty())
+                    .map(name -> "'" + name + "'")
+                    .toList()),
             cases,
             String.join(" ", PROGRAMS));
+  }
+
+  private static void offer(Map<String, Set<String>> offers, String command, String word) {
+    offers.computeIfAbsent(command, first -> new TreeSet<>()).add(word);
+  }
+
+  /** A subcommand or a long option that may follow a v3 command, which is empty for the root. */
+  private record V3Word(String command, String word, String help) {
+    boolean isOption() {
+      return word.startsWith("-");
+    }
+  }
+
+  private static List<V3Word> v3Words() {
+    List<V3Word> words = new ArrayList<>();
+    addV3Words("", Root.allCommands().getCommandSpec(), words);
+    return words;
+  }
+
+  private static void addV3Words(String path, CommandSpec command, List<V3Word> words) {
+    for (OptionSpec option : command.options()) {
+      if (!option.hidden() && !option.inherited()) {
+        Stream.of(option.names())
+            .filter(name -> name.startsWith("--"))
+            .limit(1)
+            .forEach(name -> words.add(new V3Word(path, name, firstLine(option.description()))));
+      }
+    }
+    command
+        .subcommands()
+        .forEach(
+            (name, one) -> {
+              words.add(
+                  new V3Word(
+                      path, name, firstLine(one.getCommandSpec().usageMessage().description())));
+              addV3Words((path + " " + name).strip(), one.getCommandSpec(), words);
+            });
+  }
+
+  private static String firstLine(String[] lines) {
+    return lines.length == 0 ? "" : lines[0];
   }
 
   /** Returns the kind of a command's argument: {@code key}, {@code file} or an empty string. */
@@ -124,6 +188,19 @@ final class Completion {
         } else if (argumentKind(command).equals("file")) {
           line(script, program, both, "-F", "file");
         }
+      }
+      for (V3Word word : v3Words()) {
+        String inside =
+            "__fish_seen_subcommand_from "
+                + word.command().replace(" ", "; and __fish_seen_subcommand_from ");
+        String when =
+            !word.command().isEmpty() ? inside : word.isOption() ? "" : "__fish_use_subcommand";
+        line(
+            script,
+            program,
+            when,
+            word.isOption() ? "-l " + word.word().substring(2) : "-a " + word.word(),
+            word.help());
       }
       for (String first : Command.firstWords()) {
         if (Command.named(first).isEmpty()) {

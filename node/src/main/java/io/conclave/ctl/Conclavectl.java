@@ -76,7 +76,7 @@ public final class Conclavectl {
       if (ApiChoice.isV3(words, console)) {
         Root.run(words, console);
       } else {
-        run(Arguments.parse(words), console);
+        run(ApiChoice.parseV2(words, console), console);
       }
       return 0;
     } catch (Failure failure) {

@@ -1,5 +1,6 @@
 package io.conclave.ctl;
 
+import io.conclave.ctl.v3.Root;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.flags.NearestWord;
 import java.util.List;
@@ -86,6 +87,14 @@ final class Help {
       text.append('\n');
     }
     if (topic.isEmpty()) {
+      text.append("history and sizes, with any ETCDCTL_API:\n");
+      row(text, "history KEY", "list who changed a key, and when");
+      row(text, "undo KEY --to REVISION", "put a key or a prefix back as it was");
+      row(text, "du [PREFIX]", "show what fills the store");
+      text.append("\nthe commands of etcdctl 3 (ETCDCTL_API=3 ")
+          .append(PROGRAM)
+          .append(" --help):\n  ");
+      text.append(String.join(" ", Root.COMMANDS)).append("\n\n");
       examples(text, List.of("set /app/port 80", "ls --recursive /app", "doctor", "help lock"));
     }
     options(text, "options of all commands:", Command.GLOBAL);
@@ -108,7 +117,7 @@ final class Help {
     return PROGRAM
         + " "
         + BuildVersion.conclave()
-        + " is a client for the v2 API of etcd. Its output matches that of etcdctl "
+        + " is a client for etcd's v2 and v3 APIs. These commands match etcdctl "
         + BuildVersion.ETCD
         + ".\n\n";
   }

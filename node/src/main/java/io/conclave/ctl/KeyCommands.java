@@ -17,6 +17,8 @@ final class KeyCommands {
   private static final String NO_JSON =
       "client: response is invalid json. The endpoint is probably not valid etcd cluster endpoint.";
 
+  private static final int UNAUTHORIZED = 401;
+
   private final Arguments arguments;
   private final Console console;
   private final Cluster cluster;
@@ -44,11 +46,16 @@ final class KeyCommands {
   }
 
   private void get() throws Failure {
-    KeyEvent found = send(read(key()).build(), true);
-    if (found.isDirectory()) {
-      throw new Failure(Failure.REFUSED, found.key() + ": is a directory");
+    Response response = cluster.send(read(key()).build(), true);
+    try {
+      KeyEvent found = event(response);
+      if (found.isDirectory()) {
+        throw new Failure(Failure.REFUSED, found.key() + ": is a directory");
+      }
+      found.print(console, format(arguments));
+    } catch (Failure missed) {
+      throw response.status() == UNAUTHORIZED ? missed : V3KeyHint.addTo(missed, key(), cluster);
     }
-    found.print(console, format(arguments));
   }
 
   private void ls() throws Failure {

@@ -18,8 +18,7 @@ public final class CallFailure extends Failure {
    * @param detail what happened at the endpoints, printed before the error; may be empty
    */
   CallFailure(int exitStatus, Code code, String description, String detail) {
-    super(
-        exitStatus, (detail.isEmpty() ? "" : detail + "\n") + "Error: " + text(code, description));
+    super(exitStatus, message(detail, text(code, description)));
     this.code = code;
     this.description = description;
     this.detail = detail;
@@ -48,6 +47,22 @@ public final class CallFailure extends Failure {
   /** Returns the error as etcdctl prints it after {@code Error: }. */
   public String text() {
     return text(code, description);
+  }
+
+  /**
+   * Returns this failure as a command with its own message reports it. A failure to authenticate is
+   * the same in all commands.
+   *
+   * @param format the message, in which {@code %s} is {@link #text}
+   */
+  public Failure reworded(int exitStatus, String format) {
+    return status() == NO_CONNECTION
+        ? this
+        : new Failure(exitStatus, message(detail, format.formatted(text())));
+  }
+
+  private static String message(String detail, String error) {
+    return (detail.isEmpty() ? "" : detail + "\n") + "Error: " + error;
   }
 
   /** Returns why the endpoints could not be used, one a line; empty if a member responded. */

@@ -35,8 +35,7 @@ public final class Client implements AutoCloseable {
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** The calls other than reads that have the same effect if they are sent twice. */
-  private static final Set<String> REPEATABLE =
-      Set.of("Authenticate", "HashKV", "Usage", "Lock", "Unlock", "Campaign", "Resign");
+  private static final Set<String> REPEATABLE = Set.of("Authenticate", "HashKV", "Usage");
 
   /** The calls of streams in which the client sends more than one request. */
   private static final Set<String> BIDIRECTIONAL = Set.of("Watch", "LeaseKeepAlive");
@@ -125,10 +124,14 @@ public final class Client implements AutoCloseable {
    * before it opens another.
    */
   public CallStream open(String name, Message request) throws CallFailure {
+    return open(name, request, settings.commandTimeout());
+  }
+
+  CallStream open(String name, Message request, Duration timeout) throws CallFailure {
     Call call = named(name);
     return attempt(
         call,
-        settings.commandTimeout(),
+        timeout,
         true,
         connection -> {
           List<String> metadata = new ArrayList<>(metadata(connection));

@@ -10,6 +10,7 @@ import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -49,6 +50,34 @@ public record Console(
     } catch (IOException broken) {
       throw Failure.error(Failure.REFUSED, "cannot read the value: " + broken.getMessage());
     }
+  }
+
+  /**
+   * Reads a line of standard input, with its bytes as {@link Words} represents them.
+   *
+   * @return empty if the input ends before a newline
+   */
+  public Optional<String> nextLine() throws Failure {
+    var line = new ByteArrayOutputStream();
+    try {
+      for (int next = in.read(); next != '\n'; next = in.read()) {
+        if (next < 0) {
+          return Optional.empty();
+        }
+        if (line.size() == INPUT_BYTES_MAX) {
+          throw Failure.error(Failure.REFUSED, "a line is longer than " + INPUT_BYTES_MAX);
+        }
+        line.write(next);
+      }
+    } catch (IOException broken) {
+      throw Failure.error(Failure.REFUSED, "cannot read the input: " + broken.getMessage());
+    }
+    return Optional.of(Words.of(Bytes.adopt(line.toByteArray())));
+  }
+
+  /** Returns this console with an empty standard input. */
+  public Console withoutInput() {
+    return new Console(InputStream.nullInputStream(), out, err, variables);
   }
 
   /** Prompts for one line of input without echoing it, and returns it stripped of whitespace. */

@@ -1,6 +1,7 @@
 package io.conclave.ctl.process;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,8 +76,10 @@ public final class Signals {
   /**
    * Installs {@code action} as the handler of a signal, such as {@code INT}, {@code TERM} or {@code
    * HUP}.
+   *
+   * @return an action that restores the previous handler
    */
-  public static void on(String name, Runnable action) {
+  public static Runnable on(String name, Runnable action) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
       Class<?> handler = Class.forName("sun.misc.SignalHandler");
@@ -88,9 +91,16 @@ public final class Signals {
                 action.run();
                 return null;
               });
-      signal
-          .getMethod("handle", signal, handler)
-          .invoke(null, signal.getConstructor(String.class).newInstance(name), handling);
+      Method install = signal.getMethod("handle", signal, handler);
+      Object named = signal.getConstructor(String.class).newInstance(name);
+      Object previous = install.invoke(null, named, handling);
+      return () -> {
+        try {
+          install.invoke(null, named, previous);
+        } catch (ReflectiveOperationException impossible) {
+          throw new IllegalStateException("cannot restore the handler of " + name, impossible);
+        }
+      };
     } catch (ReflectiveOperationException none) {
       throw new IllegalStateException("this JVM does not support signal handlers", none);
     }

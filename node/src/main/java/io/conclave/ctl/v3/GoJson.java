@@ -49,11 +49,18 @@ final class GoJson {
       }
       json.append(json.length() > start ? "," : "");
       // The only oneof in a response is that of ResponseOp, which Go wraps in a field.
-      json.append(field.inOneof() ? "\"Response\":{\"" : "\"").append(field.name()).append("\":");
+      json.append(field.inOneof() ? "\"Response\":{\"" : "\"")
+          .append(field.inOneof() ? oneofName(field) : field.name())
+          .append("\":");
       write(json, field, value);
       json.append(field.inOneof() ? "}" : "");
     }
     json.append('}');
+  }
+
+  /** Returns {@code ResponsePut} for the field whose type is {@code PutResponse}. */
+  private static String oneofName(Field field) {
+    return "Response" + field.type().replace("Response", "");
   }
 
   private static void write(StringBuilder json, Field field, Object value) {

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -70,6 +69,12 @@ public final class Root {
           case "put" -> new PutCommand();
           case "get" -> new GetCommand();
           case "del" -> new DelCommand();
+          case "txn" -> new TxnCommand();
+          case "watch" -> new WatchCommand();
+          case "compaction" -> new CompactionCommand();
+          case "lease" -> new LeaseCommands();
+          case "lock" -> new LockCommand();
+          case "elect" -> new ElectCommand();
           case "version" -> new VersionCommand();
 
           // Administration
@@ -155,7 +160,7 @@ public final class Root {
     ParseResult parsed = line.parseArgs(given.toArray(String[]::new));
     CommandLine last = parsed.asCommandLineList().getLast();
     if (flags.help || !(last.getCommand() instanceof V3Command)) {
-      console.out().print((last == line ? allCommands() : last).getUsageMessage(Ansi.OFF));
+      console.out().print(V3Help.of((last == line ? allCommands() : last).getCommandSpec()));
       return;
     }
     boolean isOwn = OWN_COMMANDS.contains(parsed.subcommand().commandSpec().name());

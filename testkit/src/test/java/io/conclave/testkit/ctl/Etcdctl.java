@@ -63,6 +63,12 @@ public final class Etcdctl {
       return new Outcome(exit, out(), err.toString(ISO_8859_1));
     }
 
+    /** Interrupts the command and waits for its end. */
+    public Outcome signal() throws Exception {
+      thread.interrupt();
+      return awaitEnd();
+    }
+
     @Override
     public void close() {
       thread.interrupt();

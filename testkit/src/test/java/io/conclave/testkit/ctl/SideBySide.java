@@ -5,10 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.golden.InProcessServer;
-import io.conclave.testkit.process.ProcessCluster;
-import io.conclave.testkit.wire.Readiness;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +35,9 @@ public final class SideBySide implements AutoCloseable {
       side.member.start(List.of(flags));
     }
     for (Side side : List.of(real, ours)) {
-      Readiness.await(side.member.clientUrl(), Duration.ZERO, ProcessCluster.PATIENCE, () -> {});
+      // A linearizable read waits for the leader, and also works without the v2 API.
+      assertEquals(
+          new Outcome(0, "", ""), Etcdctl.ours(side.variables(), "", List.of("get", "none")));
     }
   }
 
@@ -88,14 +87,19 @@ public final class SideBySide implements AutoCloseable {
       this.isReal = isReal;
     }
 
-    Outcome run(String line, UnaryOperator<String> mask) throws Exception {
-      String[] parts = line.replace("$LEASE", lease).split(" <<< ", 2);
-      String input = parts.length > 1 ? parts[1].translateEscapes() : "";
+    Map<String, String> variables() {
       Map<String, String> variables = new HashMap<>();
       variables.put("ETCDCTL_API", "3");
       variables.put("ETCDCTL_ENDPOINTS", member.clientUrl().getAuthority());
       variables.put("ETCDCTL_COMMAND_TIMEOUT", "60s");
       variables.put("ETCDCTL_DIAL_TIMEOUT", "60s");
+      return variables;
+    }
+
+    Outcome run(String line, UnaryOperator<String> mask) throws Exception {
+      String[] parts = line.replace("$LEASE", lease).split(" <<< ", 2);
+      String input = parts.length > 1 ? parts[1].translateEscapes() : "";
+      Map<String, String> variables = variables();
       List<String> words = new ArrayList<>(words(parts[0]));
       while (words.getFirst().matches("[A-Z_]+=.*")) {
         String[] variable = words.removeFirst().split("=", 2);

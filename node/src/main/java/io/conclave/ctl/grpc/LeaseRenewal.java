@@ -1,0 +1,66 @@
+package io.conclave.ctl.grpc;
+
+import io.conclave.ctl.process.Console;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Status.Code;
+import java.time.Duration;
+
+/** Renews a lease, at another endpoint if its member fails. */
+public final class LeaseRenewal implements AutoCloseable {
+  /** A lease is renewed this often within its TTL, so that a failed renewal can be repeated. */
+  private static final int RENEWALS = 3;
+
+  private final Client client;
+  private final Message request;
+  private CallStream streamOrNull;
+  private Duration ttl = Duration.ZERO;
+
+  public LeaseRenewal(Client client, long lease) {
+    this.client = client;
+    this.request = Message.of("LeaseKeepAliveRequest").set("ID", lease);
+  }
+
+  /**
+   * Waits until the next renewal is due, and returns its response. A TTL of zero in it means that
+   * the lease has ended.
+   *
+   * @throws CallFailure if no member responds within the TTL, or at first within the command
+   *     timeout
+   */
+  public Message next() throws CallFailure {
+    Duration limit = ttl.isZero() ? client.settings().commandTimeout() : ttl;
+    long deadlineNanos = System.nanoTime() + limit.toNanos();
+    Console.pause(ttl.dividedBy(RENEWALS));
+    while (true) {
+      try {
+        Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+        if (streamOrNull == null) {
+          streamOrNull = client.open("Lease/LeaseKeepAlive", request, left);
+        } else {
+          streamOrNull.send(request);
+        }
+        Message response =
+            streamOrNull
+                .next(limit.dividedBy(RENEWALS))
+                .orElseThrow(
+                    () -> new CallFailure(Code.UNAVAILABLE, "the member ended the stream"));
+        ttl = Duration.ofSeconds(Math.clamp(response.number("TTL"), 0, Integer.MAX_VALUE));
+        return response;
+      } catch (CallFailure failure) {
+        close();
+        if (System.nanoTime() - deadlineNanos >= 0) {
+          throw failure;
+        }
+        client.recover(failure);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    if (streamOrNull != null) {
+      streamOrNull.close();
+      streamOrNull = null;
+    }
+  }
+}

@@ -1,0 +1,230 @@
+package io.conclave.testkit.ctl;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.testkit.ctl.Etcdctl.Outcome;
+import io.conclave.testkit.ctl.Etcdctl.Running;
+import io.conclave.testkit.golden.InProcessServer;
+import io.conclave.testkit.process.Certificates;
+import io.conclave.testkit.process.FreePorts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The choice between v2 and v3, connections, and the v3 commands that keep running. */
+@Tag("slow")
+class V3CommandLineTest {
+  private static final String PATIENT = "--total-timeout 60s --timeout 60s ";
+
+  @TempDir private static Path home;
+  private static InProcessServer member;
+
+  @BeforeAll
+  static void startMember() throws Exception {
+    member = new InProcessServer("m1");
+    member.start(
+        List.of("--listen-client-urls", member.clientUrl() + ",unix://" + home.resolve("socket")));
+    assertEquals(printed("OK\n"), run("put ready yes"));
+  }
+
+  @AfterAll
+  static void stopMember() throws IOException {
+    member.close();
+  }
+
+  @Test
+  void theVariableOrElseTheWordsChooseTheApi() throws Exception {
+    run("put /both v");
+    assertEquals(printed("v\n"), run("get /both"));
+    assertEquals(printed("/both\nv\n"), run("get /both", "ETCDCTL_API=3"));
+    assertEquals(printed("/both\nv\n"), run("get /both --prefix"));
+    assertEquals(1, run("get /both --prefix", "ETCDCTL_API=2").status());
+    assertEquals(1, run("put /both w", "ETCDCTL_API=2").status());
+    assertEquals(1, run("get /both", "ETCDCTL_API=4").status());
+    assertTrue(run("get /both --recursiv").err().startsWith("there is no option --recursiv"));
+    assertEquals(printed("/both\n"), run("ls /both --command-timeout 60s", "ETCDCTL_API=3"));
+  }
+
+  @Test
+  void aV2GetSaysThatV3HasTheKey() throws Exception {
+    run("put plain v");
+    for (String key : List.of("plain", "/plain")) {
+      Outcome missed = run("get " + key);
+      assertEquals(new Outcome(4, "", missed.err()), missed);
+      assertTrue(missed.err().endsWith("ETCDCTL_API=3 conclavectl get plain\n"), missed::err);
+    }
+    assertEquals(1, run("get nowhere").err().lines().count());
+  }
+
+  @Test
+  void variablesConflictWithFlagsAndUnknownOnesAreNamedWithoutTheirValues() throws Exception {
+    Outcome conflict = run("put a b -w json", "ETCDCTL_WRITE_OUT=fields");
+    assertEquals(1, conflict.status());
+    assertTrue(conflict.err().contains("conflicting environment variable"), conflict::err);
+    assertEquals(
+        new Outcome(0, "OK\n", "Warning: unrecognized environment variable ETCDCTL_PASWORD\n"),
+        run("put a b", "ETCDCTL_PASWORD=secret"));
+  }
+
+  @Test
+  void anUnreachableEndpointIsSkippedOrNamed() throws Exception {
+    String dead = FreePorts.take().clientUrl().getAuthority();
+    String socket = "unix://" + home.resolve("socket");
+    assertEquals(printed("OK\n"), run("put a b", "ETCDCTL_ENDPOINTS=" + dead + "," + socket));
+    Outcome failed = run("put a b --command-timeout 300ms", "ETCDCTL_ENDPOINTS=" + dead);
+    assertEquals(1, failed.status());
+    assertTrue(failed.err().endsWith("Error: context deadline exceeded\n"), failed::err);
+  }
+
+  @Test
+  void messagesMayBeLargerThanTheWindowsOfHttp2() throws Exception {
+    String value = "v".repeat(1 << 20);
+    for (int i = 0; i < 6; i++) {
+      assertEquals(printed("OK\n"), Etcdctl.ours(variables(), value, words("put large/" + i)));
+    }
+    assertEquals(
+        6 * (value.length() + 1), run("get large/ --prefix --print-value-only").out().length());
+    Outcome refused = Etcdctl.ours(variables(), value.repeat(20), words("put large/x"));
+    assertEquals(1, refused.status());
+    assertTrue(refused.err().contains("larger than max"), refused::err);
+  }
+
+  @Test
+  void aWatchContinuesAfterARestartWithoutGapOrRepetition() throws Exception {
+    run("put resumed 1");
+    try (Running watch = start("watch resumed --rev 1")) {
+      watch.awaitOutput("1\n");
+      member.restart(false);
+      assertEquals(printed("resumed\n1\n"), run("get resumed", "ETCDCTL_API=3"));
+      run("put resumed 2");
+      watch.awaitOutput("2\n");
+      assertEquals("PUT\nresumed\n1\nPUT\nresumed\n2\n", watch.out());
+    }
+  }
+
+  @Test
+  void anInteractiveWatchTakesLinesUntilItsInputEnds() throws Exception {
+    Pipe pipe = Pipe.open();
+    try (var watch =
+        new Running(variables(), Channels.newInputStream(pipe.source()), words("watch -i"))) {
+      try (OutputStream in = Channels.newOutputStream(pipe.sink())) {
+        in.write("watch --prefix \"typed \"\n".getBytes(UTF_8));
+        in.write("watch typed --rev 1\n".getBytes(UTF_8));
+        run("put typed first");
+        watch.awaitOutput("PUT\ntyped\nfirst\n");
+        run("put 'typed too' second");
+        watch.awaitOutput("PUT\ntyped too\nsecond\n");
+      }
+      assertEquals(3, watch.awaitEnd().status());
+    }
+  }
+
+  @Test
+  void aSignalPassesTheLeadToTheNextCandidate() throws Exception {
+    try (Running observer = start("elect -l board");
+        Running first = start("elect board one")) {
+      observer.awaitOutput("one\n");
+      first.awaitOutput("one\n");
+      try (Running second = start("elect board two");
+          Running queue = start("watch board/ --prefix --rev 1")) {
+        queue.awaitOutput("two\n");
+        assertEquals("", second.out());
+        assertEquals(0, first.signal().status());
+        second.awaitOutput("two\n");
+        observer.awaitOutput("two\n");
+        assertEquals(0, second.signal().status());
+      }
+      assertEquals(0, observer.signal().status());
+    }
+    assertEquals(printed(""), run("get board/ --prefix"));
+  }
+
+  @Test
+  void aLockEndsWithItsCommandOrItsLease() throws Exception {
+    assertEquals(
+        new Outcome(7, "", "Error: exit status 7\n"),
+        run("lock job -- sh -c 'exit 7'", "ETCDCTL_API=3"));
+    try (Running holder = start("lock job --ttl 3")) {
+      holder.awaitOutput("\n\n");
+      run("lease revoke " + holder.out().strip().substring("job/".length()));
+      Outcome lost = holder.awaitEnd();
+      assertEquals(new Outcome(1, holder.out(), "Error: session expired\n"), lost);
+    }
+  }
+
+  @Test
+  void certificatesAndPasswordsAuthenticate() throws Exception {
+    Path files = home.resolve("tls");
+    Certificates certificates = Certificates.generate(files);
+    try (var secured = new InProcessServer("m2")) {
+      String address = secured.clientUrl().getAuthority();
+      List<String> flags = new ArrayList<>(certificates.flags().subList(0, 4));
+      flags.addAll(
+          List.of(
+              "--listen-client-urls",
+              "https://" + address,
+              "--advertise-client-urls",
+              "https://" + address));
+      secured.start(flags);
+      String at = "ETCDCTL_ENDPOINTS=" + address;
+      String tls = "--cacert %1$s/ca.crt --cert %1$s/me.crt --key %1$s/me.key ".formatted(files);
+      for (String step :
+          List.of("get a", "user add root:pw", "user grant-role root root", "auth enable")) {
+        Outcome outcome = run(tls + step, at, "ETCDCTL_API=3");
+        assertEquals(0, outcome.status(), outcome::err);
+      }
+      assertEquals(
+          new Outcome(1, "", "Error: etcdserver: permission denied\n"), run(tls + "put a b", at));
+      assertEquals(printed("OK\n"), run(tls + "put a b --user root:pw", at));
+      assertEquals(printed("OK\n"), run(tls + "put a b --password pw", at, "ETCDCTL_USER=root"));
+      assertEquals(
+          printed("Password: \nOK\n"),
+          Etcdctl.ours(variables(at), "pw\n", words(tls + "put a b --user root")));
+      assertEquals(2, run(tls + "put a b --user root:wrong", at).status());
+      assertEquals(
+          0,
+          run(tls + "doctor --password pw", at, "ETCDCTL_USER=root", "ETCDCTL_API=3")
+              .err()
+              .length());
+    }
+  }
+
+  private static Outcome printed(String out) {
+    return new Outcome(0, out, "");
+  }
+
+  private static Outcome run(String command, String... variables) throws Exception {
+    return Etcdctl.ours(variables(variables), "", words(command));
+  }
+
+  private static Running start(String command) {
+    return new Running(variables("ETCDCTL_API=3"), InputStream.nullInputStream(), words(command));
+  }
+
+  private static List<String> words(String command) {
+    return SideBySide.words(PATIENT + command);
+  }
+
+  private static Map<String, String> variables(String... more) {
+    Map<String, String> variables = new HashMap<>();
+    variables.put("ETCDCTL_ENDPOINTS", member.clientUrl().getAuthority());
+    for (String variable : more) {
+      variables.put(variable.split("=", 2)[0], variable.split("=", 2)[1]);
+    }
+    return variables;
+  }
+}
