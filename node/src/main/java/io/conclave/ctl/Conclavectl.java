@@ -21,7 +21,7 @@ import java.util.Locale;
 /**
  * The entry point of {@code conclavectl}, the command-line client. Commands that etcdctl 2.3.8 has
  * print the same output and exit with the same status, except that a usage error never exits with
- * 0.
+ * 0. The commands of etcdctl 3 are in {@link Root}.
  */
 public final class Conclavectl {
   private Conclavectl() {}

@@ -100,7 +100,7 @@ class V3CommandLineTest {
         6 * (value.length() + 1), run("get large/ --prefix --print-value-only").out().length());
     Outcome refused = Etcdctl.ours(variables(), value.repeat(20), words("put large/x"));
     assertEquals(1, refused.status());
-    assertTrue(refused.err().contains("larger than max"), refused::err);
+    assertTrue(refused.err().contains("request is too large"), refused::err);
   }
 
   @Test
@@ -183,7 +183,12 @@ class V3CommandLineTest {
       String at = "ETCDCTL_ENDPOINTS=" + address;
       String tls = "--cacert %1$s/ca.crt --cert %1$s/me.crt --key %1$s/me.key ".formatted(files);
       for (String step :
-          List.of("get a", "user add root:pw", "user grant-role root root", "auth enable")) {
+          List.of(
+              "get a",
+              "user add me --no-password",
+              "user add root:pw",
+              "user grant-role root root",
+              "auth enable")) {
         Outcome outcome = run(tls + step, at, "ETCDCTL_API=3");
         assertEquals(0, outcome.status(), outcome::err);
       }
