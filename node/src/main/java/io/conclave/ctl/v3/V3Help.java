@@ -44,7 +44,9 @@ final class V3Help {
         .forEach(
             (name, one) -> {
               String[] about = one.getCommandSpec().usageMessage().description();
-              rows.addRowValues(name, about.length == 0 ? "" : about[0].formatted());
+              if (about.length > 0 && !one.getCommandSpec().usageMessage().hidden()) {
+                rows.addRowValues(name, about[0].formatted());
+              }
             });
     section(text, isGroup ? "commands:" : "arguments:", rows);
     TextTable options = table();

@@ -179,6 +179,7 @@ class V3CommandLineTest {
               "https://" + address,
               "--advertise-client-urls",
               "https://" + address));
+      flags.add("--client-cert-users");
       secured.start(flags);
       String at = "ETCDCTL_ENDPOINTS=" + address;
       String tls = "--cacert %1$s/ca.crt --cert %1$s/me.crt --key %1$s/me.key ".formatted(files);
