@@ -135,6 +135,18 @@ final class BrowserTest {
   }
 
   @Test
+  void aSmallChangeInALargeValueIsFound() throws Exception {
+    String half = "the same line\n".repeat(30_000);
+    putV3("large", half + "before\n" + half, 0);
+    putV3("large", half + "changed\n" + half, 0);
+    open("keys?key=large");
+    awaitText("value-card", "These are the first 128 KiB.");
+    browser.click("#history .button");
+    awaitText("history", "+ changed");
+    assertEquals("- before + changed", texts("del, ins"));
+  }
+
+  @Test
   void leasesLocksAndRatesAreShown() throws Exception {
     // A JavaScript number can't hold these ids. The holder has the larger one.
     for (long lease : List.of(Long.MAX_VALUE, Long.MAX_VALUE - 1)) {

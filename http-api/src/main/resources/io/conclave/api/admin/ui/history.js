@@ -11,6 +11,7 @@ import {indented, size, time} from './format.js';
 const REQUESTS_MAX = 5;
 const AUTOMATIC_DIFF_BYTES_MAX = 64 << 10;
 const COMPARED_BYTES_MAX = 256 << 10;
+const MARGIN_BYTES = 64;
 const DIFF_LINES_MAX = 400;
 const DIFF_LINE_CHARS_MAX = 2000;
 const TONES = {put: 'healthy', delete: 'down', expire: 'risk', revoke: 'risk'};
@@ -32,11 +33,12 @@ async function listChanges(range, cursor, limit) {
 
 const action = change => tag(change.action, TONES[change.action]);
 const when = change => change.time ? time(change.time) : '';
+const userColumn = changes => [changes.some(change => change.user) ? 'User' : ''];
 const none = next => note(next ? 'No changes in this part of the history.' : 'No changes in the history.');
 
 export async function changesView(place) {
   const {changes, next, end} = await listChanges(rangeOf(place.prefix), place.before, 100);
-  const columns = [['Key'], ['Action'], ['User'], ['API', 'dim'], ['Size', 'number'], ['Revision', 'number'], ['Time', 'number']];
+  const columns = [['Key'], ['Action'], userColumn(changes), ['API', 'dim'], ['Size', 'number'], ['Revision', 'number'], ['Time', 'number']];
   const rows = changes.map(change => [keyLink(fromBase64(change.key)), action(change), change.user, change.api,
     change.kv && size(change.value_size), change.revision, when(change)]);
   return card('changes', crumbs('changes', place.prefix), dim('Newest first'),
@@ -47,7 +49,7 @@ export async function latestChanges({prefix}) {
   const {changes, next} = await listChanges(rangeOf(prefix), '', 12);
   const rows = changes.map(change => [keyLink(fromBase64(change.key)), action(change), change.user, when(change)]);
   return card('changes', 'Latest changes', h('a', {href: address({view: 'changes', prefix})}, 'All changes'),
-    rows.length ? table([['Key'], ['Action'], ['User'], ['Time', 'number']], rows) : none(next));
+    rows.length ? table([['Key'], ['Action'], userColumn(changes), ['Time', 'number']], rows) : none(next));
 }
 
 export async function keyHistory(place) {
@@ -73,24 +75,41 @@ const comparison = remembering(async ({key, revision}) => {
   const {changes = []} = await read('history/changes', {key, min_revision: revision, max_revision: revision, values: true, serializable: true});
   const values = [changes[0]?.prev_kv, changes[0]?.kv].map(kv => fromBase64(kv?.value));
   if (values[0] === values[1]) return {lines: [], remark: values[0] && 'The value did not change.'};
-  const isCut = values.some(value => value.length > COMPARED_BYTES_MAX);
-  const start = isCut ? comparedFrom(values) : 0;
-  const parts = values.map(value => value.slice(start, start + COMPARED_BYTES_MAX));
-  const texts = parts.map(part => toText(part, isCut));
-  const lines = difference(...texts.includes(null) ? parts.map(part => hexLines(part, start)) : textLines(texts));
-  const isShortened = isCut || lines.length > DIFF_LINES_MAX || lines.some(([, line]) => line.length > DIFF_LINE_CHARS_MAX);
+  const whole = values.every(value => value.length <= COMPARED_BYTES_MAX) && compare(values, 0);
+  const {start, parts} = whole && !whole.hasLongLine ? {start: 0} : differingParts(values);
+  const {lines, isPartial} = parts ? compare(parts.map(part => part.slice(0, COMPARED_BYTES_MAX)), start) : whole;
+  const remarks = [
+    start > 0 && `The first ${size(start)} did not change.`,
+    (isPartial || lines.length > DIFF_LINES_MAX || lines.some(isLong) || parts?.some(part => part.length > COMPARED_BYTES_MAX))
+      && 'This is only the beginning of the difference.'];
   return {
     lines: lines.slice(0, DIFF_LINES_MAX).map(([sign, line]) => [sign, line.slice(0, DIFF_LINE_CHARS_MAX)]),
-    remark: isShortened && `This is only a part of the difference, from byte ${start} on.`};
+    remark: remarks.filter(Boolean).join(' ')};
 }, 100);
 
-/** Returns an offset shortly before the first byte that differs, if possible not inside a character. */
-function comparedFrom([before, after]) {
-  let at = 0;
-  while (before.charCodeAt(at) === after.charCodeAt(at)) at++;
-  at = Math.max(0, at - 64);
-  for (let steps = 0; steps < 3 && at > 0 && (before.charCodeAt(at) & 0xc0) === 0x80; steps++) at--;
-  return at;
+const isLong = ([, line]) => line.length > DIFF_LINE_CHARS_MAX;
+
+/** Compares two values as text if both are text, and otherwise as hex. */
+function compare(values, offset) {
+  const texts = values.map(value => toText(value, value.length === COMPARED_BYTES_MAX));
+  const result = difference(...texts.includes(null) ? values.map(value => hexLines(value, offset)) : textLines(texts));
+  return {...result, hasLongLine: result.lines.some(isLong)};
+}
+
+/** Removes the common beginning and end of two different values, except for a margin. No character is split. */
+function differingParts([before, after]) {
+  const shorter = Math.min(before.length, after.length);
+  const isInsideCharacter = at => (before.charCodeAt(at) & 0xc0) === 0x80;
+  let head = 0;
+  while (head < shorter && before[head] === after[head]) head++;
+  let tail = 0;
+  while (tail < shorter - head && before[before.length - 1 - tail] === after[after.length - 1 - tail]) tail++;
+  [head, tail] = [head, tail].map(length => Math.max(0, length - MARGIN_BYTES));
+  for (let steps = 0; steps < 3; steps++) {
+    if (head > 0 && isInsideCharacter(head)) head--;
+    if (isInsideCharacter(before.length - tail)) tail--;
+  }
+  return {start: head, parts: [before, after].map(value => value.slice(head, value.length - tail))};
 }
 
 /** JSON is indented, unless the values differ only in their spacing. */

@@ -1,7 +1,7 @@
 // The view "Keys": one page of a directory, beside the selected key or the latest changes.
 
 import {address} from './address.js';
-import {read} from './api.js';
+import {read, session} from './api.js';
 import {directoryOf, fromBase64} from './bytes.js';
 import {card, crumbs, h, keyText, note, pager, tag} from './dom.js';
 import {counted, duration, preview, size} from './format.js';
@@ -20,7 +20,7 @@ export async function keysView(place) {
     ...place.key
       ? [orNote('value-card', 'Value', valueCard(place)), orNote('history', 'History', keyHistory(place))]
       : [orNote('changes', 'Latest changes', latestChanges(place))]]);
-  const entries = steady(address({...place, key: ''}), page.entries ?? []);
+  const entries = steady(address({view: 'keys', prefix: place.prefix, from: place.from, user: session.user}), page.entries ?? []);
   const total = Number(page.keys ?? 0) < 0 ? 'Only the keys that this user may read' : counted(page.keys, 'key') + (place.prefix && ' with this prefix');
   return h('div', {class: 'split'},
     card('directory', crumbs('keys', place.prefix), null,

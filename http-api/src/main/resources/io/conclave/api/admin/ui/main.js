@@ -40,6 +40,7 @@ async function show() {
   if (!VIEWS.has(place.view)) place.view = 'keys';
   const view = VIEWS.get(place.view);
   showNavigation(place, view);
+  $('view').ariaBusy = address(place) !== address(shownPlace);
   let content, failure;
   try {
     if (!session) await refreshSession();
@@ -49,6 +50,7 @@ async function show() {
     failure = thrown;
   }
   if (thisLoad !== latestLoad) return;
+  $('view').ariaBusy = false;
   // After a failed refresh the last content stays, unless the user may no longer read it.
   if (!failure || isRefusal(failure) || address(place) !== address(shownPlace)) showContent(place, content);
   update($('problem'), loginProblem || failure?.message);
