@@ -8,6 +8,8 @@ import io.conclave.cluster.KnownStatus;
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusBoard;
+import io.conclave.keyspace.command.Lookup;
+import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
@@ -81,6 +83,9 @@ public final class DiagnosisRoute {
     JsonDocument.writeStrings(json, "notes", diagnosis.notes());
     json.writeStringField("self", view.self().toString());
     json.writeNumberField("term", view.term());
+    // Earlier releases report this field, so scripts may read it.
+    json.writeBooleanField(
+        "hiddenLocks", tree.get(KeyPath.of("/_locks"), false, true, 0) instanceof Lookup.Found);
     json.writeArrayFieldStart("members");
     for (int i = 0; i < members.size(); i++) {
       json.writeStartObject();
