@@ -100,7 +100,8 @@ public final class Undo {
               .formatted(
                   failure.isCompacted()
                       ? "the required revision has been compacted"
-                      : "the revision at that time is compacted, or has no recorded time",
+                      : "the revision at that time is compacted, or has no recorded time; name a"
+                            + " revision that conclavectl history lists",
                   Math.max(1, store.extent(request.scope.keys()).first() - 1)));
     }
   }

@@ -139,10 +139,8 @@ final class UndoPlan {
     probesLeft -= 2;
     if (probesLeft < 0) {
       throw new StoreFailure(
-          ("permission denied: you may not write many of the changed keys, such as %s; name a"
-               + " prefix that you may write, or use another user")
-              .formatted(
-                  TerminalText.of(matching(step -> step.state == State.DENIED).getFirst().key)));
+          "permission denied: your write permissions cover the changed keys only in many small"
+              + " parts, or not at all; name a prefix that you may write, or use another user");
     }
     leaveOutDenied(sorted.subList(0, sorted.size() / 2));
     leaveOutDenied(sorted.subList(sorted.size() / 2, sorted.size()));
