@@ -40,7 +40,7 @@ final class ApiChoice {
       return true;
     }
     boolean inV2 = Command.firstWords().contains(first);
-    boolean inV3 = Root.COMMANDS.contains(first);
+    boolean inV3 = Root.COMMANDS.contains(inV2 ? first : Root.expanded(first));
     String version = console.variable("ETCDCTL_API");
     return switch (version) {
       case "2" -> false;

@@ -100,6 +100,12 @@ public final class Root {
         });
   }
 
+  /** Returns the only command of etcdctl 3 that begins with {@code word}, or else the word. */
+  public static String expanded(String word) {
+    List<String> matching = COMMANDS.stream().filter(name -> name.startsWith(word)).toList();
+    return matching.size() == 1 ? matching.getFirst() : word;
+  }
+
   /** Runs a command line. */
   public static void run(List<String> words, Console console) throws Failure {
     if (words.stream().anyMatch(Words::hasLostBytes)) {
@@ -125,11 +131,13 @@ public final class Root {
     }
   }
 
-  /** Returns whether a group, such as {@code member}, has this command. */
+  /**
+   * Returns whether a group, such as {@code member}, has a command that begins with {@code name}.
+   */
   public static boolean hasSubcommand(String group, String name) {
-    return create(group)
-        .filter(found -> new CommandLine(found).getSubcommands().containsKey(name))
-        .isPresent();
+    return create(group).stream()
+        .flatMap(found -> new CommandLine(found).getSubcommands().keySet().stream())
+        .anyMatch(command -> command.startsWith(name));
   }
 
   /** Returns the description of all commands. */
@@ -142,7 +150,8 @@ public final class Root {
   /** Builds only the commands that the words name, because reflection on all of them is slow. */
   private CommandLine commandLine(List<String> names) {
     var line = new CommandLine(this);
-    for (String name : names) {
+    for (String word : names) {
+      String name = expanded(word);
       if (!line.getSubcommands().containsKey(name)) {
         create(name).ifPresent(command -> line.addSubcommand(name, command));
       }

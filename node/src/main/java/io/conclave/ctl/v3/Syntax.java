@@ -25,6 +25,7 @@ final class Syntax {
         converter(
             text -> GoText.bool(text).orElseThrow(IllegalArgumentException::new), "true or false");
     return line.setExpandAtFiles(false)
+        .setAbbreviatedSubcommandsAllowed(true)
         .setOverwrittenOptionsAllowed(true)
         .setAllowOptionsAsOptionParameters(true)
         .setAllowSubcommandsAsOptionParameters(true)

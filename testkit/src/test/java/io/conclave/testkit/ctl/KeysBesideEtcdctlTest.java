@@ -165,6 +165,7 @@ class KeysBesideEtcdctlTest {
         compaction
         compaction first
         compaction 99999
+        compact 99999
         compaction 4 --physical
         compaction 4
         watch w/a --rev 1

@@ -96,6 +96,7 @@ class AdminCommandsBesideEtcdctlTest {
       role add app
       role add app
       role grant-permission app read /a/ --prefix
+      ro grant app read /abbreviated
       role grant-permission app ReadWrite '' --prefix
       role grant-permission app write m --from-key
       role grant-permission app write c e
