@@ -57,7 +57,8 @@ final class ApiChoice {
     List<String> names = names(words);
     boolean isShared = names.isEmpty() || Root.COMMANDS.contains(names.getFirst());
     boolean isStrict = isShared || console.variable("ETCDCTL_API").equals("2");
-    return Arguments.parse(isStrict ? words : V3Spellings.translate(words, console));
+    return Arguments.parse(
+        isStrict ? words : V3Spellings.translate(words, names.getFirst(), console));
   }
 
   private static boolean isOnlyValidInV3(List<String> words, List<String> names) {

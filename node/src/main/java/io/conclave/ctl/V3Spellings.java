@@ -22,9 +22,13 @@ final class V3Spellings {
 
   private V3Spellings() {}
 
-  /** Returns the words with v2's flags. The variables apply only with {@code ETCDCTL_API=3}. */
-  static List<String> translate(List<String> words, Console console) {
-    boolean readsVariables = console.variable("ETCDCTL_API").equals("3");
+  /**
+   * Returns the words with v2's flags. The variables apply only with {@code ETCDCTL_API=3}, or to a
+   * command that only diagnoses.
+   */
+  static List<String> translate(List<String> words, String command, Console console) {
+    boolean readsVariables =
+        console.variable("ETCDCTL_API").equals("3") || List.of("doctor", "top").contains(command);
     List<String> result = new ArrayList<>();
     String password = readsVariables ? console.variable("ETCDCTL_PASSWORD") : "";
     for (String flag : readsVariables ? FLAGS.keySet() : List.<String>of()) {
