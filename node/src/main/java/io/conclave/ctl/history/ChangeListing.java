@@ -86,10 +86,20 @@ public final class ChangeListing {
     }
   }
 
+  /** The revision after the current one is allowed, so that a script can poll for changes. */
+  private long requireReached(long revision) throws StoreFailure {
+    long current = store.extent(query.scope.keys()).current();
+    if (revision > current + 1) {
+      throw new StoreFailure(
+          "revision %d is in the future; the store is at revision %d".formatted(revision, current));
+    }
+    return revision;
+  }
+
   private long firstRevision(Moment since) throws StoreFailure {
     try {
       return switch (since) {
-        case Moment.Revision(long number) -> number;
+        case Moment.Revision(long number) -> requireReached(number);
         case Moment.Time(Instant time) ->
             store.revisionAt(new Moment.Time(time.minusMillis(1))) + 1;
       };

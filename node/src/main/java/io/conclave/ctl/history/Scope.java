@@ -22,6 +22,9 @@ public record Scope(Bytes name, KeyRange keys) {
 
   /** Returns advice for a scope in which nothing was found, or an empty string. */
   String advice() {
+    if (name.utf8().endsWith("*")) {
+      return " A star is no wildcard: leave it out, and use --prefix.";
+    }
     if (!name.isEmpty() && name.at(0) != '/') {
       return " Keys of v1 and v2 begin with a slash.";
     }

@@ -5,6 +5,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.net.grpc.Message;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +65,15 @@ public final class Undo {
       UndoReport report = new UndoReport(plan, request, console.out());
       report.printPlan();
       if (!store.mayRead(request.scope.keys())) {
+        if (plan.steps.isEmpty()) {
+          throw new StoreFailure(
+              "permission denied: you may not read all of %s, and no key that you may read differs"
+                  .formatted(plan.scope));
+        }
         console.out().println("Keys that you may not read are not in the plan.");
+      }
+      if (!plan.steps.isEmpty()) {
+        explainTarget(plan, report);
       }
       List<Step> planned = plan.matching(Step::isPending);
       if (plan.steps.isEmpty()) {
@@ -101,8 +110,38 @@ public final class Undo {
                   failure.isCompacted()
                       ? "the required revision has been compacted"
                       : "the revision at that time is compacted, or has no recorded time; name a"
-                            + " revision that conclavectl history lists",
+                          + " revision that conclavectl history lists",
                   Math.max(1, store.extent(request.scope.keys()).first() - 1)));
+    }
+  }
+
+  /** Points out the two usual mistakes in a target: one revision too late, or far too early. */
+  private void explainTarget(UndoPlan plan, UndoReport report) throws StoreFailure, IOException {
+    List<Message> deletes = new ArrayList<>();
+    if (request.to instanceof Moment.Time(Instant time)) {
+      console
+          .out()
+          .printf(
+              "Revision %d is the state at %s.%n",
+              plan.target, Moment.format(time, ZoneId.systemDefault()));
+    } else {
+      Message atTarget =
+          Store.about("ChangeListRequest", plan.scope.keys())
+              .set("newest_first", true)
+              .set("max_revision", plan.target)
+              .set("limit", 1);
+      store.changes(atTarget, change -> !deletes.add(change));
+      deletes.removeIf(
+          change -> change.number("revision") != plan.target || change.message("kv").isPresent());
+    }
+    if (!deletes.isEmpty()) {
+      console
+          .out()
+          .printf(
+              "The keys that revision %d itself deleted stay deleted. To restore them too: %s%n",
+              plan.target, report.command(plan.target - 1, ""));
+    } else if (plan.steps.values().stream().allMatch(Step::isDelete)) {
+      console.out().println("This plan only deletes: none of these keys existed at the target.");
     }
   }
 

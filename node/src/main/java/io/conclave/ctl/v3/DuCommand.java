@@ -44,6 +44,9 @@ final class DuCommand extends V3Command {
       description = "linearizable, or serializable, which needs no quorum (l)")
   String consistency = "l";
 
+  @Option(names = "--prefix", description = "as for history; the argument is always a prefix")
+  boolean prefix;
+
   private int listings;
 
   /**

@@ -85,6 +85,8 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertPrinted("Keys that you may not read");
     assertFalse(printed().contains("secret") || printed().contains("ann:a"), this::printed);
     assertEquals(Map.of("rw1", "1", "rw2", "4"), keys());
+    assertEquals(1, ctl("undo --prefix /ann/secret --yes --user ann:a --to " + before));
+    assertPrinted("permission denied");
     assertEquals(0, ctl("history /ann/rw1 --limit 1"));
     assertEquals(List.of("ann put rw1"), rows());
   }
@@ -129,7 +131,10 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertPrinted("Nothing to undo");
     assertPrinted("--to " + (mistake - 1) + "\n");
     assertEquals(0, ctl("undo " + prefix + "a --yes --to " + time), this::printed);
+    assertPrinted("is the state at " + time);
     assertEquals(Map.of("a", "1"), keys());
+    assertEquals(0, undo(mistake, "--dry-run"));
+    assertPrinted("itself deleted stay deleted");
   }
 
   @Test
