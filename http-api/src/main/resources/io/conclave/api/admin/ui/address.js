@@ -13,12 +13,12 @@ export function address({view, ...parameters}) {
 
 export const keyAddress = key => address({view: 'keys', prefix: directoryOf(key), key});
 
-/** Returns the current view and its parameters. The short form #/a/b opens the key /a/b. */
+/** Returns the current view and its parameters. The short form #/a/b opens the key /a/b, and #/a/ the prefix. */
 export function currentPlace() {
   const fragment = location.hash.slice(1);
   if (fragment.startsWith('/')) {
     const key = decode(fragment);
-    return {view: 'keys', prefix: directoryOf(key), key};
+    return key.endsWith('/') ? {view: 'keys', prefix: key} : {view: 'keys', prefix: directoryOf(key), key};
   }
   const [view, query = ''] = fragment.split('?');
   const parameters = query.split('&').filter(Boolean).map(pair => pair.split('=').map(decode));
