@@ -25,7 +25,7 @@ public interface KeyBrowser {
   record Entry(Bytes key, Optional<KeyValue> file, int keys, long deadline) {}
 
   /**
-   * @param next the name with which the next page begins
+   * @param next the name with which the next page begins, which is that of a visible entry
    */
   record Page(List<Entry> entries, Optional<Bytes> next) {}
 

@@ -18,9 +18,6 @@ import java.util.function.Predicate;
 public final class TreeBrowser implements KeyBrowser {
   private static final Bytes SLASH = Bytes.utf8("/");
 
-  /** A page ends after this many children, even if the caller may see none of them. */
-  private static final int EXAMINED_MAX = 50_000;
-
   /** A page ends with the entry whose key reaches this total. */
   private static final int KEY_BYTES_MAX = 1 << 20;
 
@@ -42,19 +39,19 @@ public final class TreeBrowser implements KeyBrowser {
     }
     Iterator<Node> children = children(parent, from.compareTo(stem) > 0 ? from : stem);
     long bytes = 0;
-    for (int examined = 0; children.hasNext(); examined++) {
+    while (children.hasNext()) {
       Node child = children.next();
       Bytes name = Bytes.adopt(child.name());
       if (!name.startsWith(stem)) {
         break;
       }
       boolean isFull = entries.size() >= limit || bytes >= KEY_BYTES_MAX;
-      // An empty name can't begin a page, because it also stands for the first page.
-      if (!name.isEmpty() && (isFull || examined == EXAMINED_MAX)) {
-        return new Page(entries, Optional.of(name));
-      }
       for (Entry entry : entries(parent, child)) {
         if (visible.test(entry)) {
+          // An empty name can't begin a page, because it also stands for the first page.
+          if (isFull && !name.isEmpty()) {
+            return new Page(entries, Optional.of(name));
+          }
           entries.add(entry);
           bytes += entry.key().length();
         }

@@ -16,7 +16,7 @@ let isPointedAt = false;
 export async function keysView(place) {
   const orNote = (id, title, pending) => pending.catch(failure => card(id, title, null, note(failure.message)));
   const [page, ...side] = await Promise.all([
-    listKeys(place),
+    read('browse/keys', {prefix: btoa(place.prefix), from: btoa(place.from ?? ''), limit: PAGE_ENTRIES}),
     ...place.key
       ? [orNote('value-card', 'Value', valueCard(place)), orNote('history', 'History', keyHistory(place))]
       : [orNote('changes', 'Latest changes', latestChanges(place))]]);
@@ -27,15 +27,6 @@ export async function keysView(place) {
       h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note('No keys.')),
       pager(place, 'from', fromBase64(page.next), total)),
     h('div', {class: place.key ? 'stack selected' : 'stack'}, side));
-}
-
-/** A page is empty if the user may read none of the keys that the member examined for it. */
-async function listKeys({prefix, from = ''}) {
-  let page = {next: btoa(from)};
-  do {
-    page = await read('browse/keys', {prefix: btoa(prefix), from: page.next, limit: PAGE_ENTRIES});
-  } while (!page.entries && page.next);
-  return page;
 }
 
 /** While the mouse is on the list, no row is added or removed, so that a click hits the row it aims at. */
