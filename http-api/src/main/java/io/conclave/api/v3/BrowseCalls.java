@@ -1,7 +1,6 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
-import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.command.KeyBrowser.Entry;
@@ -56,13 +55,13 @@ public final class BrowseCalls {
   }
 
   CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
-    Caller caller = reads.caller(from);
-    return reads.serializable(
+    return reads.filtered(
         from,
-        call.name().equals("BrowseLeases") ? LeaseCalls.TO_LIST : HistoryCalls.ANY_USER,
-        tree ->
+        true,
+        call.name().equals("BrowseLeases") ? LeaseCalls.TO_LIST : Reads.Permission.ANY_USER,
+        (tree, readable) ->
             keys.readInHeap(
-                () -> new Listing(tree, caller, request).reply(call.name()),
+                () -> new Listing(tree, readable, request).reply(call.name()),
                 why -> new Reply.Failed(Writes.unavailable(why.cause()))));
   }
 
@@ -76,11 +75,11 @@ public final class BrowseCalls {
     private final long now = keys.clusterTime();
     private long bytes;
 
-    Listing(KeySpace tree, Caller caller, Message request) {
+    Listing(KeySpace tree, KeyRanges readable, Message request) {
       this.tree = tree;
       this.browser = tree.browser();
       this.request = request;
-      this.readable = UsageCalls.readable(tree, caller);
+      this.readable = readable;
       long wanted = request.number("limit");
       this.limit = (int) (wanted > 0 ? Math.min(wanted, LIMIT_MAX) : LIMIT_DEFAULT);
     }

@@ -2,14 +2,13 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.Reads.Permission;
-import io.conclave.auth.AccessRule;
-import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.net.grpc.Credentials;
@@ -28,8 +27,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The service {@code History}, which etcd does not have: who changed which key, and when. */
@@ -46,9 +43,6 @@ public final class HistoryCalls {
 
   /** The year 10000, in milliseconds since 1970. */
   private static final long TIME_MAX = 253_402_300_800_000L;
-
-  static final Permission ANY_USER =
-      (tree, caller) -> !tree.auth().isEnabled() || AccessRule.hasRoles(tree.auth(), caller);
 
   private final KeyGateway keys;
   private final Reads reads;
@@ -71,38 +65,30 @@ public final class HistoryCalls {
     }
     if (call.name().equals("RevisionGet")) {
       long time = Math.clamp(request.number("time"), 0, TIME_MAX);
-      return reads.linearizable(from, ANY_USER, tree -> offLoop(() -> revisionAt(tree, time)));
+      return reads.linearizable(
+          from, Permission.ANY_USER, tree -> offLoop(() -> revisionAt(tree, time)));
     }
     KeyRange range = new KeyRange(request.bytes("key"), request.bytes("range_end"));
     if (range.key().isEmpty()) {
       return Reply.now(Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"));
     }
-    Caller caller = reads.caller(from);
-    Permission needed = range.isOneKey() ? Permission.toRead(range) : ANY_USER;
-    Function<KeySpace, CompletionStage<Reply>> list =
-        tree -> offLoop(() -> changes(tree, query(request, range, visible(tree, caller, range))));
-    return request.flag("serializable")
-        ? reads.serializable(from, needed, list)
-        : reads.linearizable(from, needed, list);
+    return reads.filtered(
+        from,
+        request.flag("serializable"),
+        range.isOneKey() ? Permission.toRead(range) : Permission.ANY_USER,
+        (tree, readable) -> offLoop(() -> changes(tree, query(request, range, readable))));
   }
 
   private CompletionStage<Reply> offLoop(Supplier<Reply> read) {
     return keys.readOn(threads, read, why -> new Reply.Failed(Writes.unavailable(why.cause())));
   }
 
-  private static Predicate<Bytes> visible(KeySpace tree, Caller caller, KeyRange range) {
-    return Permission.toRead(range).isGranted(tree, caller)
-        ? _ -> true
-        : key -> Permission.toRead(KeyRange.of(key)).isGranted(tree, caller);
-  }
-
-  private static ChangeSearch.Query query(
-      Message request, KeyRange range, Predicate<Bytes> visible) {
+  private static ChangeSearch.Query query(Message request, KeyRange range, KeyRanges readable) {
     long last = request.number("max_revision");
     long limit = request.number("limit");
     return new ChangeSearch.Query(
         range,
-        visible,
+        readable.encloses(range) ? _ -> true : key -> readable.encloses(KeyRange.of(key)),
         request.number("min_revision"),
         last > 0 ? last : Long.MAX_VALUE,
         request.flag("newest_first"),

@@ -2,10 +2,12 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyGateway.Latest;
+import io.conclave.auth.AccessRule;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Credentials;
@@ -30,6 +32,9 @@ final class Reads {
   /** The permission that a read needs. */
   @FunctionalInterface
   interface Permission {
+    Permission ANY_USER =
+        (tree, caller) -> !tree.auth().isEnabled() || AccessRule.hasRoles(tree.auth(), caller);
+
     boolean isGranted(KeySpace tree, Caller caller);
 
     static Permission toRun(KeyOperation operation) {
@@ -39,6 +44,12 @@ final class Reads {
     static Permission toRead(KeyRange keys) {
       return toRun(KeyOperation.Range.of(keys));
     }
+  }
+
+  /** A read whose response leaves out the keys that are not {@code readable} for its client. */
+  @FunctionalInterface
+  interface FilteredRead {
+    CompletionStage<Reply> apply(KeySpace tree, KeyRanges readable);
   }
 
   /** Starts a read of the whole store. */
@@ -60,12 +71,34 @@ final class Reads {
   /** Reads from a tree that holds every write acknowledged before now. */
   CompletionStage<Reply> linearizable(
       Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
+    return withLinearizableTree(tree -> checked(from, tree, needed, _ -> read.apply(tree)));
+  }
+
+  /** Reads with the keys that the client may read according to the same tree. */
+  CompletionStage<Reply> filtered(
+      Credentials from, boolean isSerializable, Permission needed, FilteredRead read) {
+    Function<KeySpace, CompletionStage<Reply>> check =
+        tree -> checked(from, tree, needed, caller -> read.apply(tree, readable(tree, caller)));
+    return isSerializable ? check.apply(keys.newest()) : withLinearizableTree(check);
+  }
+
+  private static KeyRanges readable(KeySpace tree, Caller caller) {
+    if (Permission.toRead(KeyRange.ALL).isGranted(tree, caller)) {
+      return KeyRanges.ALL;
+    }
+    return KeyRanges.of(
+        AccessRule.readScopes(tree.auth(), caller).stream()
+            .map(scope -> new KeyRange(scope.key(), scope.end()))
+            .toList());
+  }
+
+  private CompletionStage<Reply> withLinearizableTree(
+      Function<KeySpace, CompletionStage<Reply>> read) {
     return keys.linearizable()
         .thenCompose(
             reply ->
                 switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition applied) ->
-                      checked(from, tree, needed, read);
+                  case MemberReply.Done(KeySpace tree, LogPosition applied) -> read.apply(tree);
                   case MemberReply.Failed(Failure why) ->
                       Reply.now(new Reply.Failed(Writes.unavailable(why.cause())));
                 });
@@ -100,16 +133,18 @@ final class Reads {
   /** Reads from the newest tree of this member, which may be stale. */
   CompletionStage<Reply> serializable(
       Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
-    return checked(from, keys.newest(), needed, read);
+    KeySpace tree = keys.newest();
+    return checked(from, tree, needed, _ -> read.apply(tree));
   }
 
   private CompletionStage<Reply> checked(
       Credentials from,
       KeySpace tree,
       Permission needed,
-      Function<KeySpace, CompletionStage<Reply>> read) {
-    Optional<Status> refusal = refusal(access.caller(from, tree), tree, needed);
-    return refusal.isPresent() ? Reply.now(new Reply.Failed(refusal.get())) : read.apply(tree);
+      Function<Caller, CompletionStage<Reply>> read) {
+    Caller caller = access.caller(from, tree);
+    Optional<Status> refusal = refusal(caller, tree, needed);
+    return refusal.isPresent() ? Reply.now(new Reply.Failed(refusal.get())) : read.apply(caller);
   }
 
   /** Returns the newest tree of this member to a call that reads repeatedly. */

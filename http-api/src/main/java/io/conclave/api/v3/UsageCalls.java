@@ -1,12 +1,9 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
-import io.conclave.auth.AccessRule;
-import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.history.UsageSearch.Usage;
-import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Credentials;
@@ -59,28 +56,17 @@ final class UsageCalls {
     if (!request.bytes("after").isEmpty() && !request.flag("by_name")) {
       return Reply.now(Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: after requires by_name"));
     }
-    Caller caller = reads.caller(from);
     Function<Failure, Reply> tooLate = why -> new Reply.Failed(Writes.unavailable(why.cause()));
-    Function<KeySpace, CompletionStage<Reply>> count =
-        tree -> {
-          Supplier<Reply> read = () -> usage(tree, query(request, readable(tree, caller)));
+    return reads.filtered(
+        from,
+        request.flag("serializable"),
+        Reads.Permission.ANY_USER,
+        (tree, readable) -> {
+          Supplier<Reply> read = () -> usage(tree, query(request, readable));
           return request.flag("live_only")
               ? keys.readInHeap(read, tooLate)
               : keys.readOn(scans, read, tooLate);
-        };
-    return request.flag("serializable")
-        ? reads.serializable(from, HistoryCalls.ANY_USER, count)
-        : reads.linearizable(from, HistoryCalls.ANY_USER, count);
-  }
-
-  static KeyRanges readable(KeySpace tree, Caller caller) {
-    if (Reads.Permission.toRead(KeyRange.ALL).isGranted(tree, caller)) {
-      return KeyRanges.ALL;
-    }
-    return KeyRanges.of(
-        AccessRule.readScopes(tree.auth(), caller).stream()
-            .map(scope -> new KeyRange(scope.key(), scope.end()))
-            .toList());
+        });
   }
 
   private static UsageSearch.Query query(Message request, KeyRanges readable) {

@@ -186,9 +186,12 @@ final class V3AuthorizationTest {
     must(client, "Auth/UserGrantRole", "{'user':'root','role':'root'}");
     must(client, "Auth/UserAdd", "{'name':'nobody','password':'pw'}");
     must(client, "Auth/AuthEnable", "{}");
-    return must(client, "Auth/Authenticate", "{'name':'nobody','password':'pw'}")
-        .bytes("token")
-        .utf8();
+    return logIn(client, "nobody");
+  }
+
+  private static String logIn(GrpcClient client, String user) throws Exception {
+    String request = "{'name':'%s','password':'pw'}".formatted(user);
+    return must(client, "Auth/Authenticate", request).bytes("token").utf8();
   }
 
   private static Message must(GrpcClient client, String name, String request) throws Exception {
@@ -227,6 +230,43 @@ final class V3AuthorizationTest {
     }
   }
 
+  @Test
+  void theCursorOfAListingNamesOnlyAKeyThatTheCallerMayRead() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(server.clientPort())) {
+      must(client, "KV/Put", "{'key':'</secret/a>'}");
+      must(client, "KV/Put", "{'key':'</secret/z>'}");
+      must(client, "Auth/RoleAdd", "{'name':'some'}");
+      must(client, "Auth/RoleGrantPermission", "{'name':'some','perm':{'key':'</secret/a>'}}");
+      must(client, "Auth/RoleGrantPermission", "{'name':'some','perm':{'key':'</secret/z>'}}");
+      must(client, "Auth/UserAdd", "{'name':'ann','password':'pw'}");
+      must(client, "Auth/UserGrantRole", "{'user':'ann','role':'some'}");
+      protect(client);
+
+      String request = json("{'prefix':'</secret/>','limit':1}");
+      String page = byJson(server, "browse/keys", logIn(client, "ann"), request);
+      assertTrue(page.contains(json("'key':'</secret/a>'")), page);
+      assertTrue(page.contains(json("'next':'<z>'")), page);
+    }
+  }
+
+  @Test
+  void aMemberThatLagsListsTheKeysOfAUserThatItDoesNotKnowYet() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(server.clientPort())) {
+      KeySpace withoutUsers = server.gateways().published().tree().get();
+      protect(client);
+      String token = logIn(client, "root");
+      server.gateways().published().tree().set(withoutUsers);
+
+      for (String path : new String[] {"history/changes", "usage"}) {
+        String request = ROWS.get(name(EtcdApi.ofGateway(path).orElseThrow())).request;
+        String response = byJson(server, path, token, request);
+        assertTrue(response.contains(base64("/secret/db")), response);
+      }
+    }
+  }
+
   /** Clients resume at another member after a failed stream, but not after a canceled watch. */
   @Test
   void aMemberThatCannotKnowTheCurrentRightsFailsTheWatchStream() throws Exception {
@@ -234,8 +274,7 @@ final class V3AuthorizationTest {
     try (var server = TestServer.start("conclave.http.v3 = on", nanos::get);
         var client = new GrpcClient(server.clientPort())) {
       protect(client);
-      String login = "{'name':'root','password':'pw'}";
-      client.showToken(must(client, "Auth/Authenticate", login).bytes("token").utf8());
+      client.showToken(logIn(client, "root"));
       EtcdApi.Call call = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow();
       GrpcStream watch = client.open(call);
       watch.send(parse(call, json("{'create_request':{'key':'</a>'}}")));
