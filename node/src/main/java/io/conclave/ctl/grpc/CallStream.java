@@ -121,16 +121,20 @@ public final class CallStream implements AutoCloseable {
     String status = headers.get("grpc-status");
     if (status == null) {
       String http = headers.getOrDefault(":status", "none");
+      String hint = http.equals("404") ? "; it may run with --v3 off" : "";
       throw new CallFailure(
           http.startsWith("5") ? Code.UNAVAILABLE : Code.UNKNOWN,
-          endpoint() + " did not respond with gRPC (HTTP status " + http + ")");
+          endpoint() + " did not respond with gRPC (HTTP status " + http + ")" + hint);
     }
     if (!status.equals("0")) {
       Code code = Code.UNKNOWN;
       for (Code known : Code.values()) {
         code = status.equals(Integer.toString(known.number())) ? known : code;
       }
-      throw new CallFailure(code, percentDecoded(headers.getOrDefault("grpc-message", "")));
+      boolean isUnknown = code == Code.UNIMPLEMENTED && call.path().startsWith("conclavepb.");
+      String hint =
+          isUnknown ? "; etcd and older releases of Conclave do not have this command" : "";
+      throw new CallFailure(code, percentDecoded(headers.getOrDefault("grpc-message", "")) + hint);
     }
   }
 
