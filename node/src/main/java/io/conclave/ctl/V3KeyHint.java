@@ -1,5 +1,7 @@
 package io.conclave.ctl;
 
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import java.util.List;
 
@@ -34,7 +36,7 @@ final class V3KeyHint {
   }
 
   private static String forShell(String key) {
-    String word = key.matches("[\\w/.:=@+-]+") ? key : "'" + key.replace("'", "'\\''") + "'";
+    String word = TerminalText.shellWord(Bytes.utf8(key));
     return key.startsWith("-") ? "-- " + word : word;
   }
 }

@@ -35,7 +35,7 @@ public final class Client implements AutoCloseable {
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** The calls other than reads that have the same effect if they are sent twice. */
-  private static final Set<String> REPEATABLE = Set.of("Authenticate", "HashKV", "Usage");
+  private static final Set<String> REPEATABLE = Set.of("Authenticate", "HashKV");
 
   /** The calls of streams in which the client sends more than one request. */
   private static final Set<String> BIDIRECTIONAL = Set.of("Watch", "LeaseKeepAlive");

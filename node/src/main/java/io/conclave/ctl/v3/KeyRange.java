@@ -14,14 +14,7 @@ record KeyRange(Bytes key, Bytes end) {
   private static final Bytes ZERO = Bytes.adopt(new byte[1]);
 
   static KeyRange prefix(Bytes prefix) {
-    for (int i = prefix.length() - 1; i >= 0; i--) {
-      if (prefix.at(i) != (byte) 0xff) {
-        byte[] end = prefix.slice(0, i + 1).toArray();
-        end[i]++;
-        return new KeyRange(prefix, Bytes.adopt(end));
-      }
-    }
-    return from(prefix);
+    return prefix.isEmpty() ? from(prefix) : new KeyRange(prefix, prefix.prefixEnd());
   }
 
   static KeyRange from(Bytes key) {
