@@ -117,24 +117,14 @@ public final class Undo {
 
   /** Points out the two usual mistakes in a target: one revision too late, or far too early. */
   private void explainTarget(UndoPlan plan, UndoReport report) throws StoreFailure, IOException {
-    List<Message> deletes = new ArrayList<>();
     if (request.to instanceof Moment.Time(Instant time)) {
       console
           .out()
           .printf(
               "Revision %d is the state at %s.%n",
               plan.target, Moment.format(time, ZoneId.systemDefault()));
-    } else {
-      Message atTarget =
-          Store.about("ChangeListRequest", plan.scope.keys())
-              .set("newest_first", true)
-              .set("max_revision", plan.target)
-              .set("limit", 1);
-      store.changes(atTarget, change -> !deletes.add(change));
-      deletes.removeIf(
-          change -> change.number("revision") != plan.target || change.message("kv").isPresent());
     }
-    if (!deletes.isEmpty()) {
+    if (request.to instanceof Moment.Revision && deletedAtTarget(plan)) {
       console
           .out()
           .printf(
@@ -143,6 +133,23 @@ public final class Undo {
     } else if (plan.steps.values().stream().allMatch(Step::isDelete)) {
       console.out().println("This plan only deletes: none of these keys existed at the target.");
     }
+  }
+
+  private boolean deletedAtTarget(UndoPlan plan) throws StoreFailure, IOException {
+    List<Message> first = new ArrayList<>();
+    Message atTarget =
+        Store.about("ChangeListRequest", plan.scope.keys())
+            .set("min_revision", plan.target)
+            .set("max_revision", plan.target)
+            .set("limit", 1);
+    try {
+      store.changes(atTarget, change -> !first.add(change));
+    } catch (StoreFailure failure) {
+      if (!failure.isCompacted()) {
+        throw failure;
+      }
+    }
+    return first.stream().anyMatch(change -> change.message("kv").isEmpty());
   }
 
   /** Users often name the revision of the mistake, instead of the one before it. */
