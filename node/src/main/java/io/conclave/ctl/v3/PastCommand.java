@@ -6,10 +6,16 @@ import io.conclave.ctl.history.Scope;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.process.Failure;
+import io.conclave.go.GoText;
 import java.io.IOException;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Stack;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -18,8 +24,24 @@ abstract class PastCommand extends V3Command {
   @Parameters(paramLabel = "KEY", hideParamSyntax = true, description = "the key, or the prefix")
   List<Bytes> arguments = new ArrayList<>();
 
-  @Option(names = "--prefix", description = "all keys that begin with KEY")
+  @Option(
+      names = "--prefix",
+      preprocessor = AttachedPrefix.class,
+      description = "all keys that begin with KEY")
   boolean prefix;
+
+  /** Reads {@code --prefix=P} as {@code --prefix P}. */
+  static final class AttachedPrefix implements IParameterPreprocessor {
+    @Override
+    public boolean preprocess(
+        Stack<String> words, CommandSpec command, ArgSpec flag, Map<String, Object> info) {
+      boolean isPrefix = "=".equals(info.get("separator")) && GoText.bool(words.peek()).isEmpty();
+      if (isPrefix) {
+        flag.setValue(true);
+      }
+      return isPrefix;
+    }
+  }
 
   /** Checks the flags and does the work. */
   abstract void run(Scope scope) throws Failure, StoreFailure, IOException;

@@ -77,7 +77,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
     long before = put("rw2", "4");
     deleteAll();
 
-    assertEquals(0, ctl("history --prefix /ann/ --action delete --username ann:a"));
+    assertEquals(0, ctl("history --prefix=/ann/ --action delete --username ann:a"));
     assertEquals(List.of("root delete ro", "root delete rw1", "root delete rw2"), rows());
     assertPrinted("Keys that you may not read");
     assertEquals(0, undo(before, "--yes --user ann:a"), this::printed);
