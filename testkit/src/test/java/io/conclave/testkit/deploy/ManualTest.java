@@ -59,7 +59,8 @@ final class ManualTest {
         "docs/command-line.md",
         "docs/history.md",
         "docs/logging.md",
-        "docs/tls.md"
+        "docs/tls.md",
+        "docs/v2.md"
       })
   void commandsSucceed(String page) throws Exception {
     List<String> commands = commandsOf(page);
