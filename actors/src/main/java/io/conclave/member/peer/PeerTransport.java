@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Does the I/O for {@link PeerHandshakes}: sends messages to peers and saves the pins. Messages go
  * over {@link PeerStreams}, or over Artery where no stream is connected. Greetings are sent by
  * actor selection, because Artery's plain messages don't reach the successor of a peer that stopped
- * gracefully (architecture, "What it rests on").
+ * gracefully (architecture, "Assumptions about libraries").
  */
 public final class PeerTransport implements PeerHandshakes.Effects {
   private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);

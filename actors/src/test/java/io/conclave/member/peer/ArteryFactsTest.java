@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the behaviour of Pekko's remoting that we rely on (architecture, "What it rests on"), so
- * that an upgrade of Pekko can't change it unnoticed.
+ * Checks the behaviour of Pekko's remoting that we rely on (architecture, "Assumptions about
+ * libraries"), so that an upgrade of Pekko can't change it unnoticed.
  */
 @Tag("slow")
 final class ArteryFactsTest {
