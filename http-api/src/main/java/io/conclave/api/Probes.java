@@ -62,7 +62,7 @@ public final class Probes implements RequestHandler {
   private enum Check {
     /** Always passes: a restart would not help a member that responds, even one that starts. */
     RUNNING,
-    /** Always passes: a member that finds damaged data exits. */
+    /** Always passes: a damaged journal ends the member, and a damaged value raises an alarm. */
     DATA_CORRUPTION,
     SERIALIZABLE_READ,
     LINEARIZABLE_READ,
