@@ -43,6 +43,8 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <!-- Only the programs use it. An application that embeds a member has its own provider. -->
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

@@ -24,7 +24,8 @@ import org.apache.pekko.dispatch.ExecutorServiceFactory;
  * lent. So neither sockets nor the journal are delayed for long.
  *
  * <p>If the system can't create more threads for this process, an event loop only logs that a part
- * of the member failed. On other threads Pekko ends the process in that case.
+ * of the member failed. On other threads Pekko ends the process, or an embedded member, in that
+ * case.
  */
 public final class LentThreads extends ExecutorServiceConfigurator {
   private static final ThreadLocal<Lent> CURRENT = new ThreadLocal<>();

@@ -3,8 +3,10 @@ package io.conclave.aot;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.client.DnsCache;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.node.log.LogbackFile;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.DataOutputStream;
@@ -65,6 +67,8 @@ final class CtlRehearsal {
 
   /** Starts the stub and runs the commands. An exception here would also occur in real use. */
   public static void main(String[] words) throws IOException {
+    DnsCache.shorten();
+    LogbackFile.selectForCommand();
     try (var server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         var nowhere = new PrintStream(PrintStream.nullOutputStream(), false, UTF_8)) {
       String url = "http://127.0.0.1:" + server.getLocalPort();

@@ -1,9 +1,13 @@
 package io.conclave.aot;
 
+import io.conclave.client.DnsCache;
 import io.conclave.member.peer.FreePort;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.node.log.LogLevels;
+import io.conclave.node.log.LogbackFile;
+import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.DurableFiles;
 import java.io.IOException;
 import java.net.URI;
@@ -15,6 +19,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +62,9 @@ final class MemberRehearsal {
    * @param args the directory in which temporary data directories are created and deleted again
    */
   public static void main(String[] args) {
+    DnsCache.shorten();
+    LogbackFile.selectForServer();
+    LogLevels.of('E', "", new StartupLog(System.err, InstantSource.system())).apply();
     CompletableFuture.delayedExecutor(MINUTES_MAX, TimeUnit.MINUTES)
         .execute(MemberRehearsal::giveUp);
     try {
@@ -206,9 +214,7 @@ final class MemberRehearsal {
       flags.addAll(List.of("--listen-peer-urls", urls.get(number)));
       flags.addAll(List.of("--initial-advertise-peer-urls", urls.get(number)));
       flags.addAll(List.of("--initial-cluster", String.join(",", cluster)));
-      flags.addAll(
-          List.of(
-              "--snapshot-count", SNAPSHOT_COUNT, "--log-package-levels", "*=ERROR,pekko=ERROR"));
+      flags.addAll(List.of("--snapshot-count", SNAPSHOT_COUNT));
       members.add(new TrainingMember(name, clientUrl, flags));
     }
     return members;
@@ -238,7 +244,6 @@ final class MemberRehearsal {
     /** Stops the member, and waits until its sockets and files are released. */
     private void stop() {
       member.close();
-      member.ended().toCompletableFuture().join();
     }
   }
 }

@@ -2,11 +2,13 @@ package io.conclave.ctl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.client.DnsCache;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.v3.Root;
 import io.conclave.node.flags.BuildVersion;
+import io.conclave.node.log.LogbackFile;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -29,6 +31,8 @@ public final class Conclavectl {
   /** Runs the command and ends the process with its status. */
   public static void main(String[] words) {
     Locale.setDefault(Locale.ROOT); // other locales format digits differently
+    DnsCache.shorten();
+    LogbackFile.selectForCommand();
     var out = new PrintStream(new BufferedOutputStream(new Output()), false, UTF_8);
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
     int status = run(Words.ofProcess(words), new Console(System.in, out, err, System.getenv()));

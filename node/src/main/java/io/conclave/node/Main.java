@@ -1,5 +1,7 @@
 package io.conclave.node;
 
+import com.typesafe.config.Config;
+import io.conclave.client.DnsCache;
 import io.conclave.member.ExitCode;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
@@ -16,6 +18,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.V3Flags;
 import io.conclave.node.log.LogLevels;
+import io.conclave.node.log.LogbackFile;
 import io.conclave.node.log.StartupLog;
 import io.conclave.proxy.Proxy;
 import java.net.SocketAddress;
@@ -54,6 +57,8 @@ public final class Main {
     try {
       CommandLine.Request request = CommandLine.read(List.of(args), System.getenv(), log);
       if (request instanceof CommandLine.Request.Start(FlagValues values)) {
+        DnsCache.shorten();
+        LogbackFile.selectForServer();
         LogFlags.apply(values, log);
       }
       log.release();
@@ -121,13 +126,8 @@ public final class Main {
       }
       HeapResizer.start();
       return RunningMember.start(
-              values,
-              settings,
-              log,
-              RunningMember.SYSTEM_CLOCKS,
-              new ProcessExit(),
-              Main::notifySupervisor)
-          ::close;
+              values, settings, log, RunningMember.SYSTEM_CLOCKS, new ServerHost())
+          ::closeWithinGrace;
     } catch (ClusterIsFull full) {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {
         throw StartRefused.because("%s", full.getMessage());
@@ -195,12 +195,32 @@ public final class Main {
   }
 
   /**
-   * Ends the process with an exit code that gives a supervisor the reason. After a failed write
-   * nothing more may be acknowledged, so the process halts at once; otherwise the JVM's shutdown
-   * hook stops the member gracefully.
+   * The server as the host of its member. It ends the process with an exit code that gives a
+   * supervisor the reason. After a failed write nothing more may be acknowledged, so the process
+   * halts at once; otherwise the JVM's shutdown hook stops the member gracefully.
    */
-  private static final class ProcessExit implements NodeGuardian.Exit {
+  private static final class ServerHost implements Host {
     private static final Logger LOG = LoggerFactory.getLogger(Main.class);
+
+    @Override
+    public Config config() {
+      return NodeConfig.ofServer();
+    }
+
+    @Override
+    public Runnable logLevels(FlagValues values, StartupLog log) {
+      return LogFlags.levels(values, log)::apply;
+    }
+
+    @Override
+    public void setLogLevel(Level level) {
+      LogLevels.setRoot(level);
+    }
+
+    @Override
+    public void listening() {
+      notifySupervisor();
+    }
 
     @Override
     public void exit(ExitCode code, String reason) {

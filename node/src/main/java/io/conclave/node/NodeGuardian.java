@@ -3,7 +3,6 @@ package io.conclave.node;
 import io.conclave.api.routes.Apis;
 import io.conclave.api.routes.RootHandlers;
 import io.conclave.keyspace.state.ClusterMember;
-import io.conclave.member.ExitHandler;
 import io.conclave.member.Founding;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
@@ -107,21 +106,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   }
 
   /**
-   * Ends a member for an internal reason. The program that runs the member decides whether the
-   * process ends too.
-   */
-  interface Exit extends ExitHandler {
-    /** Refuses the start for a reason that was found only while starting. */
-    void refuse(String reason);
-  }
-
-  /**
    * The parameters of a guardian.
    *
    * @param peerTls TLS for peer connections, if the member has usable certificate files
-   * @param exit ends the process
-   * @param listening called once, on a thread that may block, when the journal has been read and
-   *     clients can connect, whether or not there is a quorum
+   * @param ready called when the member serves the requests of all APIs; must not block
    * @param move stops this guardian and restarts the member at another address; returns at once
    * @param route receives the factory of the route that an embedding application can mount
    */
@@ -132,8 +120,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       PeerSetup peers,
       Optional<PeerTls> peerTls,
       Clocks clocks,
-      Exit exit,
-      Runnable listening,
+      Host host,
+      Runnable ready,
       Consumer<ArteryAddress> move,
       Consumer<Supplier<Route>> route) {}
 
@@ -145,6 +133,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     super(context);
     this.timers = timers;
     this.member = member;
+    member.host().starting(context.getSystem());
     MessageStreams messages =
         new MessageStreams(
             MemberLoops.of(context.getSystem().classicSystem()),
@@ -306,14 +295,14 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     if (handedOver) {
       stopHttp();
     }
-    member.exit().refuse(ListenCheck.problem(cause));
+    member.host().refuse(ListenCheck.problem(cause));
     return this;
   }
 
   private Behavior<Command> onCheckReady() {
     if (!listeningReported && !published.now().get().equals(ClusterNow.UNKNOWN)) {
       listeningReported = true;
-      onBlocking(member.listening());
+      onBlocking(member.host()::listening);
     }
     MemberView view = published.view().get();
     if (view.ready()) {
@@ -328,6 +317,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
           .log("ready to serve clients");
       // Test suites and start scripts that were written for etcd 3 wait for these words.
       LOG.info("ready to serve client requests");
+      published.founded().thenRun(member.ready());
     }
     return this;
   }

@@ -21,25 +21,21 @@ import io.conclave.node.bootstrap.Restoring;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.BuildVersion;
-import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
-import io.conclave.node.flags.LogFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
-import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerTls;
 import io.conclave.settings.InvalidSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -81,8 +77,8 @@ public final class RunningMember implements AutoCloseable {
   private final Founding founding;
   private final Optional<PeerTls> peerTls;
   private final Clocks clocks;
-  private final NodeGuardian.Exit exit;
-  private final Runnable listening;
+  private final Host host;
+  private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Done> ended = new CompletableFuture<>();
   private final MemberRoute route = new MemberRoute();
   private volatile ActorSystem<NodeGuardian.Command> system;
@@ -101,62 +97,33 @@ public final class RunningMember implements AutoCloseable {
       Founding founding,
       Optional<PeerTls> peerTls,
       Clocks clocks,
-      NodeGuardian.Exit exit,
-      Runnable listening) {
+      Host host) {
     this.settings = settings;
     this.directory = directory;
     this.founding = founding;
     this.peerTls = peerTls;
     this.clocks = clocks;
-    this.exit = exit;
-    this.listening = listening;
+    this.host = host;
   }
 
   /**
-   * Starts an embedded member with command line flags. Returns before the member is ready to serve.
-   * A member that must end, for example because it was removed, ends by itself and logs the reason;
-   * {@link #ended} then completes.
+   * Starts an embedded member with command line flags. Returns before the member is ready to serve;
+   * see {@link #awaitReady}. A member that must end, for example because it was removed, ends by
+   * itself and leaves the JVM running; {@link #failure} then gives the reason.
    *
-   * @throws StartRefused if the flags or the machine don't allow the start
+   * @throws StartRefused if the flags, the machine or the class path don't allow the start
    */
   public static RunningMember start(List<String> flags) throws StartRefused {
-    return start(flags, SYSTEM_CLOCKS);
-  }
-
-  /** Starts an embedded member with the given clocks, for tests that control when TTLs expire. */
-  static RunningMember start(List<String> flags, Clocks clocks) throws StartRefused {
-    var log = new StartupLog(System.err, InstantSource.system());
-    return switch (CommandLine.read(flags, Map.of(), log)) {
-      case CommandLine.Request.Start(FlagValues values) -> {
-        LogFlags.warnIfEmbedded(values, log);
-        var exit = new EmbeddedExit();
-        try {
-          RunningMember member =
-              start(values, NodeSettings.from(values, log), log, clocks, exit, () -> {});
-          exit.member.complete(member);
-          yield member;
-        } catch (ClusterIsFull full) {
-          throw StartRefused.because("%s", full.getMessage());
-        }
-      }
-      case CommandLine.Request.Print(String text) -> throw StartRefused.because("%s", text);
-      case CommandLine.Request.Misused(String problem) -> throw StartRefused.because("%s", problem);
-    };
+    return EmbeddedHost.start(flags, SYSTEM_CLOCKS);
   }
 
   /**
    * Starts a member. All cheap checks run before anything is written to the disk.
    *
-   * @param listening called when clients can connect, on a thread that may block
    * @throws ClusterIsFull if the discovery service reports that the cluster is full
    */
   static RunningMember start(
-      FlagValues values,
-      NodeSettings settings,
-      StartupLog log,
-      Clocks clocks,
-      NodeGuardian.Exit exit,
-      Runnable listening)
+      FlagValues values, NodeSettings settings, StartupLog log, Clocks clocks, Host host)
       throws ClusterIsFull, StartRefused {
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
@@ -175,7 +142,7 @@ public final class RunningMember implements AutoCloseable {
         content == DataDirectory.Content.NOTHING && restoring.isEmpty()
             ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
             : Optional.empty();
-    LogLevels levels = LogFlags.levels(values, log);
+    Runnable applyLogLevels = host.logLevels(values, log);
     if (anew) {
       // Delete only now, so that the data survives if the cluster refuses the member.
       DataDirectory.clear(settings);
@@ -192,7 +159,7 @@ public final class RunningMember implements AutoCloseable {
                   directory.identity().orElseThrow().member(),
                   settings.dataDirectory()));
       ArteryAddress address = address(directory, settings, log);
-      levels.apply();
+      applyLogLevels.run();
       var member =
           new RunningMember(
               settings,
@@ -200,8 +167,7 @@ public final class RunningMember implements AutoCloseable {
               Bootstrap.founding(directory, bootstrap, settings.forceNewCluster()),
               peerTls(settings, log),
               clocks,
-              exit,
-              listening);
+              host);
       member.begin(address);
       if (DataDirectory.layoutOf(settings).isTakenOver()) {
         var watch = new SuccessionWatch(member, settings, directory);
@@ -209,7 +175,7 @@ public final class RunningMember implements AutoCloseable {
         Thread.ofPlatform().name("succession").daemon(false).start(watch);
       }
       return member;
-    } catch (StartRefused | RuntimeException refused) {
+    } catch (StartRefused | RuntimeException | Error refused) {
       release(directory);
       throw refused;
     }
@@ -315,13 +281,14 @@ public final class RunningMember implements AutoCloseable {
             peerSetup(directory, at),
             peerTls,
             clocks,
-            exit,
-            listening,
+            host,
+            () -> ready.complete(Done.getInstance()),
             to -> Thread.ofPlatform().name("move").start(() -> move(to)),
             route::replace);
     for (int attempt = 1; ; attempt++) {
       int port = freeLoopbackPort(own -> ListenCheck.isListenedOn(settings, own));
-      Config config = NodeConfig.of(settings, directory, at, port, peerTls.isPresent());
+      Config config =
+          NodeConfig.of(host.config(), settings, directory, at, port, peerTls.isPresent());
       try {
         NodeConfig.check(config);
         MemberActors.Settings modules = MemberActors.Settings.from(config);
@@ -378,10 +345,17 @@ public final class RunningMember implements AutoCloseable {
       work.run();
       begin(address);
     } catch (StartRefused refused) {
-      closing = true;
-      exit.refuse(refused.getMessage());
-      end(); // no actor system is left whose termination would call this
+      endStopped(refused.getMessage());
+    } catch (RuntimeException | LinkageError unexpected) {
+      LOG.error("the restart of the member failed", unexpected);
+      endStopped("cannot restart the member: " + unexpected);
     }
+  }
+
+  private void endStopped(String reason) {
+    closing = true;
+    host.refuse(reason);
+    end(); // no actor system is left whose termination would call this
   }
 
   private static ActorSystemSetup setup(NodeGuardian.Member member, Config config) {
@@ -411,19 +385,43 @@ public final class RunningMember implements AutoCloseable {
 
   /**
    * Stops the member gracefully: leadership is transferred, open watches end, requests in progress
-   * finish, and the journal is sealed. Whatever takes longer than {@code conclave.http.stop-grace}
-   * plus 0.9 seconds is cut off, which is as safe as {@code kill -9} if the process ends then. If
-   * the process continues, the directory stays locked until the member has ended completely.
+   * finish, and the journal is sealed. Returns when the member has ended and has released its ports
+   * and its directory. If the calling thread is interrupted, it returns earlier with the interrupt
+   * status set, and the member ends in the background.
    */
   @Override
-  public synchronized void close() {
+  public void close() {
+    synchronized (this) {
+      if (closing) {
+        system.terminate(); // a restart may have replaced the system that was abandoned
+      } else {
+        closeWithinGrace();
+      }
+    }
+    try {
+      ended.get();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Stops the member for a process that is about to end. Whatever takes longer than {@code
+   * conclave.http.stop-grace} plus 0.9 seconds is cut off, which is as safe as {@code kill -9}.
+   */
+  synchronized void closeWithinGrace() {
     if (ended.isDone()) {
       return;
     }
     closing = true;
     LOG.info("stopping");
-    stop();
-    terminate();
+    try {
+      stop();
+    } finally {
+      terminate();
+    }
   }
 
   private void stop() {
@@ -439,6 +437,43 @@ public final class RunningMember implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Returns the first of the member's advertised client URLs. */
+  public URI clientUrl() {
+    return URI.create(settings.advertiseClientUrls().getFirst().toString());
+  }
+
+  /**
+   * Waits until the member has joined a quorum and serves clients. It does not wait again if the
+   * member loses its quorum later.
+   *
+   * @throws MemberEnded if the member has ended, with the reason
+   * @throws TimeoutException if the member is still starting; it keeps running
+   */
+  public void awaitReady(Duration timeout)
+      throws MemberEnded, TimeoutException, InterruptedException {
+    try {
+      CompletableFuture.anyOf(ready, ended)
+          .get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    } catch (TimeoutException e) {
+      if (host.failure().isPresent()) { // the member is still terminating
+        throw host.failure().get();
+      }
+      throw new TimeoutException(
+          "member %s is not ready after %s: it is still reading its data, or waits for a quorum"
+              .formatted(settings.name(), timeout));
+    }
+    if (ended.isDone()) {
+      throw failure().orElseGet(() -> new MemberEnded("the member was closed"));
+    }
+  }
+
+  /** Returns why the member has ended by itself; empty while it runs and after a normal close. */
+  public Optional<MemberEnded> failure() {
+    return ended.isDone() ? host.failure() : Optional.empty();
   }
 
   /** Completes when all of the member has ended, for whatever reason, and its directory is free. */
@@ -482,7 +517,7 @@ public final class RunningMember implements AutoCloseable {
   /** Ends the member for a reason that was found after it had started. */
   void refuse(String reason) {
     if (!isClosing()) {
-      exit.refuse(reason);
+      host.refuse(reason);
     }
   }
 
@@ -507,7 +542,7 @@ public final class RunningMember implements AutoCloseable {
     peerTls.ifPresent(PeerTls::close);
     release(directory);
     if (!closing) {
-      exit.exit(
+      host.exit(
           ExitCode.RESTARTS_EXHAUSTED,
           "The actor system has terminated; see the log for the cause.");
     }
@@ -534,23 +569,6 @@ public final class RunningMember implements AutoCloseable {
       directory.close();
     } catch (IOException e) {
       LOG.warn("cannot release the lock on the data directory", e);
-    }
-  }
-
-  /** Ends an embedded member without ending the program around it. */
-  private static final class EmbeddedExit implements NodeGuardian.Exit {
-    private final CompletableFuture<RunningMember> member = new CompletableFuture<>();
-
-    @Override
-    public void exit(ExitCode code, String reason) {
-      LOG.atError().addKeyValue("exitCode", code.number()).log(reason);
-      member.thenAccept(RunningMember::abandon);
-    }
-
-    @Override
-    public void refuse(String reason) {
-      LOG.error(reason);
-      member.thenAccept(RunningMember::abandon);
     }
   }
 }

@@ -2,7 +2,9 @@ package io.conclave.node;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -11,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class NodeConfigTest {
-  private final Config ours = ConfigFactory.load();
+  private final Config ours = NodeConfig.ofServer();
 
   private List<String> problems(String overridden) {
     Config other = ConfigFactory.parseString(overridden).withFallback(ours);
@@ -21,6 +23,15 @@ final class NodeConfigTest {
   @Test
   void oursAreFine() {
     NodeConfig.check(ours);
+  }
+
+  @Test
+  void onlyTheServerEndsTheJvmAfterAFatalError() {
+    Config embedded = NodeConfig.ofEmbedded();
+    NodeConfig.check(embedded);
+    assertTrue(ours.getBoolean("pekko.jvm-exit-on-fatal-error"));
+    assertFalse(embedded.getBoolean("pekko.jvm-exit-on-fatal-error"));
+    assertEquals(ours.getConfig("conclave"), embedded.getConfig("conclave"));
   }
 
   @Test

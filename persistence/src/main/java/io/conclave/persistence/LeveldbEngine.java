@@ -32,7 +32,7 @@ enum LeveldbEngine {
   JAVA {
     @Override
     DBFactory factory() {
-      System.setProperty("leveldb.mmap", "false");
+      initialize(Iq80DBFactory.class, "leveldb.mmap", "false");
       require(!Iq80DBFactory.USE_MMAP, "the Java port of LevelDB must run with leveldb.mmap=false");
       return Iq80DBFactory.factory;
     }
@@ -55,18 +55,36 @@ enum LeveldbEngine {
     for (Path stale : DurableFiles.list(libraryDirectory)) {
       Files.delete(stale);
     }
-    System.setProperty("library.leveldbjni.path", libraryDirectory.toString());
     try {
-      Class.forName(JniDBFactory.class.getName(), true, LeveldbEngine.class.getClassLoader());
+      initialize(JniDBFactory.class, "library.leveldbjni.path", libraryDirectory.toString());
       for (Path library : DurableFiles.list(libraryDirectory)) {
         DurableFiles.restrict(library);
       }
       return NATIVE;
-    } catch (ClassNotFoundException | LinkageError e) {
+    } catch (LinkageError e) {
       if (setting.equals("auto")) {
         return JAVA;
       }
       throw new IOException("There is no native LevelDB library for this machine.", e);
+    }
+  }
+
+  /**
+   * Initializes a class that reads a system property once. The property is then restored, because
+   * it belongs to the application if the member is embedded.
+   */
+  private static synchronized void initialize(Class<?> type, String property, String value) {
+    String before = System.setProperty(property, value);
+    try {
+      Class.forName(type.getName(), true, type.getClassLoader());
+    } catch (ClassNotFoundException impossible) {
+      throw new IllegalStateException(impossible);
+    } finally {
+      if (before == null) {
+        System.clearProperty(property);
+      } else {
+        System.setProperty(property, before);
+      }
     }
   }
 

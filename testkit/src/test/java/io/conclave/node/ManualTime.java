@@ -29,7 +29,7 @@ public final class ManualTime {
 
   /** Starts a member on these clocks. */
   public RunningMember start(List<String> flags) throws StartRefused {
-    return RunningMember.start(flags, clocks);
+    return EmbeddedHost.start(flags, clocks);
   }
 
   /** The member's wall clock. */

@@ -1,62 +1,51 @@
 package io.conclave.member.peer;
 
-import java.net.InetAddress;
-import java.net.UnknownHostException;
-import java.net.spi.InetAddressResolver;
-import java.net.spi.InetAddressResolverProvider;
-import java.security.Security;
-import java.util.Objects;
-import java.util.stream.Stream;
+import com.typesafe.config.Config;
+import org.apache.pekko.actor.Actor;
+import org.apache.pekko.event.Logging;
+import org.apache.pekko.event.LoggingAdapter;
+import org.apache.pekko.io.InetAddressDnsResolver;
+import org.apache.pekko.io.SimpleDnsCache;
+import org.apache.pekko.io.SimpleDnsManager;
+import org.apache.pekko.io.dns.DnsProtocol;
+import scala.PartialFunction;
+import scala.runtime.BoxedUnit;
 
 /**
- * A JVM name resolver that understands the host names that {@link PeerAddress} escapes for Pekko.
- * It also shortens the JVM's DNS caching, so that a changed address is noticed soon.
+ * The name resolver of a member's actor system. It is Pekko's default resolver, but understands the
+ * host names that {@link PeerAddress} escapes. Instantiated by {@code member.conf}.
  */
-public final class PeerHosts extends InetAddressResolverProvider {
-  private static final String CACHE_SECONDS = "2";
-
-  /**
-   * The default in the JVM's {@code java.security}: seconds for which a failed lookup is cached.
-   */
-  private static final String DEFAULT_NEGATIVE_CACHE_SECONDS = "10";
-
-  /**
-   * Called by the JVM before the first lookup, and therefore before it reads the cache lifetimes.
-   */
+@SuppressWarnings("deprecation") // the only alternative is a resolver for the whole JVM
+public final class PeerHosts implements org.apache.pekko.io.DnsProvider {
   @Override
-  public InetAddressResolver get(Configuration configuration) {
-    shortenCacheTtl("networkaddress.cache.ttl", "sun.net.inetaddr.ttl", null);
-    shortenCacheTtl(
-        "networkaddress.cache.negative.ttl",
-        "sun.net.inetaddr.negative.ttl",
-        DEFAULT_NEGATIVE_CACHE_SECONDS);
-    InetAddressResolver usual = configuration.builtinResolver();
-    return new InetAddressResolver() {
-      @Override
-      public Stream<InetAddress> lookupByName(String host, LookupPolicy policy)
-          throws UnknownHostException {
-        return usual.lookupByName(PeerAddress.hostName(host), policy);
-      }
-
-      @Override
-      public String lookupByAddress(byte[] address) throws UnknownHostException {
-        return usual.lookupByAddress(address);
-      }
-    };
+  public Class<? extends Actor> actorClass() {
+    return Resolver.class;
   }
 
-  /**
-   * Shortens a cache lifetime, unless the user has set it through its security or system property.
-   */
-  private static void shortenCacheTtl(String security, String system, String usual) {
-    if (Objects.equals(Security.getProperty(security), usual)
-        && System.getProperty(system) == null) {
-      Security.setProperty(security, CACHE_SECONDS);
+  @Override
+  public Class<? extends Actor> managerClass() {
+    return SimpleDnsManager.class;
+  }
+
+  /** Replaces an escaped name with the real one before the lookup. */
+  public static final class Resolver extends InetAddressDnsResolver {
+    public Resolver(SimpleDnsCache cache, Config config) {
+      super(cache, config);
     }
-  }
 
-  @Override
-  public String name() {
-    return "hosts of Conclave's peers";
+    /** Logs as Pekko's class, so that its debug lines do not appear among those of Raft. */
+    @Override
+    public LoggingAdapter log() {
+      return Logging.getLogger(context().system(), InetAddressDnsResolver.class);
+    }
+
+    @Override
+    public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
+      super.aroundReceive(
+          receive,
+          message instanceof DnsProtocol.Resolve lookup
+              ? new DnsProtocol.Resolve(PeerAddress.hostName(lookup.name()), lookup.requestType())
+              : message);
+    }
   }
 }

@@ -2,11 +2,15 @@ package io.conclave.member.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.net.InetAddress;
-import java.security.Security;
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.io.Dns;
+import org.apache.pekko.io.dns.DnsProtocol;
+import org.apache.pekko.pattern.Patterns;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,14 +33,25 @@ final class PeerAddressTest {
     assertEquals(Optional.of(address), PeerAddress.ofUrl("http://" + address));
   }
 
-  /**
-   * The JVM finds {@link PeerHosts} among the services. The system knows 127.1 without a server.
-   */
+  /** The system resolves 127.1 without a name server. */
   @Test
   void theirHostsAreFound() throws Exception {
     String address = PeerAddress.ofUrl("http://127.1:2380").orElseThrow();
     assertEquals("127z2e1.escaped:2380", address);
-    assertEquals("127.0.0.1", InetAddress.getByName("127z2e1.escaped").getHostAddress());
+    String provider = "pekko.io.dns.inet-address.provider-object = " + PeerHosts.class.getName();
+    ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseString(provider));
+    try {
+      Object reply =
+          Patterns.ask(
+                  Dns.get(kit.system()).manager(),
+                  DnsProtocol.resolve("127z2e1.escaped"),
+                  Duration.ofMinutes(1))
+              .toCompletableFuture()
+              .get();
+      assertEquals("127.0.0.1", ((DnsProtocol.Resolved) reply).address().getHostAddress());
+    } finally {
+      kit.shutdownTestKit();
+    }
   }
 
   @ParameterizedTest
@@ -51,13 +66,5 @@ final class PeerAddressTest {
       })
   void whatCanNotBeConnectedToIsNoAddress(String url) {
     assertEquals(Optional.empty(), PeerAddress.ofUrl(url));
-  }
-
-  /** The DNS cache times are in seconds; the JVM's defaults are 30 and 10. */
-  @Test
-  void aHostThatMovedIsSoonFoundAgain() throws Exception {
-    InetAddress.getByName("localhost");
-    assertEquals("2", Security.getProperty("networkaddress.cache.ttl"));
-    assertEquals("2", Security.getProperty("networkaddress.cache.negative.ttl"));
   }
 }

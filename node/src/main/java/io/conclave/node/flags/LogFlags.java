@@ -42,7 +42,14 @@ public final class LogFlags {
    */
   public static void warnIfEmbedded(FlagValues values, StartupLog log) {
     for (Flag flag :
-        List.of(Flag.LOG_OUTPUTS, Flag.LOGGER, Flag.LOG_FORMAT, Flag.ENABLE_LOG_ROTATION)) {
+        List.of(
+            Flag.LOG_OUTPUTS,
+            Flag.LOGGER,
+            Flag.LOG_FORMAT,
+            Flag.ENABLE_LOG_ROTATION,
+            Flag.LOG_LEVEL,
+            Flag.DEBUG,
+            Flag.LOG_PACKAGE_LEVELS)) {
       if (values.isGiven(flag)) {
         log.warn(
             "--%s has no effect: the host program configures the log".formatted(flag.flagName()));

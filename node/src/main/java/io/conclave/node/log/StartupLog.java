@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
 
 /**
  * The log for the time until startup is certain to proceed. It has the format and the outputs of
@@ -15,6 +17,7 @@ public final class StartupLog {
   private static final String LEVELS = "DIWE";
 
   private final InstantSource clock;
+  private final Optional<Logger> hostLogger;
   private LogOutputs outputs;
   private char lowestLevel = 'I';
   private boolean holding;
@@ -27,8 +30,18 @@ public final class StartupLog {
   }
 
   public StartupLog(PrintStream out, InstantSource clock) {
-    this.outputs = LogOutputs.of(out);
+    this(LogOutputs.of(out), clock, Optional.empty());
+  }
+
+  private StartupLog(LogOutputs outputs, InstantSource clock, Optional<Logger> hostLogger) {
+    this.outputs = outputs;
     this.clock = clock;
+    this.hostLogger = hostLogger;
+  }
+
+  /** Returns the log of an embedded member, which passes its lines to the application's logger. */
+  public static StartupLog to(Logger logger) {
+    return new StartupLog(LogOutputs.current(), InstantSource.system(), Optional.of(logger));
   }
 
   /** Holds lines back until {@link #release}, because the flags for the log are not read yet. */
@@ -99,7 +112,13 @@ public final class StartupLog {
   }
 
   private void write(Line line) {
-    if (line.atAnyLevel || LEVELS.indexOf(line.level) >= LEVELS.indexOf(lowestLevel)) {
+    if (hostLogger.isPresent()) {
+      switch (line.level) {
+        case 'E' -> hostLogger.get().error(line.text);
+        case 'W' -> hostLogger.get().warn(line.text);
+        default -> hostLogger.get().info(line.text);
+      }
+    } else if (line.atAnyLevel || LEVELS.indexOf(line.level) >= LEVELS.indexOf(lowestLevel)) {
       outputs.write(line.level, line.formatted());
     }
   }

@@ -181,7 +181,7 @@ final class ArteryMember {
                     bound.getPort(),
                     FRAME_BYTES_MAX,
                     LARGE_FRAME_BYTES_MAX))
-        .withFallback(ConfigFactory.load())
+        .withFallback(ConfigFactory.load("io/conclave/node/member"))
         .resolve();
   }
 

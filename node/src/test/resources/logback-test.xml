@@ -1,0 +1,4 @@
+<configuration>
+  <!-- The tests log as the server does. -->
+  <include resource="io/conclave/node/log/logback.xml"/>
+</configuration>
