@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
@@ -77,6 +78,7 @@ public final class HostedHandler {
     MountPoint mount = hosted.getAttribute(MOUNT_POINT).orElseThrow();
     HostedBody body = new HostedBody(hosted.entity(), materializer);
     HttpRequest request = adapted(hosted, body);
+    BooleanSupplier isGone = ClientGone.of(request);
     return CompletableFuture.completedFuture(target(hosted, mount))
         .thenCompose(
             target ->
@@ -84,6 +86,12 @@ public final class HostedHandler {
                     ? handler.handle(request, target.get())
                     : Responses.now(Responses.badRequest(INVALID_UTF8)))
         .exceptionally(failure -> Responses.failed(request, failure))
+        // The end of a waiting request may overtake the response of the timeout handler.
+        .thenApply(
+            response ->
+                isGone.getAsBoolean() && response.status().intValue() == 400
+                    ? timedOut()
+                    : response)
         .thenApply(response -> withSource(relocated(response, mount.prefix()), materializer))
         .thenCompose(response -> body.consumed().handle((done, failure) -> response));
   }
@@ -141,9 +149,13 @@ public final class HostedHandler {
                     .updateHandler(
                         _ -> {
                           client.notifyDisconnected();
-                          return Responses.plainError(503, "the request has timed out\n");
+                          return timedOut();
                         }));
     return client;
+  }
+
+  private static HttpResponse timedOut() {
+    return Responses.plainError(503, "the request has timed out\n");
   }
 
   /** Puts the mount point in front of the location of a redirect. */
