@@ -58,7 +58,7 @@ final class EmbeddedHostTest {
 
   @Test
   void aMemberServesWithoutChangingTheLogAndHasEndedAfterClose() throws Exception {
-    var root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    var root = rootLogger();
     RunningMember member = RunningMember.start(flags("", "--log-level=debug"));
     try (member;
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
@@ -148,5 +148,12 @@ final class EmbeddedHostTest {
                 "--initial-cluster=default=" + peers + otherMembers),
             Stream.of(more))
         .toList();
+  }
+
+  /** SLF4J holds this lock while another test initializes it, and returns substitutes meanwhile. */
+  private static Logger rootLogger() {
+    synchronized (LoggerFactory.class) {
+      return (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+    }
   }
 }
