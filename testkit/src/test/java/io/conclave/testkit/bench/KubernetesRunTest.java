@@ -26,7 +26,7 @@ final class KubernetesRunTest {
   }
 
   /** Each resource has just more objects than fit on a page. */
-  @Tag("slow")
+  @Tag("campaign")
   @Test
   void aMemberPassesAllChecksAndYieldsEveryFigure(@TempDir Path home) throws Exception {
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "bench", home)) {

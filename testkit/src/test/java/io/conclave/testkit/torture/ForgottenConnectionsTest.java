@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * tables. The kernel gives up on them only after 15 minutes.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("campaign")
 class ForgottenConnectionsTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(15);
