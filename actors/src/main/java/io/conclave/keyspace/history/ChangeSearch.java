@@ -30,7 +30,7 @@ public final class ChangeSearch {
   private long foundBytes;
 
   /**
-   * What to search for.
+   * Selects the changes of a search, and limits the size of one result.
    *
    * @param visible whether the caller may see a key
    * @param first the lowest revision

@@ -49,7 +49,7 @@ public final class UsageSearch {
   private SizeSketch sketchOrNull;
 
   /**
-   * What to count.
+   * Selects the keys that are counted, and the children that are returned.
    *
    * @param readable only these keys are counted
    * @param byName whether to return the first children by name instead of the largest ones

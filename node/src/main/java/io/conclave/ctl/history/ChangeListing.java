@@ -28,7 +28,7 @@ public final class ChangeListing {
   private long printed;
 
   /**
-   * What to list, and how.
+   * Selects the changes that are listed, their order and their format.
    *
    * @param actions the actions to list; empty for all
    * @param limit the maximum number of changes; 0 for all

@@ -2,9 +2,9 @@ package io.conclave.ctl.history;
 
 import java.time.Duration;
 
-/** What an undo does with keys that had a v2 TTL, or a lease that has ended. */
+/** Decides how an undo treats keys that had a v2 TTL, or a lease that has ended. */
 public sealed interface Expiring {
-  /** They are reported and left as they are. */
+  /** The keys are reported and left as they are. */
   record Skip() implements Expiring {}
 
   /** They are restored and no longer expire. */

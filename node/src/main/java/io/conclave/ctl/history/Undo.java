@@ -32,7 +32,7 @@ public final class Undo {
   }
 
   /**
-   * What to undo, and how.
+   * The keys and the target of an undo, with the options of the command.
    *
    * @param skipsChanged whether to begin even if keys have changed since the plan was made
    * @param listsAll whether lists of keys are printed in full

@@ -1,5 +1,5 @@
 /**
- * What a command of conclavectl needs from its process: the standard streams and variables ({@code
+ * Gives a command of conclavectl access to its process: the standard streams and variables ({@code
  * Console}), the exit status, signals and child processes. It may use only {@code base}.
  */
 package io.conclave.ctl.process;

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /** Runs conclavectl in this JVM, or the machine's etcdctl. Output has one character per byte. */
 public final class Etcdctl {
-  /** What a command printed, and its exit status. */
+  /** The exit status, standard output and standard error of a command. */
   public record Outcome(int status, String out, String err) {}
 
   /** A command of ours that runs on a thread. Interrupting the thread acts like a signal. */
