@@ -6,10 +6,10 @@
 
   <groupId>io.conclave</groupId>
   <artifactId>conclave</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
   <name>Conclave</name>
-  <description>A distributed, consistent key-value store that speaks the etcd v2 API.</description>
+  <description>A consistent key-value store that serves the v1, v2 and v3 APIs of etcd on the same keys.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
