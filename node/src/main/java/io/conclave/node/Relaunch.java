@@ -1,11 +1,6 @@
 package io.conclave.node;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.conclave.node.flags.StartRefused;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -42,28 +37,14 @@ final class Relaunch {
   static void asMember(List<String> arguments) throws StartRefused {
     List<String> words = new ArrayList<>(List.of(SHELL, "-c", AS_MEMBER, System.getenv(LAUNCHER)));
     words.addAll(arguments);
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment all = arena.allocate(ADDRESS, words.size() + 1L); // null-terminated
-      for (int i = 0; i < words.size(); i++) {
-        all.setAtIndex(ADDRESS, i, arena.allocateFrom(words.get(i)));
-      }
-      closeOwnFiles();
-      int failed =
-          (int)
-              SupervisorNotice.function("execv", JAVA_INT, ADDRESS, ADDRESS)
-                  .invokeExact(arena.allocateFrom(SHELL), all);
-    } catch (Throwable unexpected) { // C functions don't throw, but invokeExact declares it
-      throw new IllegalStateException(unexpected);
-    }
+    closeOwnFiles();
+    CLibrary.execv(SHELL, words);
     throw StartRefused.because("%s can't be started", SHELL);
   }
 
-  private static void closeOwnFiles() throws Throwable {
+  private static void closeOwnFiles() {
     try {
-      int ignored =
-          (int)
-              SupervisorNotice.function("close_range", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT)
-                  .invokeExact(FIRST_OWN_DESCRIPTOR, -1, CLOSE_ON_EXEC);
+      CLibrary.closeRange(FIRST_OWN_DESCRIPTOR, -1, CLOSE_ON_EXEC);
     } catch (NoSuchElementException old) {
       // The C library has no such function: some jar files stay open.
     }

@@ -1,10 +1,6 @@
 package io.conclave.node;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.conclave.ctl.process.Signals;
-import java.lang.foreign.MemorySegment;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -55,19 +51,7 @@ final class StopSignals {
     if (ProcessHandle.current().pid() == 1) {
       Runtime.getRuntime().halt(0);
     }
-    die(receivedSignal);
-  }
-
-  /** Restores the signal's default action and raises it. */
-  private static void die(int number) {
-    try {
-      MemorySegment before =
-          (MemorySegment)
-              SupervisorNotice.function("signal", ADDRESS, JAVA_INT, ADDRESS)
-                  .invokeExact(number, MemorySegment.NULL);
-      int failed = (int) SupervisorNotice.function("raise", JAVA_INT, JAVA_INT).invokeExact(number);
-    } catch (Throwable unexpected) { // C functions don't throw, but invokeExact declares it
-      throw new IllegalStateException(unexpected);
-    }
+    CLibrary.restoreDefaultAction(receivedSignal);
+    CLibrary.raise(receivedSignal);
   }
 }

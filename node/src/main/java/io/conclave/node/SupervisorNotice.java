@@ -1,18 +1,9 @@
 package io.conclave.node;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,51 +48,16 @@ final class SupervisorNotice {
     if (!isAbstract && !name.startsWith("/") || path.length >= PATH_BYTES_MAX) {
       return false;
     }
-    try (Arena arena = Arena.ofConfined()) {
-      long length = Short.BYTES + path.length + (isAbstract ? 0 : 1);
-      MemorySegment address = arena.allocate(length, Short.BYTES);
-      address.set(JAVA_SHORT, 0, (short) UNIX_FAMILY);
-      MemorySegment.copy(path, 0, address, JAVA_BYTE, Short.BYTES, path.length);
-      if (isAbstract) {
-        address.set(JAVA_BYTE, Short.BYTES, (byte) 0);
-      }
-      return send(arena.allocateFrom(JAVA_BYTE, READY), address);
+    ByteBuffer address = ByteBuffer.allocate(Short.BYTES + path.length + (isAbstract ? 0 : 1));
+    address.order(ByteOrder.nativeOrder()).putShort((short) UNIX_FAMILY).put(path);
+    if (isAbstract) {
+      address.put(Short.BYTES, (byte) 0);
     }
-  }
-
-  private static boolean send(MemorySegment message, MemorySegment address) {
-    try {
-      int socket =
-          (int)
-              function("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT)
-                  .invokeExact(UNIX_FAMILY, DATAGRAMS_CLOSED_ON_EXEC, 0);
-      if (socket < 0) {
-        return false;
-      }
-      long sent =
-          (long)
-              function(
-                      "sendto", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS,
-                      JAVA_INT)
-                  .invokeExact(
-                      socket,
-                      message,
-                      message.byteSize(),
-                      NO_WAIT,
-                      address,
-                      (int) address.byteSize());
-      int closed = (int) function("close", JAVA_INT, JAVA_INT).invokeExact(socket);
-      return sent == message.byteSize() && closed == 0;
-    } catch (Throwable unexpected) { // C functions don't throw, but invokeExact declares it
-      throw new IllegalStateException(unexpected);
+    int socket = CLibrary.socket(UNIX_FAMILY, DATAGRAMS_CLOSED_ON_EXEC, 0);
+    if (socket < 0) {
+      return false;
     }
-  }
-
-  /** Returns a handle for a function of the C library. */
-  @SuppressWarnings("restricted") // the JVM is started with access to native code
-  static MethodHandle function(String name, MemoryLayout result, MemoryLayout... parameters) {
-    Linker linker = Linker.nativeLinker();
-    return linker.downcallHandle(
-        linker.defaultLookup().findOrThrow(name), FunctionDescriptor.of(result, parameters));
+    long sent = CLibrary.sendTo(socket, READY, NO_WAIT, address.array());
+    return CLibrary.close(socket) == 0 && sent == READY.length;
   }
 }
