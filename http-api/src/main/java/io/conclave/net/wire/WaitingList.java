@@ -17,7 +17,11 @@ import java.util.function.LongSupplier;
  *
  * <p>Memory also becomes available without a release, when the client that holds it stalls. One
  * timer, which runs only while the list has waiters, checks for that. It also passes on memory that
- * a woken waiter has left unused. Thread-safe.
+ * a woken waiter has left unused.
+ *
+ * <p>Thread-safe. The timer is called outside this list's monitor, because it takes a lock of its
+ * own. On Java 21, virtual threads that wait in or for a monitor keep their carriers, so a virtual
+ * thread that is next in line for the timer's lock might never run.
  */
 final class WaitingList {
   private static final long NO_WAITER = Long.MAX_VALUE;
@@ -52,14 +56,16 @@ final class WaitingList {
   /** Adds a waiter. It leaves the list when its future completes in any way. */
   CompletableFuture<Void> add(long bytes) {
     CompletableFuture<Void> waiter = new CompletableFuture<>();
-    waiter.whenComplete((_, _) -> remove(waiter));
+    waiter.whenComplete((done, failure) -> remove(waiter));
+    boolean startsTimer;
     synchronized (this) {
       waiters.put(waiter, bytes);
       smallestBytes = Math.min(smallestBytes, bytes);
-      if (!timerRuns) {
-        timerRuns = true;
-        timer.execute(this::checkStalled);
-      }
+      startsTimer = !timerRuns;
+      timerRuns = true;
+    }
+    if (startsTimer) {
+      timer.execute(this::checkStalled);
     }
     onRelease(); // memory may have been released since the waiter's attempt failed
     return waiter;
@@ -92,8 +98,8 @@ final class WaitingList {
       if (!timerRuns) {
         return;
       }
-      timer.execute(this::checkStalled);
     }
+    timer.execute(this::checkStalled);
     wake(stalledBytes.getAsLong());
   }
 

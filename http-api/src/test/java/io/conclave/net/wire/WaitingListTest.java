@@ -17,8 +17,14 @@ final class WaitingListTest {
   private final Queue<Runnable> timer = new ArrayDeque<>();
   private long free;
   private long stalled;
+  private boolean scheduledInMonitor;
   private final WaitingList list =
-      new WaitingList(() -> free, () -> stalled, Runnable::run, timer::add);
+      new WaitingList(() -> free, () -> stalled, Runnable::run, this::schedule);
+
+  private void schedule(Runnable task) {
+    scheduledInMonitor |= Thread.holdsLock(list);
+    timer.add(task);
+  }
 
   private void release(long bytes) {
     free += bytes;
@@ -59,6 +65,15 @@ final class WaitingListTest {
     assertFalse(second.isDone());
     timer.remove().run();
     assertTrue(second.isDone());
+  }
+
+  /** Blocking inside the monitor could deadlock virtual threads on Java 21. */
+  @Test
+  void theTimerIsCalledOutsideTheMonitor() {
+    list.add(100);
+    timer.remove().run();
+    assertEquals(1, timer.size());
+    assertFalse(scheduledInMonitor);
   }
 
   @Test
