@@ -148,7 +148,7 @@ public final class AppliedTree {
     position = entry.position();
     return switch (entry.payload()) {
       case Payload.Empty() -> new KeySpaceBatch.Applied(new Outcome.Done(batch.index()), List.of());
-      case Payload.Command _ -> {
+      case Payload.Command encoded -> {
         KeySpaceBatch.Applied applied = batch.apply(commandOrNull, entry.stamp());
         observer.commandApplied(commandOrNull, applied.outcome());
         yield applied;

@@ -16,10 +16,11 @@ public record OperationCounts(V3Metrics metrics) {
   /** Returns the number of operations, in which a transaction itself is not included. */
   private int countEach(KeyResult result) {
     switch (result) {
-      case KeyResult.Found _, KeyResult.Deferred _ -> metrics.ranges.increment();
-      case KeyResult.Written _ -> metrics.puts.increment();
-      case KeyResult.Deleted _ -> metrics.deletes.increment();
-      case KeyResult.Decided(_, List<KeyResult> results) -> {
+      case KeyResult.Found found -> metrics.ranges.increment();
+      case KeyResult.Deferred deferred -> metrics.ranges.increment();
+      case KeyResult.Written written -> metrics.puts.increment();
+      case KeyResult.Deleted deleted -> metrics.deletes.increment();
+      case KeyResult.Decided(boolean succeeded, List<KeyResult> results) -> {
         int operations = 0;
         for (KeyResult each : results) {
           operations += countEach(each);

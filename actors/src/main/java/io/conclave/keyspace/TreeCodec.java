@@ -147,7 +147,7 @@ public final class TreeCodec {
 
   /** Passes each large value of {@code tree} and its histories on once, without reading it. */
   public static void forEachLarge(KeySpace tree, Consumer<Value> large) {
-    write(tree, new Blocks(_ -> {}, new ValueWriter.Numbering(large)), VERSION);
+    write(tree, new Blocks(piece -> {}, new ValueWriter.Numbering(large)), VERSION);
   }
 
   /** Whether {@link #write(KeySpace, Consumer, Consumer)} passes the large values on separately. */

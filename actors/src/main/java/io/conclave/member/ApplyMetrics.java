@@ -50,7 +50,7 @@ final class ApplyMetrics implements AppliedTree.Observer {
       case Outcome.Operated operated -> operations.count(operated.result());
       case Outcome.Renewed renewed when isLeader() ->
           metrics.v3.leasesRenewed.add(renewed.seconds().stream().filter(ttl -> ttl > 0).count());
-      case Outcome.Done _ -> countLeaseChange(command);
+      case Outcome.Done done -> countLeaseChange(command);
       default -> {}
     }
   }
@@ -63,7 +63,7 @@ final class ApplyMetrics implements AppliedTree.Observer {
         metrics.v3.leasesGranted.increment();
         metrics.v3.leaseTtls.observe(grant.seconds());
       }
-      case Command.Revoke _ -> {
+      case Command.Revoke revoke -> {
         expectedLeases--;
         metrics.v3.leasesRevoked.increment();
       }

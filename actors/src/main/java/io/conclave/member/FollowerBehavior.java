@@ -22,7 +22,7 @@ final class FollowerBehavior extends RoleBehavior {
 
   @Override
   void stepped(Input input, RaftCore core) {
-    if (input instanceof Input.PeerMessage(MemberId _, AppendEntries append)
+    if (input instanceof Input.PeerMessage(MemberId leader, AppendEntries append)
         && !append.entries().isEmpty()) {
       member.published().replication().received(append, member.nanos());
     }

@@ -51,7 +51,7 @@ final class LeaderBehavior extends RoleBehavior {
                 () -> published.now().get().known().clusterTime(),
                 getContext()
                     .messageAdapter(
-                        ExpiryScheduler.SyncDue.class, _ -> new MemberCommand.SyncDue())));
+                        ExpiryScheduler.SyncDue.class, due -> new MemberCommand.SyncDue())));
     updateReplicators(core);
   }
 
@@ -102,7 +102,7 @@ final class LeaderBehavior extends RoleBehavior {
   void drained(List<Effect> effects, RaftCore core) {
     for (Effect effect : effects) {
       switch (effect) {
-        case Effect.MembershipChanged _ -> updateReplicators(core);
+        case Effect.MembershipChanged changed -> updateReplicators(core);
         case Effect.Send(MemberId to, AppendEntries append) when !append.entries().isEmpty() ->
             stats.sent(to, append, member.nanos());
         default -> {}

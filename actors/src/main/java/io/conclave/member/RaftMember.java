@@ -242,7 +242,7 @@ final class RaftMember implements MemberPort {
         log(LOG.atWarn(), position).addKeyValue("reason", reason).log("could not save a snapshot");
         loop.snapshotFailed();
       }
-      case Journal.Recovered _ ->
+      case Journal.Recovered again ->
           throw new IllegalStateException("the journal restarted while its member was running");
     }
   }

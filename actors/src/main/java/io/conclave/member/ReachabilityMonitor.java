@@ -194,7 +194,7 @@ final class ReachabilityMonitor {
   }
 
   private void check(Membership.Member member, KnownState known) {
-    PeerActivity activity = others.computeIfAbsent(member.id(), _ -> new PeerActivity());
+    PeerActivity activity = others.computeIfAbsent(member.id(), id -> new PeerActivity());
     long messages = known.messages().applyAsLong(member.id());
     if (activity.lastActiveAt == 0) {
       activity.lastActiveAt = runningNanos;

@@ -120,7 +120,7 @@ sealed interface RecoveryOutcome {
   }
 
   private static void logForcedCluster(Membership before, KeySpace tree, MemberId self) {
-    var known = new ReachabilityMonitor.KnownState(self, 0, before, tree.members(), _ -> 0);
+    var known = new ReachabilityMonitor.KnownState(self, 0, before, tree.members(), peer -> 0);
     List<MemberId> others = new ArrayList<>(before.members().keySet());
     others.remove(self);
     LoggerFactory.getLogger(RecoveryOutcome.class)

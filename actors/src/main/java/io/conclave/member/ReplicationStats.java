@@ -82,7 +82,7 @@ public final class ReplicationStats {
   /** Records a message sent to a follower. */
   void sent(MemberId to, AppendEntries append, long nowNanos) {
     sent.count(PeerMessageCodec.encodedBytesMax(append), nowNanos);
-    Deque<Sent> timed = unacknowledged.computeIfAbsent(to, _ -> new ArrayDeque<>());
+    Deque<Sent> timed = unacknowledged.computeIfAbsent(to, follower -> new ArrayDeque<>());
     if (timed.size() == TIMED_MAX) {
       timed.poll();
     }

@@ -48,7 +48,7 @@ abstract sealed class RoleBehavior extends AbstractBehavior<MemberCommand>
     return newReceiveBuilder()
         .onMessage(MemberCommand.Common.class, member::onCommon)
         .onMessage(MemberCommand.ForLeader.class, this::onLeaderCommand)
-        .onSignal(PostStop.class, _ -> member.onPostStop())
+        .onSignal(PostStop.class, signal -> member.onPostStop())
         .build();
   }
 

@@ -135,7 +135,7 @@ public final class GrpcMetrics extends Declarations {
             case "Txn" -> transactions;
             default -> null;
           };
-      Arrays.setAll(handledByCode, _ -> new LongAdder());
+      Arrays.setAll(handledByCode, code -> new LongAdder());
     }
 
     /** Counts the start of a call, and returns the value to pass to {@link #handled}. */

@@ -387,7 +387,7 @@ public final class Metrics extends Declarations implements Extension {
     /** Returns the current values, one for each label. */
     public LongStream current() {
       LongStream.Builder all = LongStream.builder();
-      collect((value, _) -> all.add((long) value));
+      collect((value, labels) -> all.add((long) value));
       return all.build();
     }
 

@@ -90,7 +90,7 @@ final class DnsClient {
     if (failed != null) {
       throw failed;
     }
-    return services.stream().map(_ -> List.<Target>of()).toList();
+    return services.stream().map(service -> List.<Target>of()).toList();
   }
 
   private List<Target> lookUp(String name) throws IOException {
@@ -175,11 +175,11 @@ final class DnsClient {
     boolean timedOut =
         failure instanceof SocketTimeoutException || failure.getCause() instanceof TimeoutException;
     return switch (failure) {
-      case IOException _ when timedOut -> "the query timed out";
-      case PortUnreachableException _ -> "the port is unreachable";
-      case ConnectException _ ->
+      case IOException any when timedOut -> "the query timed out";
+      case PortUnreachableException unreachable -> "the port is unreachable";
+      case ConnectException refused ->
           "the response is truncated, and the retry over TCP failed: " + failure.getMessage();
-      case WireParseException _ -> "the response is malformed: " + failure.getMessage();
+      case WireParseException malformed -> "the response is malformed: " + failure.getMessage();
       default -> failure.getMessage();
     };
   }

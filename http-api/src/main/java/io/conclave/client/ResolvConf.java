@@ -1,5 +1,6 @@
 package io.conclave.client;
 
+import io.conclave.net.http.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -87,11 +88,7 @@ record ResolvConf(
 
   /** Parses an IP literal. Returns empty if it is invalid; the system ignores such a line, too. */
   private static Optional<InetSocketAddress> address(String text) {
-    try {
-      return Optional.of(new InetSocketAddress(InetAddress.ofLiteral(text), PORT));
-    } catch (IllegalArgumentException none) {
-      return Optional.empty();
-    }
+    return IpLiteral.parse(text).map(ip -> new InetSocketAddress(ip, PORT));
   }
 
   private static int number(String option, String name, int otherwise, int min, int max) {

@@ -191,7 +191,7 @@ final class Lock {
     builder.environment().put("CONCLAVE_LOCK_INDEX", Long.toString(own.index()));
     try {
       Process started = start(builder);
-      while (!started.waitFor(PAUSE)) {
+      while (!started.waitFor(PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
         if (leftNanos(TERM_AT) <= 0) {
           console
               .err()

@@ -30,7 +30,7 @@ final class Top {
 
   private final Arguments arguments;
   private final Console console;
-  private final boolean terminal = System.console() != null && System.console().isTerminal();
+  private final boolean terminal = System.console() != null;
   private Map<String, MemberReport> previous = Map.of();
 
   Top(Arguments arguments, Console console) {

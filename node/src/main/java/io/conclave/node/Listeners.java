@@ -137,7 +137,7 @@ final class Listeners {
                       .toCompletableFuture();
               return monitoring
                   .thenCompose(
-                      _ ->
+                      started ->
                           HttpServer.start(
                               system,
                               http,
@@ -169,7 +169,7 @@ final class Listeners {
       return List.of(new HttpServer.Service(urls, handlers.clients(), handlers.other()));
     }
     RequestHandler misdirected =
-        (_, _) -> Responses.now(MessageErrors.of(421, ONLY_GRPC, List.of()));
+        (request, client) -> Responses.now(MessageErrors.of(421, ONLY_GRPC, List.of()));
     return List.of(
         new HttpServer.Service(httpUrls, handlers.clients(), Optional.empty()),
         new HttpServer.Service(urls, misdirected, handlers.other()));
@@ -237,8 +237,8 @@ final class Listeners {
   CompletionStage<Void> stopHttp() {
     return clients
         .stop()
-        .thenCombine(peers.stop(), (_, _) -> null)
-        .thenCombine(monitoring.stop(), (_, _) -> null);
+        .thenCombine(peers.stop(), (first, second) -> null)
+        .thenCombine(monitoring.stop(), (first, second) -> null);
   }
 
   /** Closes the peer port and its connections. This is the last step of a member's shutdown. */

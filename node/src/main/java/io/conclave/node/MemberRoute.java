@@ -22,7 +22,7 @@ final class MemberRoute {
   private Optional<Route> current = Optional.empty();
 
   Route route() {
-    return Directives.onSuccess(() -> available, _ -> current());
+    return Directives.onSuccess(() -> available, done -> current());
   }
 
   /** Switches to the APIs that the member has just constructed. */

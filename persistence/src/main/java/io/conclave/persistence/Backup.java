@@ -183,7 +183,7 @@ public record Backup(
       throw new IOException(dataDirectory + " is not the data directory of a member");
     }
     refuseExisting(copy);
-    ofMember(member, journal.orElse(member.resolve("journal"))).writeTo(copy, _ -> {});
+    ofMember(member, journal.orElse(member.resolve("journal"))).writeTo(copy, file -> {});
   }
 
   private static void refuseExisting(Path copy) throws IOException {
@@ -288,7 +288,7 @@ public record Backup(
 
   /** Saves this backup. The file is synced and verified before it is renamed to {@code target}. */
   public void write(Path target) throws IOException {
-    write(target, _ -> {});
+    write(target, file -> {});
   }
 
   private void write(Path target, Consumer<String> progress) throws IOException {

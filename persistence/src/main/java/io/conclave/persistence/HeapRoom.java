@@ -70,7 +70,7 @@ final class HeapRoom {
   static HeapTooSmall refusal(SnapshotReader.Source<?> snapshot, boolean holdsLargeValues)
       throws IOException {
     HeapCount count = new HeapCount(holdsLargeValues);
-    TreeCodec.Reader reader = new TreeCodec.Reader(count, _ -> count);
+    TreeCodec.Reader reader = new TreeCodec.Reader(count, header -> count);
     snapshot.readInto(
         new SnapshotReader.Parts() {
           @Override

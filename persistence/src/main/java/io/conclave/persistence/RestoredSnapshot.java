@@ -44,7 +44,7 @@ final class RestoredSnapshot {
     try {
       Iterator<Value> copies = copyValues(tree, load, progress).iterator();
       SnapshotHandle.Tree withCopies =
-          pieces -> TreeCodec.write(tree, pieces, _ -> pieces.large(copies.next()));
+          pieces -> TreeCodec.write(tree, pieces, value -> pieces.large(copies.next()));
       SnapshotWriter.save(
           SnapshotName.of(handle.meta(), handle.owner()).in(snapshots),
           new SnapshotHandle(handle.meta(), handle.owner(), withCopies),

@@ -208,7 +208,7 @@ final class TransferredSnapshots implements SnapshotFiles {
    * @throws DamagedData if it is missing or damaged, because no other snapshot can replace it
    */
   ReceivedSnapshot read(SnapshotMeta meta) throws IOException {
-    return load(find(directory, meta), _ -> true);
+    return load(find(directory, meta), any -> true);
   }
 
   /** Returns the file that {@link #read(SnapshotMeta)} reads. */

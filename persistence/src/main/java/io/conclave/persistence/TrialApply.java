@@ -51,7 +51,10 @@ final class TrialApply {
     long wastedBytes = wastedBytes(state.entries());
     var applied =
         new AppliedTree(
-            tree, covered, (bytes, _) -> new Dropped(bytes.length()), AppliedTree.Observer.NONE);
+            tree,
+            covered,
+            (bytes, logIndex) -> new Dropped(bytes.length()),
+            AppliedTree.Observer.NONE);
     for (int done = 0; done < entries.size(); ) {
       int end = Math.min(done + BATCH_ENTRIES, entries.size());
       try {

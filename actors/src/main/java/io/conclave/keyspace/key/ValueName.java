@@ -34,7 +34,8 @@ public sealed interface ValueName {
     return switch (this) {
       case OfKey name -> name.key.length();
       case OfChange name -> name.key.length();
-      case OfPage _, OfEvent _ -> 0;
+      case OfPage page -> 0;
+      case OfEvent event -> 0;
     };
   }
 }

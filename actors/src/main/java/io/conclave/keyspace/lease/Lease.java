@@ -107,7 +107,7 @@ public final class Lease {
   /** Returns the same keys without copying them into a list. */
   public LazyList<Bytes> lazyKeys() {
     int count = 0;
-    for (byte[] _ : keys) {
+    for (byte[] key : keys) {
       count++;
     }
     return new LazyList<>(count, () -> LazyList.map(keys.iterator(), Bytes::adopt));

@@ -75,7 +75,11 @@ public final class ComparedValues {
           while (!isEquality(compare) && walk.next()) {
             try {
               Value value = walk.file().content();
-              var _ = compare.keys().isOneKey() ? value.readAndCache() : value.read();
+              if (compare.keys().isOneKey()) {
+                value.readAndCache();
+              } else {
+                value.read();
+              }
             } catch (UnreadableValue unreadable) {
               throw unreadable.ofKey(walk.key());
             }

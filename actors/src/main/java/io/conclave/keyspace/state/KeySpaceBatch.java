@@ -164,10 +164,10 @@ public final class KeySpaceBatch {
   private static Origin.Cause cause(Command command) {
     return switch (command) {
       case Command.WithCaller withCaller -> cause(withCaller.command());
-      case Command.Operate _ -> Origin.Cause.V3;
-      case Command.Sync _ -> Origin.Cause.TTL_EXPIRY;
-      case Command.ExpireLeases _ -> Origin.Cause.LEASE_EXPIRY;
-      case Command.Revoke _ -> Origin.Cause.LEASE_REVOCATION;
+      case Command.Operate operate -> Origin.Cause.V3;
+      case Command.Sync sync -> Origin.Cause.TTL_EXPIRY;
+      case Command.ExpireLeases expire -> Origin.Cause.LEASE_EXPIRY;
+      case Command.Revoke revoke -> Origin.Cause.LEASE_REVOCATION;
       case Command.Set set when set.refresh() -> Origin.Cause.REFRESH;
       case Command.Update update when update.refresh() -> Origin.Cause.REFRESH;
       case Command.CompareAndSwap swap when swap.refresh() -> Origin.Cause.REFRESH;

@@ -84,7 +84,7 @@ public final class KeySpaceImport {
 
   /** Begins an import of revisions whose origins are unknown. */
   public KeySpaceImport(long compacted, ValueKeeper values) {
-    this(compacted, values, _ -> Origin.UNKNOWN);
+    this(compacted, values, revision -> Origin.UNKNOWN);
   }
 
   /** Returns the newest revision. */

@@ -129,7 +129,7 @@ final class LockSearch {
     int valueBytes = entry.file().orElseThrow().content().length();
     foundBytes +=
         ENTRY_BYTES + key.length() + Math.min(valueBytes, HeapBytes.SHARED_VALUE_BYTES_MIN);
-    queues.computeIfAbsent(lock, _ -> new ArrayList<>()).add(entry);
+    queues.computeIfAbsent(lock, name -> new ArrayList<>()).add(entry);
   }
 
   private static String name(Bytes key) {

@@ -81,7 +81,7 @@ public final class PrefixChildren {
     forEach(
         root,
         Bytes.EMPTY,
-        (_, keys, bytes) -> {
+        (child, keys, bytes) -> {
           sums[0] += keys;
           sums[1] += bytes;
           return true;

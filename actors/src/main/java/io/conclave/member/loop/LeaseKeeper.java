@@ -103,7 +103,7 @@ final class LeaseKeeper {
     if (!probing && (!started || leader.now() - probedAt >= timing.heartbeatMillis())) {
       probedAt = leader.now();
       probing = true;
-      read(_ -> probing = false, () -> probing = false);
+      read(confirmed -> probing = false, () -> probing = false);
     }
     if (started && leader.hasAppliedOwnEntries()) {
       appended = Map.of();

@@ -448,7 +448,7 @@ public final class MemberLoop {
     long known = Math.min(progress.matchIndex(), core.commitIndex());
     directory
         .peer(progress.peer())
-        .filter(_ -> known > 0)
+        .filter(peer -> known > 0)
         .ifPresent(peer -> handshakes.committed(progress.peer(), peer.boot(), known));
   }
 
@@ -511,7 +511,7 @@ public final class MemberLoop {
       case Effect.Send(MemberId to, RaftMessage message) -> port.send(to, message);
       case Effect.Apply(List<LogEntry> entries) -> port.apply(requests.attachReplies(entries));
       case Effect.RoleChanged change -> onRoleChanged(change);
-      case Effect.MembershipChanged _ -> updatePeers();
+      case Effect.MembershipChanged changed -> updatePeers();
       case Effect.ReadConfirmed confirmed -> requests.confirmed(confirmed);
       case Effect.ProposalRefused refused -> requests.refused(refused);
       case Effect.TakeSnapshot() -> {
@@ -536,7 +536,7 @@ public final class MemberLoop {
     leases.roleChanged(change);
     stepped = true; // held proposals can be attempted now
     if (change.role() != Role.LEADER) {
-      endHandOvers(_ -> !change.leader().isNone());
+      endHandOvers(any -> !change.leader().isNone());
     }
   }
 
@@ -547,7 +547,7 @@ public final class MemberLoop {
   public void stop() {
     requests.abandon();
     leases.abandon();
-    endHandOvers(_ -> true);
+    endHandOvers(any -> true);
   }
 
   /** Returns the core, which callers must only read. */

@@ -95,7 +95,7 @@ final class Requests {
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */
   void applied(KeySpace tree) {
     if (!awaitingFounders.isEmpty() && !tree.isFounding(CommandCodec.VERSION)) {
-      for (Request.Propose request : takeAwaitingFounders(_ -> true)) {
+      for (Request.Propose request : takeAwaitingFounders(any -> true)) {
         if (request.proposer().isAbandoned()) {
           request.failed(new Failure.NotTaken(false, false));
         } else {
@@ -195,7 +195,7 @@ final class Requests {
     Failure stopped = new Failure.Stopped();
     applying.forEach(batch -> batch.waiting().forEach(each -> each.failed(stopped)));
     applying.clear();
-    takeAwaitingFounders(_ -> true).forEach(request -> request.failed(stopped));
+    takeAwaitingFounders(any -> true).forEach(request -> request.failed(stopped));
     proposals.abandon().forEach(each -> each.failed(stopped));
     reads.abandon().forEach(reader -> reader.failed(stopped));
   }

@@ -40,7 +40,7 @@ public final class BulkIntake {
    */
   public Optional<RaftMessage> add(PeerEnvelope envelope) {
     return switch (envelope.message()) {
-      case PeerMessage.Raft(RaftMessage whole, _) -> Optional.of(whole);
+      case PeerMessage.Raft whole -> Optional.of(whole.message());
       case Piece piece -> join(envelope.origin(), piece).map(PeerMessageCodec::decode);
       default -> Optional.empty();
     };

@@ -50,6 +50,9 @@ public final class PeerEnvelopeCodec {
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
 
+  /** The expected size of a message without lists or payload. */
+  private static final int SMALL_MESSAGE_BYTES = 128;
+
   private PeerEnvelopeCodec() {}
 
   public static Bytes encode(PeerEnvelope envelope) {
@@ -87,19 +90,19 @@ public final class PeerEnvelopeCodec {
 
   private static int kindOf(PeerMessage message) {
     return switch (message) {
-      case Raft _ -> RAFT;
-      case Greeting _ -> GREETING;
-      case Welcome _ -> WELCOME;
-      case Refused _ -> REFUSED;
-      case Piece _ -> PIECE;
-      case SnapshotOffer _ -> SNAPSHOT_OFFER;
-      case FetchChunk _ -> FETCH_CHUNK;
-      case Chunk _ -> CHUNK;
-      case SnapshotGone _ -> SNAPSHOT_GONE;
-      case LeaseRequest _ -> LEASE_REQUEST;
-      case LeaseResponse _ -> LEASE_RESPONSE;
-      case ValueRequest _ -> VALUE_REQUEST;
-      case ValueResponse _ -> VALUE_RESPONSE;
+      case Raft raft -> RAFT;
+      case Greeting greeting -> GREETING;
+      case Welcome welcome -> WELCOME;
+      case Refused refused -> REFUSED;
+      case Piece piece -> PIECE;
+      case SnapshotOffer offer -> SNAPSHOT_OFFER;
+      case FetchChunk fetch -> FETCH_CHUNK;
+      case Chunk chunk -> CHUNK;
+      case SnapshotGone gone -> SNAPSHOT_GONE;
+      case LeaseRequest request -> LEASE_REQUEST;
+      case LeaseResponse response -> LEASE_RESPONSE;
+      case ValueRequest request -> VALUE_REQUEST;
+      case ValueResponse response -> VALUE_RESPONSE;
     };
   }
 
@@ -117,7 +120,12 @@ public final class PeerEnvelopeCodec {
           32 + request.names().stream().mapToInt(name -> name.keyBytes() + 32).sum();
       case ValueResponse response ->
           32 + response.values().stream().mapToInt(value -> value.length() + 4).sum();
-      case Greeting _, Welcome _, Refused _, SnapshotOffer _, FetchChunk _, SnapshotGone _ -> 128;
+      case Greeting greeting -> SMALL_MESSAGE_BYTES;
+      case Welcome welcome -> SMALL_MESSAGE_BYTES;
+      case Refused refused -> SMALL_MESSAGE_BYTES;
+      case SnapshotOffer offer -> SMALL_MESSAGE_BYTES;
+      case FetchChunk fetch -> SMALL_MESSAGE_BYTES;
+      case SnapshotGone gone -> SMALL_MESSAGE_BYTES;
     };
   }
 

@@ -184,7 +184,7 @@ public final class PeerHandshakes {
     for (Membership.Member member : inForce.members().values()) {
       if (!member.id().equals(directory.origin().member())) {
         boolean isNew = !contacts.containsKey(member.id());
-        contacts.computeIfAbsent(member.id(), _ -> new PeerContact()).configure(member.peerUrls());
+        contacts.computeIfAbsent(member.id(), id -> new PeerContact()).configure(member.peerUrls());
         if (isNew) {
           greet(member.id());
         }
@@ -226,7 +226,7 @@ public final class PeerHandshakes {
     directory
         .peer(reported.member())
         .filter(peer -> !isPinned(reported.member(), peer.boot()))
-        .ifPresent(_ -> directory.removed(reported.member()));
+        .ifPresent(peer -> directory.removed(reported.member()));
   }
 
   private boolean isPinned(MemberId member, Boot boot) {

@@ -89,7 +89,7 @@ final class DamageReport {
   }
 
   void repaired(String file) {
-    repairedByFile.computeIfPresent(file, (_, count) -> count + 1);
+    repairedByFile.computeIfPresent(file, (name, count) -> count + 1);
   }
 
   void copied(Scrub.Copied copied) {

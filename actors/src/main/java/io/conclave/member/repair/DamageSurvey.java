@@ -68,7 +68,7 @@ final class DamageSurvey {
   }
 
   private void add(ValueName name, Value value) {
-    InFile file = files.computeIfAbsent(((DiskValue) value).file(), _ -> new InFile());
+    InFile file = files.computeIfAbsent(((DiskValue) value).file(), fileName -> new InFile());
     file.values += unused.remove(value) ? 1 : 0;
     int hash = name instanceof ValueName.OfKey current ? current.key().hashCode() : name.hashCode();
     fingerprint = 31 * fingerprint + hash + System.identityHashCode(value);

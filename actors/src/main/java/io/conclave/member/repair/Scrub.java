@@ -69,7 +69,7 @@ final class Scrub {
   void tick() {
     if (bytesPerTick > 0 && pass.isEmpty() && --ticksUntilPass <= 0) {
       ticksUntilPass = PAUSE_TICKS;
-      pass = valuesIn(_ -> true);
+      pass = valuesIn(any -> true);
     }
     credit = Math.min(credit, 0) + bytesPerTick;
     while (credit > 0 && !pass.isEmpty() && hasRoom()) {
@@ -118,7 +118,7 @@ final class Scrub {
           tree.get(),
           large -> {
             if (large instanceof DiskValue value && files.test(value.file())) {
-              byFile.computeIfAbsent(value.file(), _ -> new ArrayList<>()).add(value);
+              byFile.computeIfAbsent(value.file(), name -> new ArrayList<>()).add(value);
             }
           });
     }

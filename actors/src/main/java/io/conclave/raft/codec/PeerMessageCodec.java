@@ -88,18 +88,17 @@ public final class PeerMessageCodec {
                   .mapToLong(p -> REQUEST_ID_BYTES_MAX + 5L + encodedBytesMax(p.content()))
                   .sum();
           case ForwardRefused refused -> (long) REQUEST_ID_BYTES_MAX * refused.ids().size();
-          case AppendEntriesResponse _,
-              AppendEntriesRejected _,
-              Heartbeat _,
-              HeartbeatResponse _,
-              PreVote _,
-              PreVoteResponse _,
-              RequestVote _,
-              RequestVoteResponse _,
-              TimeoutNow _,
-              ReadIndexRequest _,
-              ReadIndexResponse _ ->
-              0;
+          case AppendEntriesResponse response -> 0;
+          case AppendEntriesRejected rejected -> 0;
+          case Heartbeat heartbeat -> 0;
+          case HeartbeatResponse response -> 0;
+          case PreVote preVote -> 0;
+          case PreVoteResponse response -> 0;
+          case RequestVote request -> 0;
+          case RequestVoteResponse response -> 0;
+          case TimeoutNow timeout -> 0;
+          case ReadIndexRequest request -> 0;
+          case ReadIndexResponse response -> 0;
         };
     return Math.toIntExact(HEAD_BYTES_MAX + body);
   }
@@ -208,7 +207,7 @@ public final class PeerMessageCodec {
   private static int encodedBytesMax(Proposal.Content content) {
     return switch (content) {
       case Proposal.Command(Bytes bytes) -> bytes.length();
-      case Proposal.Change(Membership.Change change, boolean _) ->
+      case Proposal.Change(Membership.Change change, boolean strict) ->
           MembershipCodec.encodedBytes(change);
     };
   }

@@ -59,7 +59,7 @@ final class Follower extends RoleRules {
         onHeartbeat(from, heartbeat);
       }
       case RaftMessage.TimeoutNow ignored -> onTimeoutNow();
-      case RaftMessage.ReadIndexResponse(long _, long question, long index) ->
+      case RaftMessage.ReadIndexResponse(long term, long question, long index) ->
           member.emit(new Effect.ReadConfirmed(question, index));
       case AppendEntriesResponse ignored -> {}
       case AppendEntriesRejected ignored -> {}

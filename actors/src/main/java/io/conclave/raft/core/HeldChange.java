@@ -63,7 +63,7 @@ final class HeldChange {
   /** Removes and returns the held change if it has waited for more than an election timeout. */
   Optional<Request> takeExpired(int ticksPassed) {
     ticks += ticksPassed;
-    return take(held.filter(_ -> ticks > member.options.timing().electionTicks()));
+    return take(held.filter(change -> ticks > member.options.timing().electionTicks()));
   }
 
   private Optional<Request> take(Optional<Request> taken) {

@@ -73,8 +73,9 @@ public record LogEntry(
   public Optional<Membership> configuration() {
     return switch (payload) {
       case Payload.Bootstrap(Membership founders) -> Optional.of(founders);
-      case Payload.Reconfigure(Membership after, Membership.Change _) -> Optional.of(after);
-      case Payload.Empty _, Payload.Command _ -> Optional.empty();
+      case Payload.Reconfigure(Membership after, Membership.Change change) -> Optional.of(after);
+      case Payload.Empty empty -> Optional.empty();
+      case Payload.Command command -> Optional.empty();
     };
   }
 }

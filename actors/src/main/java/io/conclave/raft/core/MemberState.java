@@ -28,7 +28,7 @@ final class MemberState {
   final Snapshots snapshots;
   final Set<MemberId> published = new HashSet<>();
   boolean diskHasSpace = true;
-  Predicate<Bytes> isUrgent = _ -> false;
+  Predicate<Bytes> isUrgent = command -> false;
 
   private final Map<MemberId, Inflight> inflights = new HashMap<>();
   private final List<Effect> effects = new ArrayList<>();
@@ -114,7 +114,7 @@ final class MemberState {
 
   /** Returns the messages in flight to {@code peer}, including those of earlier terms. */
   Inflight inflight(MemberId peer) {
-    return inflights.computeIfAbsent(peer, _ -> new Inflight());
+    return inflights.computeIfAbsent(peer, id -> new Inflight());
   }
 
   void emit(Effect effect) {

@@ -117,7 +117,7 @@ public final class ReadBarrier<R> {
 
   /** Removes and returns all reads, because this member is stopping. */
   public List<R> abandon() {
-    List<R> all = takeConfirmed(_ -> true);
+    List<R> all = takeConfirmed(any -> true);
     unconfirmed.forEach(read -> all.add(read.reply()));
     unconfirmed.clear();
     return all;

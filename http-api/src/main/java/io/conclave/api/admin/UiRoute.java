@@ -140,8 +140,8 @@ public final class UiRoute {
                   case Caller.Known known when known.passwordHash().isEmpty() ->
                       Responses.now(user(true, known.name().utf8(), Optional.empty()));
                   case Caller.Known known -> loggedIn(known, tree);
-                  case Caller.Guest _, Caller.Owner _ ->
-                      Responses.now(user(true, "", Optional.empty()));
+                  case Caller.Guest guest -> Responses.now(user(true, "", Optional.empty()));
+                  case Caller.Owner owner -> Responses.now(user(true, "", Optional.empty()));
                 })
         .thenCompose(Function.identity());
   }

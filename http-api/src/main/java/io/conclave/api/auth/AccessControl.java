@@ -188,7 +188,7 @@ public final class AccessControl {
     CompletionStage<MemberReply<Outcome>> first = by.apply(withCaller(request, access, command));
     return retryIfForbidden(
         first,
-        _ ->
+        tree ->
             check(request, access.path(), access.recursive())
                 .thenCompose(
                     verdict ->
@@ -214,7 +214,7 @@ public final class AccessControl {
       Function<KeySpace, CompletionStage<MemberReply<Outcome>>> retry) {
     return first.thenCompose(
         reply ->
-            reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition _)
+            reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition position)
                 ? afterRead(retry, AccessControl::notProposed)
                 : CompletableFuture.completedFuture(reply));
   }
@@ -263,7 +263,7 @@ public final class AccessControl {
   /** Repeats an access check after a linearizable read, so that it sees all committed changes. */
   public CompletionStage<Verdict> confirm(HttpRequest request, Access access) {
     return afterRead(
-        _ -> check(request, access.path(), access.recursive()),
+        tree -> check(request, access.path(), access.recursive()),
         cause -> CompletableFuture.completedFuture(new Verdict.Unknown(cause)));
   }
 
@@ -274,7 +274,7 @@ public final class AccessControl {
         .thenCompose(
             reply ->
                 switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition _) -> next.apply(tree);
+                  case MemberReply.Done(KeySpace tree, LogPosition position) -> next.apply(tree);
                   case MemberReply.Failed(Failure why) -> failed.apply(why.cause());
                 });
   }
@@ -401,7 +401,7 @@ public final class AccessControl {
    */
   private Caller withoutPassword(HttpRequest request, AuthState auth) {
     return certified(ClientAddress.from(request))
-        .filter(_ -> request.getHeader("X-Forwarded-For").isEmpty())
+        .filter(known -> request.getHeader("X-Forwarded-For").isEmpty())
         .filter(known -> auth.user(known.name()).isPresent())
         .map(Caller.class::cast)
         .orElse(GUEST);

@@ -133,7 +133,7 @@ public final class KeyGateway {
       case MemberReply.Done(KeySpace tree, LogPosition position) ->
           new MemberReply.Done<>(new Latest(tree, position, true), position);
       case MemberReply.Failed(Failure why) when view.hasLeader() -> new MemberReply.Failed<>(why);
-      case MemberReply.Failed<KeySpace> _ ->
+      case MemberReply.Failed<KeySpace> failed ->
           new MemberReply.Done<>(new Latest(newest(), applied, false), applied);
     };
   }
@@ -282,7 +282,7 @@ public final class KeyGateway {
     return ComparedValues.ordersLargeValues(newest(), command)
         ? CompletableFuture.runAsync(
                 () -> ComparedValues.readOrdered(newest(), command), ValueReads.LONG)
-            .thenCompose(_ -> propose(command, clientHasGone))
+            .thenCompose(read -> propose(command, clientHasGone))
         : propose(command, clientHasGone);
   }
 

@@ -77,7 +77,7 @@ public final class OpenWatch {
     // The reading thread encodes too, so that only the text is held, which is counted.
     CompletableFuture<Optional<ByteString>> loading = new CompletableFuture<>();
     loadingOrNull = loading;
-    loading.whenComplete((_, _) -> reader.run());
+    loading.whenComplete((loaded, failure) -> reader.run());
     loading.completeAsync(
         () -> closed ? Optional.empty() : encode(EventValues.readForWatches(event.get())),
         ValueReads.SHORT);

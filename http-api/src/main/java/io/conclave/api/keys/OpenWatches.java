@@ -125,7 +125,7 @@ public final class OpenWatches {
         (hubReply, timeout) ->
             switch (hubReply) {
               // The replayed events may have happened after the reader lost its permission.
-              case Reply.Watching _ when !cursor.isAllowed() ->
+              case Reply.Watching watching when !cursor.isAllowed() ->
                   refused(watch, AccessControl.REFUSED);
               case Reply.Watching(long index) -> new Opened.Watching(index, watch);
               case Reply.Refused(V2Error error) -> refused(watch, error);

@@ -120,7 +120,7 @@ final class Routes extends HandlerDirectives {
         at("stats/cluster", onlyGet(guarded((request, target) -> apis.diagnosis.respond()))),
         at(
             "backup",
-            onlyGet(authorized((request, _, access) -> apis.backup.handle(request, access)))));
+            onlyGet(authorized((request, target, access) -> apis.backup.handle(request, access)))));
   }
 
   private Route stats() {
@@ -218,7 +218,7 @@ final class Routes extends HandlerDirectives {
         at("debug/vars", onlyGet(guarded(apis.metrics::vars))),
         at(
             "config/local/log",
-            methods(onPut(guarded((request, _) -> apis.logLevel.handle(request))))));
+            methods(onPut(guarded((request, target) -> apis.logLevel.handle(request))))));
   }
 
   /** The page's files and rates are open to all, like the metrics. Its reads check the token. */
@@ -228,7 +228,7 @@ final class Routes extends HandlerDirectives {
         pathSingleSlash(
             () -> extractRequest(request -> UiRoute.wantsPage(request) ? toPage : reject())),
         at("ui", onlyGet(guarded(apis.uiFiles::page))),
-        at("ui/user", onlyGet(guarded((request, _) -> apis.ui.user(request)))),
+        at("ui/user", onlyGet(guarded((request, target) -> apis.ui.user(request)))),
         at("ui/rates", onlyGet(now(apis.ui::rates))),
         below("ui", concat(pathSingleSlash(() -> toPage), uiFiles(), below("read", uiReads()))));
   }

@@ -46,12 +46,13 @@ final class UndecidedChanges {
    * Drops pending updates of the same member's URLs, so that the latest request wins, as in a log.
    */
   void forgetOlderThan(MemberRequest change) {
-    if (change instanceof MemberRequest.Update(MemberId id, List<String> _)) {
+    if (change instanceof MemberRequest.Update(MemberId id, List<String> urls)) {
       waiting
           .keySet()
           .removeIf(
               requested ->
-                  requested.change() instanceof MemberRequest.Update(MemberId other, List<String> _)
+                  requested.change()
+                          instanceof MemberRequest.Update(MemberId other, List<String> otherUrls)
                       && other.equals(id)
                       && !requested.change().equals(change));
     }

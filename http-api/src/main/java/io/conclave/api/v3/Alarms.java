@@ -123,7 +123,7 @@ final class Alarms {
   private List<Alarm> all() {
     List<Alarm> alarms = new ArrayList<>();
     for (Type type : Type.values()) {
-      ownProblem(type).ifPresent(_ -> alarms.add(new Alarm(self, type)));
+      ownProblem(type).ifPresent(problem -> alarms.add(new Alarm(self, type)));
       for (MemberId member : membership.get().members().keySet()) {
         if (!member.equals(self) && isReported(member, type)) {
           alarms.add(new Alarm(member, type));

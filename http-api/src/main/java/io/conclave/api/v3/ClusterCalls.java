@@ -54,7 +54,7 @@ public final class ClusterCalls implements Calls {
     return switch (call.name()) {
       case "MemberList" ->
           request.flag("linearizable")
-              ? afterLinearizableRead(_ -> Reply.now(Reply.of(members(call))))
+              ? afterLinearizableRead(tree -> Reply.now(Reply.of(members(call))))
               : Reply.now(Reply.of(members(call)));
       case "MemberAdd" -> withUrls(request, urls -> change(call, adding(request, urls), from));
       case "MemberUpdate" ->
@@ -106,7 +106,7 @@ public final class ClusterCalls implements Calls {
   }
 
   private CompletionStage<Reply> change(EtcdApi.Call call, Change change, Credentials from) {
-    return asRoot(from, _ -> make(change).thenApply(result -> reply(call, change, result)));
+    return asRoot(from, tree -> make(change).thenApply(result -> reply(call, change, result)));
   }
 
   private CompletionStage<Result> make(Change change) {

@@ -166,8 +166,8 @@ public final class GatewayRoute {
   private static Code code(Reply replyOrNull, Throwable failure) {
     return switch (replyOrNull) {
       case null -> failure instanceof CancellationException ? Code.CANCELED : Code.INTERNAL;
-      case Reply.Done _ -> Code.OK;
-      case Reply.OverBudget _ -> Status.TOO_MANY_REQUESTS.code();
+      case Reply.Done done -> Code.OK;
+      case Reply.OverBudget overBudget -> Status.TOO_MANY_REQUESTS.code();
       case Reply.Failed(Status status) -> status.code();
     };
   }
@@ -187,7 +187,7 @@ public final class GatewayRoute {
         new CountedStream(calls.open(call, from, stream::wakeUp), counters.of(call));
     requests.forEach(streamed::receive);
     opened.accept(streamed);
-    return streamed.decided().thenApply(_ -> attach(stream, streamed));
+    return streamed.decided().thenApply(decided -> attach(stream, streamed));
   }
 
   private HttpResponse attach(GatewayStream stream, StreamedCall streamed) {
@@ -218,7 +218,7 @@ public final class GatewayRoute {
                       .map(body -> Responses.streamed(HttpResponse.create(), Responses.JSON, body))
                   : whole(call, message, reservation))
               .orElseGet(() -> error(Status.TOO_MANY_REQUESTS));
-      case Reply.OverBudget _ -> error(Status.TOO_MANY_REQUESTS);
+      case Reply.OverBudget overBudget -> error(Status.TOO_MANY_REQUESTS);
       case Reply.Failed(Status status) -> error(status);
     };
   }

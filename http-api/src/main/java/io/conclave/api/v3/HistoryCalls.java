@@ -88,7 +88,7 @@ public final class HistoryCalls {
     long limit = request.number("limit");
     return new ChangeSearch.Query(
         range,
-        readable.encloses(range) ? _ -> true : key -> readable.encloses(KeyRange.of(key)),
+        readable.encloses(range) ? key -> true : key -> readable.encloses(KeyRange.of(key)),
         request.number("min_revision"),
         last > 0 ? last : Long.MAX_VALUE,
         request.flag("newest_first"),

@@ -81,7 +81,8 @@ final class KeyMessages {
           case KeyResult.Written written -> "response_put";
           case KeyResult.Deleted deleted -> "response_delete_range";
           case KeyResult.Decided decided -> "response_txn";
-          case KeyResult.Found _, KeyResult.Deferred _ -> "response_range";
+          case KeyResult.Found found -> "response_range";
+          case KeyResult.Deferred deferred -> "response_range";
         };
     Message header = Message.of("ResponseHeader");
     if (!(result instanceof KeyResult.Decided)) {

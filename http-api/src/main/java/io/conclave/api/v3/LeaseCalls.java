@@ -160,7 +160,7 @@ public final class LeaseCalls implements Calls {
         .thenApply(
             reply ->
                 switch (reply) {
-                  case MemberReply.Done(LeaseResponse response, LogPosition _) ->
+                  case MemberReply.Done(LeaseResponse response, LogPosition position) ->
                       Reply.of(message.set("TTL", response.seconds().getFirst()));
                   case MemberReply.Failed(Failure why) ->
                       new Reply.Failed(Writes.unavailable(why.cause()));

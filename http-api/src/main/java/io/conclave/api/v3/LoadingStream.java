@@ -73,7 +73,7 @@ final class LoadingStream implements StreamedCall {
     CompletableFuture<Message> result = new CompletableFuture<>();
     loadOrNull = new Load(result, reservation.get());
     result.whenComplete(
-        (_, _) -> {
+        (loaded, failure) -> {
           if (!result.isCancelled()) {
             wakeUp.run();
           }

@@ -101,7 +101,7 @@ public final class MaintenanceCalls implements Calls {
         .member()
         .handOver(to, deadlineNanos)
         .thenApply(
-            _ ->
+            done ->
                 System.nanoTime() - deadlineNanos < 0
                     ? Reply.of(moved())
                     : Reply.failed(

@@ -57,9 +57,9 @@ final class Observation implements StreamedCall {
     }
     for (var next = watch.nextResponse(); next.isPresent(); next = watch.nextResponse()) {
       switch (next.get()) {
-        case WatchResponse.Canceled(_, _, long compacted, _) when compacted > 0 -> createWatch();
-        case WatchResponse.Canceled _, WatchResponse.Refused _ ->
-            refusal = Optional.of(V3Access.refusal(caller));
+        case WatchResponse.Canceled canceled when canceled.compacted() > 0 -> createWatch();
+        case WatchResponse.Canceled canceled -> refusal = Optional.of(V3Access.refusal(caller));
+        case WatchResponse.Refused refused -> refusal = Optional.of(V3Access.refusal(caller));
         default -> {}
       }
     }

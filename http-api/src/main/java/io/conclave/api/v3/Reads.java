@@ -71,7 +71,7 @@ final class Reads {
   /** Reads from a tree that holds every write acknowledged before now. */
   CompletionStage<Reply> linearizable(
       Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
-    return withLinearizableTree(tree -> checked(from, tree, needed, _ -> read.apply(tree)));
+    return withLinearizableTree(tree -> checked(from, tree, needed, caller -> read.apply(tree)));
   }
 
   /** Reads with the keys that the client may read according to the same tree. */
@@ -114,7 +114,7 @@ final class Reads {
         .thenApply(
             reply ->
                 switch (reply) {
-                  case MemberReply.Done(Latest latest, _) ->
+                  case MemberReply.Done(Latest latest, LogPosition position) ->
                       access.rootRefusal(from, latest.tree()).or(() -> start(read, latest));
                   case MemberReply.Failed(Failure why) ->
                       Optional.of(Writes.unavailable(why.cause()));
@@ -134,7 +134,7 @@ final class Reads {
   CompletionStage<Reply> serializable(
       Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
     KeySpace tree = keys.newest();
-    return checked(from, tree, needed, _ -> read.apply(tree));
+    return checked(from, tree, needed, caller -> read.apply(tree));
   }
 
   private CompletionStage<Reply> checked(

@@ -107,7 +107,7 @@ final class Renewals {
 
   private void respond(List<Renewal> batch, MemberReply<LeaseResponse> reply) {
     switch (reply) {
-      case MemberReply.Done(LeaseResponse response, LogPosition _) -> {
+      case MemberReply.Done(LeaseResponse response, LogPosition position) -> {
         for (int i = 0; i < batch.size(); i++) {
           Renewal one = batch.get(i);
           long seconds = response.seconds().get(i);

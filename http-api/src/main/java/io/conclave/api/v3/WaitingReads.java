@@ -57,10 +57,10 @@ final class WaitingReads {
   private synchronized CompletionStage<Reply> queue(
       Reply refusal, BooleanSupplier clientHasGone, Supplier<CompletionStage<Reply>> read) {
     var queued = new QueuedRead(System.nanoTime() + WAIT_MAX.toNanos(), clientHasGone, read);
-    CompletionStage<Reply> reply = last.thenComposeAsync(_ -> retry(queued, refusal));
+    CompletionStage<Reply> reply = last.thenComposeAsync(previous -> retry(queued, refusal));
     last =
         reply.handle(
-            (_, _) -> {
+            (done, failure) -> {
               slots.release();
               return null;
             });
@@ -86,7 +86,7 @@ final class WaitingReads {
                     ? budget
                         .whenAvailable(bytes)
                         .completeOnTimeout(null, read.nanosLeft(), TimeUnit.NANOSECONDS)
-                        .thenComposeAsync(_ -> retry(read, reply))
+                        .thenComposeAsync(available -> retry(read, reply))
                     : Reply.now(reply));
   }
 }

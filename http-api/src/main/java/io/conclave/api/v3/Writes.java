@@ -60,11 +60,12 @@ final class Writes {
         .thenApply(
             reply ->
                 switch (reply) {
-                  case MemberReply.Done(Outcome.Rejected why, LogPosition _) ->
+                  case MemberReply.Done(Outcome.Rejected why, LogPosition position) ->
                       failed.apply(KeyCalls.status(why));
-                  case MemberReply.Done(Outcome.Forbidden _, LogPosition _) ->
+                  case MemberReply.Done(Outcome.Forbidden forbidden, LogPosition position) ->
                       failed.apply(write.denial);
-                  case MemberReply.Done(Outcome outcome, LogPosition _) -> done.apply(outcome);
+                  case MemberReply.Done(Outcome outcome, LogPosition position) ->
+                      done.apply(outcome);
                   case MemberReply.Failed(Failure why) ->
                       failed.apply(isFull(why) ? NO_SPACE : unavailable(why.cause()));
                 });

@@ -307,7 +307,7 @@ final class GrpcCall implements StreamHandler {
   private void response(Reply reply) {
     switch (reply) {
       case Reply.Failed(Status status) -> fail(status.code(), status.message());
-      case Reply.OverBudget _ -> end(Status.TOO_MANY_REQUESTS);
+      case Reply.OverBudget overBudget -> end(Status.TOO_MANY_REQUESTS);
       case Reply.Done done when response.hasEnded() -> done.release(); // the client has gone
       case Reply.Done(Message result, Optional<Reservation> reservation) -> {
         if (response.send(result, reservation, true)) {

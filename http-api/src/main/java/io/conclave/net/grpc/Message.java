@@ -157,7 +157,7 @@ public final class Message {
         hasList |= message.hasList;
         storedBytes += message.storedBytes;
       }
-      case LazyList<?> _ -> {
+      case LazyList<?> lazy -> {
         hasLazyList = true;
         hasList = true;
       }

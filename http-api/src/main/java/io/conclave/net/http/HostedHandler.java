@@ -112,7 +112,7 @@ public final class HostedHandler {
         .filter(raw -> raw.startsWith(mount.prefix()))
         .flatMap(raw -> RequestTarget.parse(raw.substring(mount.prefix().length())))
         .filter(raw -> raw.pathText().equals(matched) || CleanPaths.redirects(request, raw))
-        .or(() -> parsed.filter(_ -> !mount.path().contains(REPLACEMENT)));
+        .or(() -> parsed.filter(target -> !mount.path().contains(REPLACEMENT)));
   }
 
   private static HttpRequest adapted(HttpRequest hosted, HostedBody body) {
@@ -147,7 +147,7 @@ public final class HostedHandler {
                 header
                     .timeoutAccess()
                     .updateHandler(
-                        _ -> {
+                        late -> {
                           client.notifyDisconnected();
                           return timedOut();
                         }));

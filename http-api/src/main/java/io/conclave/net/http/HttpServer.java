@@ -198,7 +198,9 @@ public final class HttpServer {
     secure.accept(channel);
     if (http2) {
       boolean isRefused = open >= settings.connectionsMax();
-      channel.pipeline().addLast(new FirstBytes(_ -> acceptHttp2(channel, service, isRefused)));
+      channel
+          .pipeline()
+          .addLast(new FirstBytes(upgraded -> acceptHttp2(upgraded, service, isRefused)));
     }
     new HttpConnection(channel, exchanges.get(), connections).start();
   }

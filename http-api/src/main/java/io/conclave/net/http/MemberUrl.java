@@ -123,13 +123,9 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
 
   /** Whether this URL names a Unix socket or a loopback address. No host name is resolved. */
   public boolean isLocal() {
-    try {
-      return isUnix()
-          || host.equalsIgnoreCase("localhost")
-          || InetAddress.ofLiteral(host).isLoopbackAddress();
-    } catch (IllegalArgumentException hostName) {
-      return false;
-    }
+    return isUnix()
+        || host.equalsIgnoreCase("localhost")
+        || IpLiteral.parse(host).filter(InetAddress::isLoopbackAddress).isPresent();
   }
 
   /** Returns the file of a Unix socket. A relative path starts in the working directory. */

@@ -89,7 +89,7 @@ public final class ResponseBudget {
     var inSpare = spare.whenAvailable(Math.min(bytes, spare.bytesMax()));
     CompletableFuture<?> either = CompletableFuture.anyOf(inBudget, inSpare);
     either.whenComplete(
-        (_, _) -> {
+        (done, failure) -> {
           inBudget.cancel(false);
           inSpare.cancel(false);
         });

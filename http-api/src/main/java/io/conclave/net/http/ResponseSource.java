@@ -82,8 +82,8 @@ final class ResponseSource extends GraphStage<SourceShape<ByteString>> {
   }
 
   private final class Logic extends GraphStageLogic {
-    private final AsyncCallback<Done> wakeUp = createAsyncCallback(_ -> pushNext());
-    private final AsyncCallback<Done> evicted = createAsyncCallback(_ -> abort());
+    private final AsyncCallback<Done> wakeUp = createAsyncCallback(done -> pushNext());
+    private final AsyncCallback<Done> evicted = createAsyncCallback(done -> abort());
 
     /** The unsent part of the whole body, or of the stream's current piece. */
     private ByteBuffer rest = stream.isPresent() ? ByteBuffer.allocate(0) : response.body();

@@ -135,7 +135,9 @@ public final class ServerTls implements AutoCloseable {
     Contexts contexts = live.context();
     Optional<InetAddress> client = addressOf(connection);
     Optional<SslContext> openSsl =
-        contexts.forBusyClients().filter(_ -> client.filter(choice::prefersOpenSsl).isPresent());
+        contexts
+            .forBusyClients()
+            .filter(context -> client.filter(choice::prefersOpenSsl).isPresent());
     SslHandler tls = openSsl.orElse(contexts.usual()).newHandler(connection.alloc());
     PlainText plain = new PlainText();
     tls.handshakeFuture()

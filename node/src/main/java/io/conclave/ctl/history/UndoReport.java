@@ -131,8 +131,8 @@ final class UndoReport {
 
   private String expiringFlag() {
     return switch (plan.expiring) {
-      case Expiring.Skip _ -> "";
-      case Expiring.Permanent _ -> "--expiring permanent ";
+      case Expiring.Skip skip -> "";
+      case Expiring.Permanent permanent -> "--expiring permanent ";
       case Expiring.Leased(long seconds) -> "--expiring %ds ".formatted(seconds);
     };
   }

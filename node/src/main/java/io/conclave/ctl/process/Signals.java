@@ -69,7 +69,7 @@ public final class Signals {
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
       return fields[GROUP].equals(fields[FOREGROUND_GROUP]);
     } catch (IOException notLinux) {
-      return System.console() != null && System.console().isTerminal();
+      return System.console() != null;
     }
   }
 

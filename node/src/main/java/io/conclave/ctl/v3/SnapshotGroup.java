@@ -55,8 +55,8 @@ final class SnapshotGroup {
   /** Returns the cause of a failed file operation, without the path. */
   static String reason(IOException failure) {
     return switch (failure) {
-      case NoSuchFileException _ -> "no such file or directory";
-      case AccessDeniedException _ -> "permission denied";
+      case NoSuchFileException missing -> "no such file or directory";
+      case AccessDeniedException denied -> "permission denied";
       case FileSystemException other when other.getReason() != null ->
           other.getReason().toLowerCase(Locale.ROOT);
       default -> failure.getMessage();

@@ -121,7 +121,7 @@ public final class BoltFile implements Closeable {
    * @throws IOException if a page is damaged; the visitor may have received entries before that
    */
   public void forEach(String bucket, Visitor visitor) throws IOException {
-    forEachPlaced(bucket, (key, value, _) -> visitor.visit(key, value));
+    forEachPlaced(bucket, (key, value, place) -> visitor.visit(key, value));
   }
 
   /** Like {@link #forEach}, for a visitor that reads values from the file again later. */
@@ -150,7 +150,8 @@ public final class BoltFile implements Closeable {
   /** Returns the names of the top-level buckets, in order. */
   public List<Bytes> bucketNames() throws IOException {
     List<Bytes> names = new ArrayList<>();
-    new Scan(true, (name, _, _) -> names.add(name)).storedPage(meta.rootPage, 0, PATH_BYTES_MAX);
+    new Scan(true, (name, value, place) -> names.add(name))
+        .storedPage(meta.rootPage, 0, PATH_BYTES_MAX);
     return names;
   }
 

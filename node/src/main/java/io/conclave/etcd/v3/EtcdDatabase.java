@@ -75,7 +75,7 @@ final class EtcdDatabase {
     Map<Long, Long> secondsById = new TreeMap<>();
     database.forEach(
         "lease",
-        (_, encoded) -> {
+        (id, encoded) -> {
           Message lease = Message.of(encoded);
           if (lease.number(1) == 0) {
             throw new MalformedData("a lease has no id");

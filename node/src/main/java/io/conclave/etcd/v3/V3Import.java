@@ -79,7 +79,7 @@ public final class V3Import {
       read.bucket = ConclaveBucket.read(database);
       read.clusterVersion = database.get("cluster", "clusterVersion").map(Bytes::utf8).orElse("");
       read.auth = AuthRecords.read(database);
-      read.store.setAuth(V3Auth.state(read.auth, _ -> {})); // This detects malformed records.
+      read.store.setAuth(V3Auth.state(read.auth, warning -> {})); // This detects malformed records.
       read.alarms.addAll(V3Replay.readAlarms(database));
       return read;
     } catch (LaterVersion later) {

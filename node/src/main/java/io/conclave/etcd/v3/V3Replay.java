@@ -92,7 +92,7 @@ public final class V3Replay {
     Set<Alarm> alarms = new HashSet<>();
     database.forEach(
         "alarm",
-        (encoded, _) -> {
+        (encoded, value) -> {
           Message alarm = Message.of(encoded);
           alarms.add(new Alarm(alarm.number(1), alarm.number(2)));
         });
@@ -238,7 +238,7 @@ public final class V3Replay {
       return true;
     }
     if (!storeHasAuth) {
-      store.setAuth(V3Auth.state(records, _ -> {}));
+      store.setAuth(V3Auth.state(records, warning -> {}));
       storeHasAuth = true;
     }
     return header.authRevision() >= records.revision
@@ -257,7 +257,9 @@ public final class V3Replay {
       Outcome compared = store.current().read(new Txn(txn.compares(), List.of(), List.of()));
       requireDecided(compared);
       boolean holds =
-          compared instanceof Outcome.Operated(KeyResult.Decided decided, long _, long _)
+          compared
+                  instanceof
+                  Outcome.Operated(KeyResult.Decided decided, long revision, long revisionBefore)
               && decided.succeeded();
       for (KeyOperation each : holds ? txn.success() : txn.failure()) {
         if (readsMissingRevision(each)) {

@@ -21,7 +21,7 @@ public record ArteryAddress(String host, int port) {
 
   private static Optional<ArteryAddress> of(MemberUrl url) {
     Optional<Integer> port = url.portNumber().filter(number -> number > 0);
-    return port.flatMap(_ -> PeerAddress.ofUrl(url.toString()))
+    return port.flatMap(number -> PeerAddress.ofUrl(url.toString()))
         .map(text -> new ArteryAddress(text.substring(0, text.lastIndexOf(':')), port.get()));
   }
 

@@ -100,7 +100,7 @@ final class Joining {
       if (other.filter(RemoteCluster::hasFormed).isPresent()) {
         throw StartRefused.because("%s", problem);
       }
-      other.ifPresent(_ -> log.warn(problem));
+      other.ifPresent(cluster -> log.warn(problem));
     }
   }
 

@@ -62,7 +62,7 @@ public record Restoring(
     }
     if (content == Content.MEMBER) {
       given.ifPresent(
-          _ -> log.info("--restore-from is ignored: the data directory has a member already"));
+          source -> log.info("--restore-from is ignored: the data directory has a member already"));
       if (!flags.text().isEmpty()) {
         log.warn(flags.text() + " has no effect: the data directory has a member already");
       }

@@ -156,7 +156,7 @@ public final class Succession {
         Joining.refuseStarted(peer.cluster().member(idWith(own)));
       }
     }
-    return settings.forceNewCluster() ? Optional.empty() : choose(peers, _ -> {});
+    return settings.forceNewCluster() ? Optional.empty() : choose(peers, message -> {});
   }
 
   private List<Peer> ask(List<List<MemberUrl>> others) {

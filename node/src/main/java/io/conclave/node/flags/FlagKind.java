@@ -2,8 +2,8 @@ package io.conclave.node.flags;
 
 import io.conclave.go.GoText;
 import io.conclave.net.http.HostPort;
+import io.conclave.net.http.IpLiteral;
 import io.conclave.net.http.MemberUrl;
-import java.net.InetAddress;
 import java.util.Optional;
 
 /** The syntax of a flag's value. The error messages are those of etcd 2.3.8. */
@@ -105,12 +105,8 @@ enum FlagKind {
   }
 
   private static boolean isLiteral(String ip) {
-    try {
-      InetAddress.ofLiteral(ip);
-      // ofLiteral also takes the short forms of IPv4 ("1.2.3"), which Go does not.
-      return ip.contains(":") || ip.chars().filter(c -> c == '.').count() == 3;
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
+    // Go does not accept the short forms of IPv4, such as "1.2.3".
+    return IpLiteral.parse(ip).isPresent()
+        && (ip.contains(":") || ip.chars().filter(c -> c == '.').count() == 3);
   }
 }

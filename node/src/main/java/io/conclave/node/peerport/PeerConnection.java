@@ -101,7 +101,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
                 },
                 nanos,
                 TimeUnit.NANOSECONDS);
-    channel.closeFuture().addListener(_ -> due.cancel(false)); // so the buffers can be freed
+    channel.closeFuture().addListener(future -> due.cancel(false)); // so the buffers can be freed
   }
 
   void start() {
@@ -204,7 +204,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
         deliverToHead();
       } else if (PeerTls.offersProtocol(PeerTls.PROTOCOL, hello)) {
         to.tls().expect(hello, this);
-        channel.closeFuture().addListener(_ -> to.tls().forget(hello));
+        channel.closeFuture().addListener(future -> to.tls().forget(hello));
         admitAsMember(() -> spliceToArtery(Optional.empty()));
       } else {
         serve(to.https());
@@ -222,7 +222,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
     stage = Stage.MEMBER;
     lastReceivedNanos = System.nanoTime();
     if (port.tryReserveMemberSlot(this)) {
-      channel.closeFuture().addListener(_ -> port.releaseMemberSlot(this, remote));
+      channel.closeFuture().addListener(future -> port.releaseMemberSlot(this, remote));
       then.run();
     } else {
       refuse(ResetReason.TOO_MANY_CONNECTIONS);

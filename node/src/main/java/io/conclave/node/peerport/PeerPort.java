@@ -261,7 +261,7 @@ public final class PeerPort implements AutoCloseable {
     channel
         .closeFuture()
         .addListener(
-            _ -> {
+            future -> {
               open.remove(connection);
               otherSlots.release(connection);
             });

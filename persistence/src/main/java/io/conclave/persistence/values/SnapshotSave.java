@@ -38,7 +38,7 @@ public final class SnapshotSave {
       if (file == null || file.log() != log) {
         return Optional.empty();
       }
-      live.computeIfAbsent(file, _ -> new ArrayList<>()).add(stored);
+      live.computeIfAbsent(file, newFile -> new ArrayList<>()).add(stored);
       return Optional.of(stored.handle());
     }
   }
