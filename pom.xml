@@ -27,7 +27,9 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.release>25</maven.compiler.release>
+    <!-- The libraries run on Java 21. The build, the tests and the programs use the JDK below. -->
+    <maven.compiler.release>21</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <conclave.jdk>[25,)</conclave.jdk>
     <conclave.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders</conclave.jvm.args>
     <scala.binary>2.13</scala.binary>

@@ -11,6 +11,11 @@
   <artifactId>testkit</artifactId>
   <name>Conclave :: testkit</name>
 
+  <properties>
+    <!-- These tools are programs, not libraries. -->
+    <maven.compiler.release>25</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.conclave</groupId>

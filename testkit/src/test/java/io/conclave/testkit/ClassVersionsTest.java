@@ -1,0 +1,80 @@
+package io.conclave.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.node.RunningMember;
+import io.conclave.testkit.mutation.Mutant;
+import java.io.DataInputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the server's modules and their dependencies can be loaded by Java 21. */
+final class ClassVersionsTest {
+  @Test
+  void onlyTheTestkitNeedsMoreThanJava21() throws Exception {
+    Map<Path, Integer> versions = new TreeMap<>();
+    for (String name : System.getProperty("java.class.path").split(File.pathSeparator)) {
+      Path entry = Path.of(name).toRealPath();
+      versions.put(entry, Files.isDirectory(entry) ? newestBelow(entry) : newestInJar(entry));
+    }
+    assertEquals(ClassFile.JAVA_21_VERSION, versions.get(locationOf(RunningMember.class)));
+    assertTrue(versions.get(locationOf(ActorSystem.class)) > 0);
+
+    versions.keySet().removeAll(List.of(locationOf(Mutant.class), locationOf(getClass())));
+    versions.values().removeIf(version -> version <= ClassFile.JAVA_21_VERSION);
+    assertEquals(Map.of(), versions);
+  }
+
+  private static Path locationOf(Class<?> type) throws IOException, URISyntaxException {
+    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()).toRealPath();
+  }
+
+  private static int newestBelow(Path directory) throws IOException {
+    int newest = 0;
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.filter(each -> isLoaded(each.toString())).toList()) {
+        newest = Math.max(newest, majorVersion(Files.newInputStream(file)));
+      }
+    }
+    return newest;
+  }
+
+  private static int newestInJar(Path file) throws IOException {
+    int newest = 0;
+    try (ZipFile jar = new ZipFile(file.toFile())) {
+      for (ZipEntry entry : Collections.list(jar.entries())) {
+        if (isLoaded(entry.getName())) {
+          newest = Math.max(newest, majorVersion(jar.getInputStream(entry)));
+        }
+      }
+    }
+    return newest;
+  }
+
+  /** A JVM ignores the classes for later versions in a multi-release jar. */
+  private static boolean isLoaded(String name) {
+    return name.endsWith(".class") && !name.startsWith("META-INF/versions/");
+  }
+
+  private static int majorVersion(InputStream classFile) throws IOException {
+    try (var in = new DataInputStream(classFile)) {
+      in.skipNBytes(Integer.BYTES + Short.BYTES); // the magic number and the minor version
+      return in.readUnsignedShort();
+    }
+  }
+}
