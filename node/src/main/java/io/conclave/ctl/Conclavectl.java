@@ -26,6 +26,11 @@ import java.util.Locale;
  * 0. The commands of etcdctl 3 are in {@link Root}.
  */
 public final class Conclavectl {
+  /** The system property by which the launcher reports that it was not started as etcdctl. */
+  private static final String OWN_NAME = "conclavectl.own-name";
+
+  private static final List<String> VERSION = List.of("--version", "-version", "-v", "version");
+
   private Conclavectl() {}
 
   /** Runs the command and ends the process with its status. */
@@ -77,10 +82,17 @@ public final class Conclavectl {
   /** Runs a command and returns its exit status, so that the process can continue. */
   public static int run(List<String> words, Console console) {
     try {
-      if (ApiChoice.isV3(words, console)) {
+      boolean showsOwnVersion =
+          Boolean.getBoolean(OWN_NAME) && words.size() == 1 && VERSION.contains(words.getFirst());
+      if (showsOwnVersion && words.getFirst().startsWith("-")) {
+        run(Arguments.parse(words), console); // etcdctl 3 has no such flag
+      } else if (ApiChoice.isV3(words, console)) {
         Root.run(words, console);
       } else {
         run(ApiChoice.parseV2(words, console), console);
+      }
+      if (showsOwnVersion) {
+        console.out().println("conclavectl version " + BuildVersion.conclave());
       }
       return 0;
     } catch (Failure failure) {
