@@ -10,6 +10,7 @@
   </parent>
   <artifactId>actors</artifactId>
   <name>Conclave :: actors</name>
+  <description>Raft, the key space and the actors of a Conclave member.</description>
 
   <properties>
     <!-- Nearly all that takes long here waits, for a timeout or an election. -->
@@ -24,6 +25,13 @@
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-cluster-typed_${scala.binary}</artifactId>
+      <exclusions>
+        <!-- Only durable Distributed Data needs LMDB and its native libraries, and Conclave has none. -->
+        <exclusion>
+          <groupId>org.lmdbjava</groupId>
+          <artifactId>lmdbjava</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
@@ -57,4 +65,19 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.conclave.actors</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

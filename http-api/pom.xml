@@ -10,6 +10,7 @@
   </parent>
   <artifactId>http-api</artifactId>
   <name>Conclave :: http-api</name>
+  <description>Conclave's implementation of etcd's v1, v2 and v3 APIs.</description>
 
   <dependencies>
     <dependency>
@@ -98,4 +99,19 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.conclave.httpapi</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

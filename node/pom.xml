@@ -10,6 +10,12 @@
   </parent>
   <artifactId>node</artifactId>
   <name>Conclave :: node</name>
+  <description>The Conclave server, its command-line client, and RunningMember for embedding a member.</description>
+
+  <properties>
+    <!-- The notice of third-party licences, for everything that bundles the libraries. -->
+    <conclave.licenses>${project.build.directory}/licenses</conclave.licenses>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -65,6 +71,9 @@
               <classpathPrefix>lib/</classpathPrefix>
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
+            <manifestEntries>
+              <Automatic-Module-Name>io.conclave.node</Automatic-Module-Name>
+            </manifestEntries>
           </archive>
         </configuration>
       </plugin>
@@ -81,6 +90,90 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>license-files-of-libraries</id>
+            <phase>package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <excludeGroupIds>io.conclave</excludeGroupIds>
+              <includes>**/*LICENSE*,**/*NOTICE*,**/COPYING*</includes>
+              <excludes>**/*.class</excludes>
+              <outputDirectory>${conclave.licenses}/jars</outputDirectory>
+              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+              <overWriteReleases>true</overWriteReleases>
+              <silent>true</silent>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Both directories are shipped whole, so they must not keep the files of earlier versions. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>former-libraries</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/lib</directory>
+                </fileset>
+                <fileset>
+                  <directory>${conclave.licenses}</directory>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>license-texts</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${conclave.licenses}/texts</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>${conclave.root}/deploy/package/licenses/texts</directory>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>third-party-notice</id>
+            <phase>package</phase>
+            <goals>
+              <goal>add-third-party</goal>
+            </goals>
+            <configuration>
+              <includedScopes>compile,runtime</includedScopes>
+              <excludedGroups>io\.conclave</excludedGroups>
+              <fileTemplate>${conclave.root}/deploy/package/licenses/THIRD-PARTY.ftl</fileTemplate>
+              <outputDirectory>${conclave.licenses}</outputDirectory>
+              <force>true</force>
+              <failOnMissing>true</failOnMissing>
             </configuration>
           </execution>
         </executions>
@@ -151,7 +244,7 @@
   </build>
 
   <profiles>
-    <!-- Packages that bring their own Java, in target/release. -->
+    <!-- The archive and the Debian package, which bring their own Java. -->
     <profile>
       <id>release</id>
       <build>
@@ -171,6 +264,22 @@
                   <arguments>
                     <argument>${project.basedir}/../deploy/package/make</argument>
                     <argument>${project.version}</argument>
+                    <argument>${conclave.release.directory}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+              <!-- For scripts that take the packages from where builds before 1.0.0 wrote them. -->
+              <execution>
+                <id>link-release</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>-c</argument>
+                    <argument>rm -rf "$0" &amp;&amp; ln -s ../../target/release "$0"</argument>
                     <argument>${project.build.directory}/release</argument>
                   </arguments>
                 </configuration>

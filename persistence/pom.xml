@@ -10,6 +10,7 @@
   </parent>
   <artifactId>persistence</artifactId>
   <name>Conclave :: persistence</name>
+  <description>The journal, the snapshots and the value files of a Conclave member.</description>
 
   <dependencies>
     <dependency>
@@ -45,4 +46,19 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.conclave.persistence</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

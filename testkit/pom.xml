@@ -14,6 +14,7 @@
   <properties>
     <!-- These tools are programs, not libraries. -->
     <maven.compiler.release>25</maven.compiler.release>
+    <conclave.internal>true</conclave.internal>
   </properties>
 
   <dependencies>

@@ -1,45 +1,74 @@
 package io.conclave.testkit.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.node.flags.BuildVersion;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.jar.JarFile;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that the packages from {@code mvn -Prelease package} run elsewhere, on their bundled Java.
- */
+/** Checks the contents of a release's packages, and that they run elsewhere on their own Java. */
 @Tag("campaign")
 final class PackageTest {
+  private static final String VERSION = BuildVersion.conclave();
+  private static final Pattern LIBRARY = Pattern.compile("(?m)^[\\w.-]+:([\\w.-]+):([\\w.-]+)$");
+  private static final Pattern NATIVE_CODE = Pattern.compile(".*\\.(so|dll|jnilib|dylib)");
+
   @TempDir private static Path made;
   @TempDir private Path home;
 
   @BeforeAll
   static void make() throws Exception {
     String script = ShellScript.root().resolve("deploy/package/make").toString();
-    run(made, script, "0.1.0-SNAPSHOT", made.toString());
+    run(made, script, VERSION, made.toString());
   }
 
   @Test
-  void theArchiveRunsWhereverItLies() throws Exception {
+  void theArchiveRunsInAnyDirectory() throws Exception {
     Path elsewhere = Files.createDirectory(home.resolve("some where"));
     Path archive = only("*.tar.gz", made);
     run(elsewhere, "-c", "tar -xzf \"$0\"", archive.toString());
-    assertServes(only("conclave*", elsewhere));
+    Path tree = only("conclave*", elsewhere);
+    assertServes(tree);
+    assertEquals("etcdctl version 2.3.8\n", run(home, tree + "/bin/etcdctl", "--version"));
+    assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/install.md");
+    assertExist(tree, "licenses/JAVA-RUNTIME.txt", "runtime/legal/java.base/LICENSE");
+    assertNoticeCoversLibraries(tree);
   }
 
   @Test
-  void soDoesTheDebianPackage() throws Exception {
+  void theChecksumsCoverThePackagesAndTheMavenRepository() throws Exception {
+    Path pom = ShellScript.root().resolve("pom.xml");
+    String script = ShellScript.root().resolve("deploy/package/add-artifact").toString();
+    run(home, script, "conclave", VERSION, "pom", pom.toString(), "none", made.toString());
+    String published = "repository/io/conclave/conclave/%1$s/conclave-%1$s.pom".formatted(VERSION);
+    assertEquals(digest("SHA-1", pom) + "\n", Files.readString(made.resolve(published + ".sha1")));
+    List<String> sums = Files.readAllLines(made.resolve("SHA256SUMS"));
+    for (Path file : List.of(only("*.tar.gz", made), made.resolve(published))) {
+      assertTrue(
+          sums.contains(digest("SHA-256", file) + "  " + made.relativize(file)), sums::toString);
+    }
+  }
+
+  @Test
+  void theDebianPackageRuns() throws Exception {
     assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-deb")), "no dpkg-deb");
     Path root = home.resolve("root");
     run(home, "-c", "dpkg-deb -x \"$0\" root", only("*.deb", made).toString());
@@ -48,6 +77,50 @@ final class PackageTest {
     assertServes(root.resolve("usr"));
     String unit = Files.readString(root.resolve("usr/lib/systemd/system/conclave.service"));
     assertTrue(unit.contains("ExecStart=/usr/bin/conclave\n"), unit);
+    assertExist(
+        root.resolve("usr/share"),
+        "bash-completion/completions/conclavectl",
+        "doc/conclave/copyright",
+        "doc/conclave/docs/install.md",
+        "doc/conclave/licenses/THIRD-PARTY.txt");
+  }
+
+  /**
+   * Asserts that each jar is either a listed library or ours in this version, and that the
+   * libraries with native code are also in the notice's section on code that POMs do not declare.
+   */
+  private static void assertNoticeCoversLibraries(Path tree) throws Exception {
+    String notice = Files.readString(tree.resolve("licenses/THIRD-PARTY.txt"));
+    List<MatchResult> libraries = LIBRARY.matcher(notice).results().toList();
+    try (var jars = Files.newDirectoryStream(tree.resolve("lib/lib"))) {
+      for (Path file : jars) {
+        String name = file.getFileName().toString();
+        Optional<MatchResult> library =
+            libraries.stream()
+                .filter(one -> name.startsWith(one.group(1) + "-" + one.group(2)))
+                .findAny();
+        try (var jar = new JarFile(file.toFile())) {
+          if (library.isEmpty()) {
+            assertTrue(name.endsWith("-" + VERSION + ".jar"), name + " is not in the notice");
+            assertNotNull(jar.getEntry("META-INF/LICENSE"), name);
+          } else if (jar.stream().anyMatch(one -> NATIVE_CODE.matcher(one.getName()).matches())) {
+            assertTrue(notice.contains(library.get().group(1) + " (with native code)"), name);
+          }
+        }
+      }
+    }
+    assertExist(only("pekko-actor_*", tree.resolve("licenses/jars")), "META-INF/NOTICE");
+  }
+
+  private static void assertExist(Path directory, String... files) {
+    for (String file : files) {
+      assertTrue(Files.exists(directory.resolve(file)), file);
+    }
+  }
+
+  private static String digest(String algorithm, Path file) throws Exception {
+    return HexFormat.of()
+        .formatHex(MessageDigest.getInstance(algorithm).digest(Files.readAllBytes(file)));
   }
 
   private void assertServes(Path installed) throws Exception {
@@ -55,6 +128,7 @@ final class PackageTest {
     Map<String, String> needsCache = Map.of("JAVA_OPTS", "-XX:AOTMode=on");
     Outcome version = ShellScript.run(List.of(launcher.toString(), "--version"), home, needsCache);
     assertEquals(0, version.exitCode(), version.output());
+    assertTrue(version.output().contains("Conclave Version: " + VERSION + "\n"), version.output());
     try (MemberProcess member =
         MemberProcess.prepare(LaunchCommand.installed(launcher), "packed", home)) {
       member.start(List.of());
@@ -62,6 +136,9 @@ final class PackageTest {
       String java = ProcessHandle.of(member.pid()).orElseThrow().info().command().orElse("");
       assertTrue(java.endsWith("/runtime/bin/java"), java);
       String ctl = installed.resolve("bin/conclavectl").toString();
+      assertEquals(
+          "etcdctl version 2.3.8\nconclavectl version " + VERSION + "\n",
+          run(home, ctl, "--version"));
       String endpoint = member.clientUrl().toString();
       run(home, ctl, "--endpoints", endpoint, "--timeout", "60s", "set", "/a", "packed");
       assertEquals("packed\n", run(home, ctl, "--endpoints", endpoint, "get", "/a"));
