@@ -164,6 +164,16 @@ public final class MemberAccess {
     session.send(new Request.PeerSilent(peer));
   }
 
+  /** For tests; see {@link Request.Campaign}. */
+  public void campaign() {
+    session.send(new Request.Campaign());
+  }
+
+  /** For tests; see {@link Request.SkipTime}. */
+  public void skipTime(long clusterTime) {
+    session.send(new Request.SkipTime(clusterTime));
+  }
+
   /** Number of proposals that wait for their outcome. */
   public int proposals() {
     return session.proposals.get();

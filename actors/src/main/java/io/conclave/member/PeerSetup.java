@@ -4,6 +4,7 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PinStore;
 import java.io.IOException;
+import java.util.function.Predicate;
 
 /**
  * The identity and storage that a member needs for handshakes with its peers.
@@ -14,8 +15,19 @@ import java.io.IOException;
  * @param pins the identities of the peers that are stored in the data dir
  * @param address host and port of this process's Artery endpoint, spelled as in the first of the
  *     member's own peer URLs; see {@link io.conclave.member.peer.PeerAddress}
+ * @param mayReach whether messages to an address are sent; a test drops them to make a partition
  */
-public record PeerSetup(Incarnation incarnation, BootCounter boots, PinStore pins, String address) {
+public record PeerSetup(
+    Incarnation incarnation,
+    BootCounter boots,
+    PinStore pins,
+    String address,
+    Predicate<String> mayReach) {
+  /** Creates the setup of a member that sends all of its messages. */
+  public PeerSetup(Incarnation incarnation, BootCounter boots, PinStore pins, String address) {
+    this(incarnation, boots, pins, address, to -> true);
+  }
+
   /**
    * Counts the starts of the Raft subtree on one data dir. Called once before each of them, also
    * when it starts again under supervision; may block.

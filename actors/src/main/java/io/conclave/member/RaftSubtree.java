@@ -93,6 +93,7 @@ final class RaftSubtree {
                 directory,
                 setup.peers().pins(),
                 streams,
+                setup.peers().mayReach(),
                 peer -> setup.published().reachable().get().contains(peer),
                 files,
                 onPinsSaved,

@@ -57,6 +57,15 @@ final class LeaderTerm implements LeaseKeeper.Leader {
     leases.advance(now.tree());
   }
 
+  /** Advances cluster time and the clock of the leases together; see {@link Request.SkipTime}. */
+  void skipTime(long until, long wallMillis, MemberLoop.Applied now) {
+    long millis = until - now();
+    if (millis > 0 && leases.skip(millis)) {
+      step.accept(new Input.TimePassed(millis, wallMillis));
+      advance(now);
+    }
+  }
+
   @Override
   public long now() {
     return core.now().clusterTime();

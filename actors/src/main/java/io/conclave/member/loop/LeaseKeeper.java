@@ -113,6 +113,19 @@ final class LeaseKeeper {
     }
   }
 
+  /**
+   * Counts a coming jump of cluster time against the leases; it would otherwise be a pause.
+   *
+   * @return false if nothing was counted, because the clock could not be appended right now
+   */
+  boolean skip(long millis) {
+    if (!started || !leader.hasAppliedOwnEntries()) {
+      return false;
+    }
+    clock = clock.runningUntil(clock.confirmedAt() + millis);
+    return true;
+  }
+
   /** Without leases no reads are needed, and a pause only matters to grants that are under way. */
   private void idle(KeySpace tree) {
     unlogged.clear();

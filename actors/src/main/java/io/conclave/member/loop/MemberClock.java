@@ -29,6 +29,11 @@ final class MemberClock {
     return clocks.nanos().getAsLong();
   }
 
+  /** The current Unix time. */
+  long wallMillis() {
+    return clocks.wallMillis().getAsLong();
+  }
+
   /**
    * Returns the time that passed since it was last reported; empty if that is less than a
    * millisecond.
@@ -39,7 +44,7 @@ final class MemberClock {
       return Optional.empty();
     }
     reportedNanos += millis * NANOS_PER_MILLI;
-    return Optional.of(new Input.TimePassed(millis, clocks.wallMillis().getAsLong()));
+    return Optional.of(new Input.TimePassed(millis, wallMillis()));
   }
 
   /**

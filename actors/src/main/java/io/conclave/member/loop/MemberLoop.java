@@ -56,6 +56,7 @@ public final class MemberLoop {
   private final RaftCore core;
   private final Requests requests;
   private final OwnProposals own;
+  private final int electionTicks;
   private final LeaseTiming leaseTiming;
   private final LeaseRequests leases;
   private final MemberSnapshots snapshots;
@@ -153,6 +154,7 @@ public final class MemberLoop {
     this.requests =
         new Requests(directory.origin(), settings.proposalBytesMax(), applied.position().index());
     this.own = new OwnProposals(settings.identity(), intervals.ownProposalTimeout());
+    this.electionTicks = settings.core().timing().electionTicks();
     this.leaseTiming = LeaseTiming.of(settings.core().timing(), intervals.tick());
     this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
@@ -182,6 +184,20 @@ public final class MemberLoop {
       case Request.HandOver transfer -> handOver(transfer);
       case Request.PeerSilent(MemberId peer) -> probePeer(peer);
       case Request.ConnectionLost() -> connectionLost();
+      case Request.Campaign() -> campaign();
+      case Request.SkipTime(long until) ->
+          leading().ifPresent(term -> term.skipTime(until, clock.wallMillis(), applied));
+    }
+  }
+
+  /**
+   * Lets the longest election timeout pass, unless there is a leader or this member is a candidate.
+   */
+  private void campaign() {
+    for (int tick = 0; tick < 2 * electionTicks; tick++) {
+      if (core.leader().isNone() && core.role() != Role.CANDIDATE) {
+        stepCore(new Input.Tick());
+      }
     }
   }
 

@@ -98,4 +98,18 @@ public sealed interface Request {
 
   /** A connection from another member broke. The member should check that its leader is alive. */
   record ConnectionLost() implements Request {}
+
+  /**
+   * Makes a member that knows no leader ask for votes now instead of after its election timeout.
+   * Only tests send this request.
+   */
+  record Campaign() implements Request {}
+
+  /**
+   * Advances cluster time at once, as if the cluster had run until then. A member ignores it unless
+   * it leads and has confirmed its term, so the sender repeats it. Only tests send this request.
+   *
+   * @param clusterTime the time to reach, in milliseconds
+   */
+  record SkipTime(long clusterTime) implements Request {}
 }

@@ -33,6 +33,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   private final PeerDirectory directory;
   private final PinStore pins;
   private final PeerStreams streams;
+  private final Predicate<String> mayReach;
   private final Predicate<MemberId> isReachable;
   private final PeerMetrics metrics;
   private final Executor files;
@@ -49,6 +50,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   public record SelfRefused(MemberId by, IdentityRefusal why, String text) {}
 
   /**
+   * @param mayReach whether messages to an address are sent instead of dropped
    * @param isReachable whether a member has sent a message lately; used only for the metrics
    * @param files the executor for the blocking calls to {@code pins}
    * @param onPinsSaved called on {@code files} after each save, with whether it succeeded
@@ -59,6 +61,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
       PeerDirectory directory,
       PinStore pins,
       PeerStreams streams,
+      Predicate<String> mayReach,
       Predicate<MemberId> isReachable,
       Executor files,
       Consumer<Boolean> onPinsSaved,
@@ -67,6 +70,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     this.directory = directory;
     this.pins = pins;
     this.streams = streams;
+    this.mayReach = mayReach;
     this.isReachable = isReachable;
     this.metrics = Metrics.of(system).peers;
     this.files = files;
@@ -80,6 +84,9 @@ public final class PeerTransport implements PeerHandshakes.Effects {
    */
   @Override
   public void send(String address, Boot receiver, PeerMessage message) {
+    if (!mayReach.test(address)) {
+      return;
+    }
     Adapter.toClassic(system)
         .actorSelection(PeerAddress.path(address, PeerLane.GREETINGS_PATH))
         .tell(
@@ -117,7 +124,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     Traffic traffic = metrics.of(member.toString());
     streams.connect(address, boot, traffic);
     return (lane, envelope) -> {
-      if (!streams.send(address, lane, envelope)) {
+      if (mayReach.test(address) && !streams.send(address, lane, envelope)) {
         targets.get(lane).tell(envelope);
         if (isReachable.test(member)) {
           traffic.sentBytes().add(PeerEnvelopeCodec.encode(envelope).length());

@@ -126,6 +126,22 @@ final class LeaseKeeperTest {
   }
 
   @Test
+  void skippedTimeCountsAgainstALease() {
+    pass(100);
+    assertTrue(keeper.skip(3_900));
+    now += 3_900;
+    assertExpiresIn(1_000);
+  }
+
+  @Test
+  void aNewLeaderSkipsNoTimeBeforeAQuorumHasConfirmedIt() {
+    elect();
+    assertFalse(keeper.skip(60_000));
+    pass(10);
+    assertTrue(keeper.skip(60_000));
+  }
+
+  @Test
   void aShortLossOfTheQuorumPausesLeases() {
     pass(1_000);
     hasQuorum = false;

@@ -263,6 +263,7 @@ final class PeerTransportTest {
                             new PinStore(recovered, this::save),
                             new NoStreams(),
                             _ -> true,
+                            _ -> true,
                             Runnable::run,
                             saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),
                             news::add);
