@@ -1,6 +1,7 @@
 package io.conclave.node;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.conclave.member.ExitCode;
 import io.conclave.member.loop.Clocks;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /** An application that embeds a member. Its JVM, its log and its configuration stay unchanged. */
-final class EmbeddedHost implements Host {
+class EmbeddedHost implements Host {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
   /** A class that is new in Netty 4.2. Many frameworks select Netty 4.1. */
@@ -38,23 +39,26 @@ final class EmbeddedHost implements Host {
   /** Completes with the first reason for which the member must end. */
   private final CompletableFuture<MemberEnded> failure = new CompletableFuture<>();
 
-  private EmbeddedHost() {}
-
   /** Starts an embedded member. Tests pass clocks with which they control when TTLs expire. */
   static RunningMember start(List<String> flags, Clocks clocks) throws StartRefused {
+    RunningMember member = new EmbeddedHost().run(flags, clocks);
+    // Keeps the JVM alive while the member runs, since the member's threads are daemons.
+    Runnable awaitEnd = member.ended().toCompletableFuture()::join;
+    Thread.ofPlatform().name("conclave-member").daemon(false).start(awaitEnd);
+    return member;
+  }
+
+  /** Starts the one member of this host. */
+  final RunningMember run(List<String> flags, Clocks clocks) throws StartRefused {
     var log = StartupLog.to(LOG);
     try {
       requireNetty();
       return switch (CommandLine.read(flags, Map.of(), log)) {
         case CommandLine.Request.Start(FlagValues values) -> {
-          var host = new EmbeddedHost();
-          RunningMember member =
-              RunningMember.start(values, NodeSettings.from(values, log), log, clocks, host);
-          host.member.complete(member);
-          // Keeps the JVM alive while the member runs, since the member's threads are daemons.
-          Runnable awaitEnd = member.ended().toCompletableFuture()::join;
-          Thread.ofPlatform().name("conclave-member").daemon(false).start(awaitEnd);
-          yield member;
+          RunningMember started =
+              RunningMember.start(values, NodeSettings.from(values, log), log, clocks, this);
+          member.complete(started);
+          yield started;
         }
         case CommandLine.Request.Print(String text) -> throw StartRefused.because("%s", text);
         case CommandLine.Request.Misused(String text) -> throw StartRefused.because("%s", text);
@@ -82,7 +86,7 @@ final class EmbeddedHost implements Host {
 
   @Override
   public Config config() {
-    return NodeConfig.ofEmbedded();
+    return NodeConfig.ofEmbedded(ConfigFactory.load());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.conclave.node;
 
 import com.typesafe.config.Config;
+import io.conclave.api.MemberGateways;
 import io.conclave.member.ExitHandler;
 import io.conclave.node.flags.FlagValues;
 import io.conclave.node.log.StartupLog;
@@ -31,6 +32,14 @@ interface Host extends ExitHandler {
    * whether or not there is a quorum.
    */
   default void listening() {}
+
+  /** Called by the guardian when it has spawned the member's actors. */
+  default void spawned(MemberGateways gateways) {}
+
+  /** Whether the member sends its messages to the peer at {@code address}. Must not block. */
+  default boolean mayReach(String address) {
+    return true;
+  }
 
   /** Refuses the start for a reason that was found only while starting. */
   void refuse(String reason);

@@ -140,6 +140,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
             member.peerTls(),
             context.getSystem().settings().config().getString(NodeConfig.CONNECT_FROM));
     this.actors = MemberActors.spawn(context, member, messages, modules);
+    member.host().spawned(actors.gateways());
     this.published = actors.gateways().published();
     published.caughtUp().thenRun(this::warnOfNewName);
     this.knownAtStart = knownPeerUrls(member.directory());

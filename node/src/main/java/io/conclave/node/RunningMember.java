@@ -224,8 +224,7 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  private static PeerSetup peerSetup(DataDirectory directory, ArteryAddress address)
-      throws StartRefused {
+  private PeerSetup peerSetup(ArteryAddress address) throws StartRefused {
     PinFile pins = new PinFile(directory);
     SecureRandom random = new SecureRandom();
     return new PeerSetup(
@@ -235,7 +234,8 @@ public final class RunningMember implements AutoCloseable {
           return new Boot(directory.identity().orElseThrow().boot(), random.nextLong());
         },
         new PinStore(pins.load(), pins::save),
-        address.toString());
+        address.toString(),
+        host::mayReach);
   }
 
   /**
@@ -278,7 +278,7 @@ public final class RunningMember implements AutoCloseable {
             settings,
             directory,
             founding,
-            peerSetup(directory, at),
+            peerSetup(at),
             peerTls,
             clocks,
             host,

@@ -27,7 +27,7 @@ final class NodeConfigTest {
 
   @Test
   void onlyTheServerEndsTheJvmAfterAFatalError() {
-    Config embedded = NodeConfig.ofEmbedded();
+    Config embedded = NodeConfig.ofEmbedded(ConfigFactory.load());
     NodeConfig.check(embedded);
     assertTrue(ours.getBoolean("pekko.jvm-exit-on-fatal-error"));
     assertFalse(embedded.getBoolean("pekko.jvm-exit-on-fatal-error"));
