@@ -53,7 +53,9 @@ public record LaunchCommand(List<String> words, String scheme) {
   /**
    * Returns the command for this build's member: the classes and the Java installation of this JVM,
    * with the flags of {@code deploy/jvm.options}. The system property {@code conclave.command}
-   * substitutes another program that takes the same flags, given as space-separated words.
+   * substitutes another program that takes the same flags, given as space-separated words. The
+   * property {@code conclave.launcher} names the {@code bin/conclave} of an installed release,
+   * which then runs with its own Java.
    */
   public static LaunchCommand member() throws IOException {
     return member(List.of());
@@ -64,17 +66,22 @@ public record LaunchCommand(List<String> words, String scheme) {
    * are not passed to a substituted program.
    */
   public static LaunchCommand member(List<String> jvmFlags) throws IOException {
+    List<String> options = new ArrayList<>();
+    options.add("-Xms32m"); // a test may choose a maximum below the usual minimum
+    options.add("-Xmx256m");
+    options.addAll(quickStart());
+    options.addAll(jvmFlags);
     List<String> words = new ArrayList<>();
     String replacement = System.getProperty("conclave.command", "");
+    String launcher = System.getProperty("conclave.launcher", "");
     if (!replacement.isBlank()) {
       words.addAll(List.of(replacement.strip().split(" +")));
+    } else if (!launcher.isBlank()) {
+      words.addAll(List.of("env", "JAVA_OPTS=" + String.join(" ", options), launcher));
     } else {
       words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       words.add("@" + projectRoot().resolve("deploy/jvm.options"));
-      words.add("-Xms32m"); // a test may choose a maximum below the usual minimum
-      words.add("-Xmx256m");
-      words.addAll(quickStart());
-      words.addAll(jvmFlags);
+      words.addAll(options);
       words.addAll(classPath());
       words.add("io.conclave.node.Main");
     }
