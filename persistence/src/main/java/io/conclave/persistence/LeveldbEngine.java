@@ -13,6 +13,8 @@ import org.iq80.leveldb.DBException;
 import org.iq80.leveldb.DBFactory;
 import org.iq80.leveldb.Options;
 import org.iq80.leveldb.impl.Iq80DBFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The LevelDB implementation that writes the segments: the native library or its Java port. */
 enum LeveldbEngine {
@@ -37,6 +39,8 @@ enum LeveldbEngine {
       return Iq80DBFactory.factory;
     }
   };
+
+  private static final Logger LOG = LoggerFactory.getLogger(LeveldbEngine.class);
 
   abstract DBFactory factory();
 
@@ -63,6 +67,7 @@ enum LeveldbEngine {
       return NATIVE;
     } catch (LinkageError e) {
       if (setting.equals("auto")) {
+        LOG.info("the native library of LevelDB cannot be loaded: using its Java port");
         return JAVA;
       }
       throw new IOException("There is no native LevelDB library for this machine.", e);
