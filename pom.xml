@@ -22,6 +22,7 @@
     <module>persistence</module>
     <module>http-api</module>
     <module>node</module>
+    <module>testkit/junit</module>
     <module>testkit</module>
   </modules>
 

@@ -18,6 +18,17 @@ import java.util.stream.Stream;
  * the project's root. Files that have not changed since all were right are not looked at again.
  */
 final class Format {
+  private static final List<String> TREES =
+      List.of(
+          ".ci",
+          "actors/src",
+          "persistence/src",
+          "http-api/src",
+          "node/src",
+          "testkit/src",
+          "testkit/junit/src",
+          "testkit/example/src");
+
   private Format() {}
 
   public static void main(String[] args) throws IOException {
@@ -56,14 +67,9 @@ final class Format {
 
   private static List<String> sources(Path root, FileTime since) throws IOException {
     var sources = new ArrayList<String>();
-    try (var modules = Files.newDirectoryStream(root, Files::isDirectory)) {
-      for (Path module : modules) {
-        Path tree = module.endsWith(".ci") ? module : module.resolve("src");
-        if (Files.isDirectory(tree)) {
-          try (Stream<Path> files = Files.find(tree, 99, (f, a) -> isNew(f, a, since))) {
-            files.forEach(f -> sources.add(f.toString()));
-          }
-        }
+    for (String tree : TREES) {
+      try (Stream<Path> files = Files.find(root.resolve(tree), 99, (f, a) -> isNew(f, a, since))) {
+        files.forEach(f -> sources.add(f.toString()));
       }
     }
     sources.sort(null);
