@@ -1,0 +1,104 @@
+package io.conclave.testkit.deploy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.conclave.testkit.process.LaunchCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Builds {@code testkit/example} outside the checkout, against the installed artifacts. */
+@Tag("campaign")
+final class ExampleProjectTest {
+  private static final String INSTALL =
+      "org.apache.maven.plugins:maven-install-plugin:3.1.4:install-file";
+  private static final String OWN_JDK = System.getProperty("java.home");
+
+  @TempDir private static Path directory;
+
+  @BeforeAll
+  static void install() throws Exception {
+    Path root = LaunchCommand.projectRoot();
+    Path shared = Path.of(System.getProperty("localRepository"));
+    linkEntries(shared, directory.resolve("repository"), "io");
+    linkEntries(shared.resolve("io"), directory.resolve("repository/io"), "conclave");
+    Path parent = root.resolve("pom.xml");
+    maven(directory, OWN_JDK, INSTALL, "-Dfile=" + parent, "-DpomFile=" + parent);
+    maven(
+        directory,
+        OWN_JDK,
+        INSTALL,
+        "-Dfile=" + root.resolve("testkit/junit/target/conclave-junit.jar"),
+        "-DpomFile=" + root.resolve("testkit/junit/pom.xml"));
+  }
+
+  @Test
+  void passesOnTheJdkOfTheBuild(@TempDir Path project) throws Exception {
+    assertPasses(project, OWN_JDK);
+  }
+
+  @Test
+  void passesOnJdk21(@TempDir Path project) throws Exception {
+    String jdk = System.getenv("CONCLAVE_JDK21");
+    assumeTrue(jdk != null, "CONCLAVE_JDK21 is not set; .ci/run sets it");
+    assertPasses(project, jdk);
+  }
+
+  private static void assertPasses(Path project, String jdk) throws Exception {
+    Path example = LaunchCommand.projectRoot().resolve("testkit/example");
+    Files.copy(example.resolve("pom.xml"), project.resolve("pom.xml"));
+    try (Stream<Path> sources = Files.walk(example.resolve("src"))) {
+      for (Path source : sources.toList()) {
+        Files.copy(source, project.resolve(example.relativize(source)));
+      }
+    }
+    String output = maven(project, jdk, "test", "dependency:list");
+    assertTrue(output.contains("Tests run: 3, Failures: 0, Errors: 0, Skipped: 0"), output);
+    assertTrue(output.contains("io.netty:netty-common:jar:4.1."), output);
+    assertFalse(output.contains("org.apache.pekko:"), output);
+    assertFalse(output.contains("ready to serve"), output);
+  }
+
+  /**
+   * Makes a local repository that shares the downloads of the user's own, so that the test installs
+   * nothing there.
+   */
+  private static void linkEntries(Path from, Path to, String except) throws IOException {
+    Files.createDirectories(to);
+    try (Stream<Path> entries = Files.list(from)) {
+      for (Path entry : entries.filter(one -> !one.endsWith(except)).toList()) {
+        Files.createSymbolicLink(to.resolve(entry.getFileName()), entry);
+      }
+    }
+  }
+
+  private static String maven(Path project, String jdk, String... arguments) throws Exception {
+    List<String> command = new ArrayList<>();
+    command.addAll(
+        List.of("mvn", "-B", "-ntp", "-Dmaven.repo.local=" + directory.resolve("repository")));
+    command.addAll(List.of(arguments));
+    Path output = Files.createTempFile(directory, "maven", ".log");
+    var builder = new ProcessBuilder(command).directory(project.toFile());
+    builder.environment().put("JAVA_HOME", jdk);
+    Process maven = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+    try {
+      assertTrue(maven.waitFor(10, TimeUnit.MINUTES), "Maven has not ended");
+    } finally {
+      maven.descendants().forEach(ProcessHandle::destroyForcibly);
+      maven.destroyForcibly();
+    }
+    assertEquals(0, maven.exitValue(), Files.readString(output));
+    return Files.readString(output);
+  }
+}
