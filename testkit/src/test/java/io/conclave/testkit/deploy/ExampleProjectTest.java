@@ -34,10 +34,9 @@ final class ExampleProjectTest {
     linkEntries(shared, directory.resolve("repository"), "io");
     linkEntries(shared.resolve("io"), directory.resolve("repository/io"), "conclave");
     Path parent = root.resolve("pom.xml");
-    maven(directory, OWN_JDK, INSTALL, "-Dfile=" + parent, "-DpomFile=" + parent);
+    maven(directory, INSTALL, "-Dfile=" + parent, "-DpomFile=" + parent);
     maven(
         directory,
-        OWN_JDK,
         INSTALL,
         "-Dfile=" + root.resolve("testkit/junit/target/conclave-junit.jar"),
         "-DpomFile=" + root.resolve("testkit/junit/pom.xml"));
@@ -63,7 +62,12 @@ final class ExampleProjectTest {
         Files.copy(source, project.resolve(example.relativize(source)));
       }
     }
-    String output = maven(project, jdk, "test", "dependency:list");
+    String output =
+        maven(project, "-Djvm=" + Path.of(jdk, "bin", "java"), "test", "dependency:list");
+    String report =
+        Files.readString(project.resolve("target/surefire-reports/TEST-example.WorkerTest.xml"));
+    assertTrue(
+        report.contains("\"java.home\" value=\"" + Path.of(jdk).toRealPath() + "\""), report);
     assertTrue(output.contains("Tests run: 3, Failures: 0, Errors: 0, Skipped: 0"), output);
     assertTrue(output.contains("io.netty:netty-common:jar:4.1."), output);
     assertFalse(output.contains("org.apache.pekko:"), output);
@@ -83,14 +87,14 @@ final class ExampleProjectTest {
     }
   }
 
-  private static String maven(Path project, String jdk, String... arguments) throws Exception {
+  private static String maven(Path project, String... arguments) throws Exception {
     List<String> command = new ArrayList<>();
     command.addAll(
         List.of("mvn", "-B", "-ntp", "-Dmaven.repo.local=" + directory.resolve("repository")));
     command.addAll(List.of(arguments));
     Path output = Files.createTempFile(directory, "maven", ".log");
     var builder = new ProcessBuilder(command).directory(project.toFile());
-    builder.environment().put("JAVA_HOME", jdk);
+    builder.environment().put("JAVA_HOME", OWN_JDK);
     Process maven = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     try {
       assertTrue(maven.waitFor(10, TimeUnit.MINUTES), "Maven has not ended");
