@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.conclave.net.tls.TlsFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -115,6 +117,40 @@ final class KubernetesTest {
         "the API server rejects the reported version");
   }
 
+  /** The member has the setting of the image for kubeadm. No pod runs, as there is no kubelet. */
+  @Test
+  void theStatefulSetIsAcceptedAtTheRestrictedSecurityLevel() throws Exception {
+    startMember("--enable-v2=false");
+    startApiServer("--watch-cache=false");
+    // The mode "enforce" checks only pods, while "warn" also checks their templates.
+    createStrictly(
+        "/api/v1/namespaces",
+        "metadata: {name: strict, labels: {pod-security.kubernetes.io/warn: restricted}}");
+    Path file = LaunchCommand.projectRoot().resolve("deploy/containers/statefulset.yaml");
+    for (String object : Files.readString(file).split("\n---\n")) {
+      JsonNode parsed = new YAMLMapper().readTree(object);
+      String version = parsed.required("apiVersion").asText();
+      String kind = parsed.required("kind").asText().toLowerCase(Locale.ROOT);
+      createStrictly(
+          "/%s/%s/namespaces/strict/%ss"
+              .formatted(
+                  version.contains("/") ? "apis" : "api", version, kind.replaceFirst("y$", "ie")),
+          object);
+    }
+  }
+
+  /** Creates an object, which must have no unknown field and must cause no warning. */
+  private void createStrictly(String collection, String yaml) throws Exception {
+    HttpRequest post =
+        request(apiServer.clientUrl().resolve(collection + "?fieldValidation=Strict"))
+            .header("Content-Type", "application/yaml")
+            .POST(BodyPublishers.ofString(yaml))
+            .build();
+    HttpResponse<String> response = client.send(post, BodyHandlers.ofString());
+    assertEquals(201, response.statusCode(), response::body);
+    assertEquals(List.of(), response.headers().allValues("Warning"), collection);
+  }
+
   /** Lets kubeadm write the certificates, and returns its manifest for etcd. */
   private String generateManifest() throws Exception {
     String version = kubeadm("version", "--output=short").strip().split("[-+]")[0];
@@ -156,8 +192,8 @@ final class KubernetesTest {
   }
 
   /** Starts the member, and waits until the probes of the manifest pass. */
-  private void startMember() throws Exception {
-    List<String> flags = new ArrayList<>();
+  private void startMember(String... moreFlags) throws Exception {
+    List<String> flags = new ArrayList<>(List.of(moreFlags));
     FLAG.matcher(manifest).results().forEach(flag -> flags.add(flag.group(1)));
     flags.removeIf(REPLACED.asMatchPredicate());
     assertTrue(flags.contains("--client-cert-auth=true"), manifest);
