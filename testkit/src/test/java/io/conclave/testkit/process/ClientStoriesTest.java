@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("campaign")
 final class ClientStoriesTest {
   private static final Path CLIENTS = Path.of("clients").toAbsolutePath();
-  private static final Path FETCHED = Path.of("target/clients").toAbsolutePath();
+  private static final Path FETCHED = CLIENTS.resolve("fetched");
 
   @TempDir private static Path home;
   private static ProcessCluster cluster;
