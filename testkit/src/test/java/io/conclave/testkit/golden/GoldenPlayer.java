@@ -48,6 +48,12 @@ final class GoldenPlayer implements AutoCloseable {
   /** No recording waits longer at a watch for a key to expire. */
   private static final Duration UNTIL_EXPIRY = Duration.ofSeconds(1);
 
+  /**
+   * How long to wait for an event that etcd sent twice, and that must come only once. A copy that
+   * came later would fail the next step of its connection.
+   */
+  private static final Duration UNTIL_REPETITION = Duration.ofMillis(500);
+
   private static final Pattern METRIC_TYPE =
       Pattern.compile("^# TYPE (etcd_\\S+) (\\S+)", Pattern.MULTILINE);
 
@@ -73,6 +79,9 @@ final class GoldenPlayer implements AutoCloseable {
   private final Restarter restarter;
   private final Map<String, OpenBody> open = new HashMap<>();
   private final Set<String> awaitedExpiries = new HashSet<>();
+
+  /** The recorded body of each connection's previous read. */
+  private final Map<String, Optional<String>> lastRead = new HashMap<>();
 
   /** Restarts the server and waits until it is ready. */
   interface Restarter {
@@ -206,6 +215,10 @@ final class GoldenPlayer implements AutoCloseable {
       server.elapse(UNTIL_EXPIRY);
     }
     Duration patience = recorded.isTimeout() != differs ? step.patience() : TIMEOUT;
+    boolean repeats = recorded.body().equals(lastRead.put(step.connection(), recorded.body()));
+    if (repeats && differs && !recorded.isTimeout()) {
+      patience = UNTIL_REPETITION;
+    }
     OpenBody body = opened(step.connection());
     try {
       if (!body.hasHead()) {

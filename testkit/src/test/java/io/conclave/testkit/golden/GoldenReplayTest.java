@@ -1,5 +1,6 @@
 package io.conclave.testkit.golden;
 
+import static io.conclave.testkit.golden.ParallelReplays.RECORDINGS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.testkit.process.Certificates;
@@ -9,14 +10,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,16 +23,14 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Replays every recording of etcd 2.3.8, four at a time because they mostly wait. System
- * properties: {@code conclave.replay.only} is a pattern for the names of the recordings, {@code
- * conclave.command} replays against another program, with headers that are not compared in {@code
- * conclave.replay.ignored} and its own list of differences in {@code conclave.replay.expected}.
+ * Replays every recording of etcd 2.3.8. System properties: {@code conclave.replay.only} is a
+ * pattern for the names of the recordings, {@code conclave.command} replays against another
+ * program, with headers that are not compared in {@code conclave.replay.ignored} and its own list
+ * of differences in {@code conclave.replay.expected}.
  */
 @Tag("slow")
 @Order(1)
 class GoldenReplayTest {
-  private static final Path RECORDINGS = Path.of("src/test/resources/golden");
-  private static final int AT_ONCE = 4;
   private static final Pattern SHORT_TTL = Pattern.compile("ttl=\\d\\b");
 
   /**
@@ -46,22 +39,12 @@ class GoldenReplayTest {
    */
   private static final Duration SETTLE_PROCESS = Duration.ofMillis(600);
 
-  private final Pattern only = Pattern.compile(System.getProperty("conclave.replay.only", ".*"));
   private final boolean other = !System.getProperty("conclave.command", "").isEmpty();
 
   @TestFactory
   Stream<DynamicTest> recordings() throws IOException {
     ExpectedDifferences expected = expected();
-    ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);
-    List<DynamicTest> tests = new ArrayList<>();
-    for (Path path : files()) {
-      String name = path.getFileName().toString().replace(".jsonl", "");
-      if (only.matcher(name).matches()) {
-        Future<ReplayResult> result = threads.submit(() -> replay(path, expected));
-        tests.add(DynamicTest.dynamicTest(name, () -> assertMatches(result)));
-      }
-    }
-    return tests.stream().onClose(threads::shutdownNow);
+    return ParallelReplays.start(Set.of(), path -> replay(path, expected));
   }
 
   /** TLS does not change the responses. */
@@ -88,25 +71,6 @@ class GoldenReplayTest {
     try (ServerUnderTest server =
         process ? ReplayedMember.create(LaunchCommand.member()) : new InProcessServer()) {
       return new GoldenReplay(expected, ignored(), settle).replay(file, server);
-    }
-  }
-
-  private static void assertMatches(Future<ReplayResult> replayed)
-      throws InterruptedException, ExecutionException {
-    ReplayResult result = replayed.get();
-    assertEquals(List.of(), result.mismatches(), result::describe);
-  }
-
-  /**
-   * Returns the recordings in reverse order, so that the slowest, which are late in the alphabet,
-   * start first.
-   */
-  private static List<Path> files() throws IOException {
-    try (Stream<Path> files = Files.list(RECORDINGS)) {
-      return files
-          .filter(file -> file.toString().endsWith(".jsonl"))
-          .sorted(Comparator.reverseOrder())
-          .toList();
     }
   }
 
