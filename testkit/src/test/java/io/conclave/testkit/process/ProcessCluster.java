@@ -22,7 +22,6 @@ public final class ProcessCluster implements AutoCloseable {
   public static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(15);
-  private static final int POLL_MILLIS = 20;
 
   private final LaunchCommand command;
   private final Path home;
@@ -141,13 +140,7 @@ public final class ProcessCluster implements AutoCloseable {
    */
   public void awaitFact(String what, BooleanSupplier fact)
       throws TimeoutException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (!fact.getAsBoolean()) {
-      if (System.nanoTime() > deadlineNanos) {
-        throw new TimeoutException("waited in vain for " + what + lastWords());
-      }
-      Thread.sleep(POLL_MILLIS);
-    }
+    Polling.await(() -> what + lastWords(), fact);
   }
 
   /** The ends of all logs, for messages about failures. */
