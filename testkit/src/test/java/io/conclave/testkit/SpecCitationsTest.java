@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -46,10 +47,18 @@ final class SpecCitationsTest {
     for (String module : List.of("actors", "persistence", "http-api", "node", "testkit")) {
       try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
         for (Path file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
-          SOURCES.add(Files.readString(file).replaceAll("\\s*\n\\s*(?:\\*|//)?\\s*", " "));
+          SOURCES.add(asOneLine(file));
         }
       }
     }
+  }
+
+  private static String asOneLine(Path source) throws IOException {
+    return Files.readAllLines(source).stream()
+        .map(String::strip)
+        .map(line -> line.substring(line.startsWith("//") ? 2 : line.startsWith("*") ? 1 : 0))
+        .map(String::strip)
+        .collect(Collectors.joining(" "));
   }
 
   @Test
