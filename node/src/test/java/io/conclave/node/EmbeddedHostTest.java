@@ -28,12 +28,14 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Checks that an embedded member leaves the application around it alone. */
+@Order(1)
 @Tag("slow")
 final class EmbeddedHostTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);

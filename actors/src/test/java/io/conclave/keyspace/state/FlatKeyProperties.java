@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Compares the v3 keys with a sorted map, while v2 writes the same keys. Any key may exist, as a
  * parent, child or sibling of others.
  */
+@Order(1)
 final class FlatKeyProperties {
   private static final String ALPHABET = "//!-ab0._\u0001\u00ff";
   private static final int ROUNDS = 3_000;

@@ -60,7 +60,10 @@ class DamagedValuesTest {
   }
 
   private ProcessCluster form(int size) throws IOException {
-    List<String> settings = List.of("-Dconclave.persistence.values.cache-size=0");
+    List<String> settings =
+        List.of(
+            "-Dconclave.persistence.values.cache-size=0",
+            "-Dconclave.raft.snapshot.growth-max=1KiB"); // so that few writes cause a snapshot
     cluster = ProcessCluster.prepare(LaunchCommand.member(settings), size, home);
     cluster.startAll(FLAGS);
     return cluster;

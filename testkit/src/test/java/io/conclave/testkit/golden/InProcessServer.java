@@ -6,6 +6,8 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.DurableFiles;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.FreePorts;
+import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.Readiness;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -15,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 
 /** A member of this JVM, for recordings to be replayed against, and for other tests. */
 public final class InProcessServer implements ServerUnderTest {
@@ -65,6 +68,16 @@ public final class InProcessServer implements ServerUnderTest {
     } catch (StartRefused e) {
       throw new IOException("the member does not start", e);
     }
+  }
+
+  /** Waits until the member serves clients. */
+  public void awaitReady() throws TimeoutException, InterruptedException {
+    Readiness.await(clientUrl(), Duration.ZERO, ProcessCluster.PATIENCE, () -> {});
+  }
+
+  /** Returns the value of the member's {@code --name} flag. */
+  public String name() {
+    return name;
   }
 
   RunningMember running() {

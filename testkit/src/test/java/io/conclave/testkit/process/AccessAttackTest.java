@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A user who may access only {@code /pub/} tries to bypass that, at a leader and a follower. No
  * response may contain the secret, and all existing data must be unchanged afterwards.
  */
+@Order(3)
 @Tag("slow")
 final class AccessAttackTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);

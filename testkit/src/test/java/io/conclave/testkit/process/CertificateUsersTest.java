@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.member.peer.FreePort;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.testkit.golden.InProcessServer;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -40,7 +41,7 @@ final class CertificateUsersTest {
   private static final String NO_USER = "user name is empty";
 
   @TempDir private static Path home;
-  private static MemberProcess member;
+  private static InProcessServer member;
   private static MemberProcess proxy;
   private static HttpClient http;
   private static String secured;
@@ -54,7 +55,7 @@ final class CertificateUsersTest {
     Certificates.generate(home.resolve("certificates"));
     var tls = TlsFiles.of(file("me.crt"), file("me.key"), file("ca.crt")).read().context();
     http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();
-    member = MemberProcess.prepare(LaunchCommand.member(), "member", home);
+    member = new InProcessServer("member");
     secured = "https://127.0.0.1:" + FreePort.take();
     member.start(
         List.of(
@@ -91,7 +92,7 @@ final class CertificateUsersTest {
   }
 
   @AfterAll
-  static void stop() {
+  static void stop() throws IOException {
     http.close();
     proxy.close();
     member.close();

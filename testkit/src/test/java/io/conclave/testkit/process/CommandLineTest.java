@@ -27,11 +27,13 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands that etcdctl lacks, against a cluster with faults. */
+@Order(2)
 @Tag("slow")
 final class CommandLineTest {
   private static final List<String> PATIENT = List.of("--timeout", "30s");

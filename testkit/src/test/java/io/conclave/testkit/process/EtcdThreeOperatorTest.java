@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.testkit.golden.InProcessServer;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -15,12 +16,16 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the operator commands of {@code etcdctl} v3: members, status, hashes and alarms. */
+@Order(2)
 @Tag("slow")
 class EtcdThreeOperatorTest {
   @TempDir private Path home;
@@ -31,10 +36,9 @@ class EtcdThreeOperatorTest {
   }
 
   /** Runs etcdctl and returns its output, including errors. */
-  private static String etcdctl(MemberProcess at, String... words) {
+  private static String etcdctl(URI at, String... words) {
     List<String> command =
-        new ArrayList<>(
-            List.of("etcdctl", "--command-timeout=60s", "--endpoints=" + at.clientUrl()));
+        new ArrayList<>(List.of("etcdctl", "--command-timeout=60s", "--endpoints=" + at));
     command.addAll(List.of(words));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("ETCDCTL_API", "3");
@@ -43,6 +47,18 @@ class EtcdThreeOperatorTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private static String etcdctl(MemberProcess at, String... words) {
+    return etcdctl(at.clientUrl(), words);
+  }
+
+  /** Starts a member with the flags that {@code member add} has printed. */
+  private static void join(InProcessServer member, String added) throws IOException {
+    Matcher cluster = Pattern.compile("ETCD_INITIAL_CLUSTER=\"(.*)\"").matcher(added);
+    assertTrue(cluster.find(), added);
+    member.start(
+        List.of("--initial-cluster=" + cluster.group(1), "--initial-cluster-state=existing"));
   }
 
   private static void assertHas(String part, String printed) {
@@ -55,32 +71,35 @@ class EtcdThreeOperatorTest {
         .utf8();
   }
 
-  private static String hash(MemberProcess at) {
+  private static String hash(URI at) {
     return etcdctl(at, "endpoint", "hashkv").split(", ")[1];
   }
 
   @Test
   void aMemberIsAddedUpdatedAndRemoved() throws Exception {
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
-      cluster.form();
-      MemberProcess first = cluster.member(1);
-      MemberProcess second = cluster.prepareOneMore();
+    try (var founding = new InProcessServer("first");
+        var joining = new InProcessServer("second")) {
+      URI first = founding.clientUrl();
+      URI second = joining.clientUrl();
+      founding.start(List.of());
+      founding.awaitReady();
       String empty = hash(first);
       assertEquals("OK", etcdctl(first, "put", "/a", "1"));
       assertNotEquals(empty, hash(first));
 
-      String mistyped = "--peer-urls=http://127.0.0.1:" + second.clientUrl().getPort();
-      String added = etcdctl(first, "member", "add", second.name(), mistyped);
+      String mistyped = "--peer-urls=" + second;
+      String added = etcdctl(first, "member", "add", "second", mistyped);
       assertHas(" added to cluster ", added);
       String id = added.split(" +")[1];
-      String right = "--peer-urls=" + second.peerUrl();
+      String right = "--peer-urls=" + joining.peerUrl();
       assertHas(" updated in cluster ", etcdctl(first, "member", "update", id, right));
       assertHas("in sync with leader", etcdctl(first, "member", "promote", id));
-      cluster.join(second, List.of(first));
-      cluster.awaitReady(List.of(second));
+      join(joining, added.replace(second.toString(), joining.peerUrl().toString()));
+      joining.awaitReady();
       // The columns show whether the member is the leader, and whether it is a learner.
-      cluster.awaitFact(
-          "a voter", () -> etcdctl(second, "endpoint", "status").contains(", false, false, "));
+      Polling.await(
+          () -> "a voter",
+          () -> etcdctl(second, "endpoint", "status").contains(", false, false, "));
       assertHas("can only promote a learner", etcdctl(first, "member", "promote", id));
       assertHas(", true, false, ", etcdctl(first, "endpoint", "status"));
       assertEquals("/a\n1", etcdctl(second, "get", "/a"));
@@ -135,20 +154,21 @@ class EtcdThreeOperatorTest {
   /** This is how kubeadm 1.31 joins control plane nodes. */
   @Test
   void oneMemberGrowsToThreeByPromotingLearners() throws Exception {
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
-      cluster.form();
-      MemberProcess first = cluster.member(1);
-      for (int i = 0; i < 2; i++) {
-        List<MemberProcess> voters = List.copyOf(cluster.members());
-        MemberProcess next = cluster.prepareOneMore();
+    try (var founding = new InProcessServer("m1");
+        var second = new InProcessServer("m2");
+        var third = new InProcessServer("m3")) {
+      URI first = founding.clientUrl();
+      founding.start(List.of());
+      founding.awaitReady();
+      for (InProcessServer next : List.of(second, third)) {
         String added =
             etcdctl(
                 first, "member", "add", next.name(), "--learner", "--peer-urls=" + next.peerUrl());
         assertHas(" added to cluster ", added);
         String id = added.split(" +")[1];
-        cluster.join(next, voters);
-        cluster.awaitFact(
-            "the promotion",
+        join(next, added);
+        Polling.await(
+            () -> "the promotion",
             () -> {
               String printed = etcdctl(first, "member", "promote", id);
               assertTrue(
@@ -156,8 +176,8 @@ class EtcdThreeOperatorTest {
                   printed);
               return printed.contains(" promoted in ");
             });
-        cluster.awaitReady(List.of(next));
-        assertEquals("OK", etcdctl(next, "put", "/a", "1"));
+        next.awaitReady();
+        assertEquals("OK", etcdctl(next.clientUrl(), "put", "/a", "1"));
       }
       String listed = etcdctl(first, "member", "list");
       assertEquals(3, listed.lines().filter(line -> line.endsWith(", false")).count(), listed);

@@ -40,7 +40,7 @@ final class LockBesideEtcdctlTest {
   static void start() throws Exception {
     assumeTrue(EtcdThreeClientsTest.isInstalled("etcdctl"), "etcdctl is missing");
     cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home);
-    cluster.form();
+    cluster.form("--bcrypt-cost=4"); // each command logs in
     for (String step :
         List.of(
             "user add " + ROOT,
@@ -159,17 +159,25 @@ final class LockBesideEtcdctlTest {
   }
 
   private Process ours(String user, String name, String holder) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(
-        List.of(
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))));
-    command.addAll(List.of(Conclavectl.class.getName(), "--timeout=60s", "--username=" + user));
+    List<String> command = new ArrayList<>(conclavectl());
+    command.addAll(List.of("--timeout=60s", "--username=" + user));
     command.addAll(List.of("--endpoints=" + cluster.member(1).clientUrl(), "lock", name));
     command.addAll(job(holder));
     return start(new ProcessBuilder(command), holder);
+  }
+
+  /** Returns the launcher if node is packaged, because its AOT cache makes each start cheap. */
+  private static List<String> conclavectl() throws IOException {
+    Path root = LaunchCommand.projectRoot();
+    if (Files.exists(root.resolve("node/target/jdk.properties"))) {
+      return List.of(root.resolve("deploy/bin/conclavectl").toString());
+    }
+    return List.of(
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        "-XX:TieredStopAtLevel=1",
+        "-cp",
+        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+        Conclavectl.class.getName());
   }
 
   private Process theirs(String name, String holder) throws IOException {

@@ -30,12 +30,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a proxy in front of a cluster, as {@code deploy/Procfile} starts them. */
+@Order(2)
 @Tag("slow")
 final class ProxyTest {
   private static final String ENDPOINTS = "/v2/config/local/proxy";
@@ -49,7 +51,7 @@ final class ProxyTest {
     cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home);
     cluster.startAll();
     proxy = prepare("proxy");
-    start(proxy, "on");
+    start(proxy, "on", "--cors", "http://dash.example");
     cluster.awaitReady(cluster.members());
     proxy.awaitReady();
     cluster.awaitFact(
@@ -186,19 +188,14 @@ final class ProxyTest {
   /** The members are not configured with these origins. */
   @Test
   void pagesThatItAllowsWriteThroughIt() throws Exception {
-    MemberProcess dashboards = prepare("dashboards");
-    try (dashboards) {
-      start(dashboards, "on", "--cors", "http://dash.example");
-      dashboards.awaitReady();
-      for (String origin : List.of("http://dash.example", "http://other.example")) {
-        List<WireHeader> headers = List.of(new WireHeader("Origin", origin));
-        var ofPage = new WireRequest("PUT", "/v2/keys/page?value=1", headers, Optional.empty());
-        int status =
-            WireConnection.exchange(dashboards.clientUrl(), ofPage, ProcessCluster.PATIENCE)
-                .head()
-                .status();
-        assertEquals(origin.contains("dash") ? 201 : 403, status, origin);
-      }
+    for (String origin : List.of("http://dash.example", "http://other.example")) {
+      List<WireHeader> headers = List.of(new WireHeader("Origin", origin));
+      var ofPage = new WireRequest("PUT", "/v2/keys/page?value=1", headers, Optional.empty());
+      int status =
+          WireConnection.exchange(proxy.clientUrl(), ofPage, ProcessCluster.PATIENCE)
+              .head()
+              .status();
+      assertEquals(origin.contains("dash") ? 201 : 403, status, origin);
     }
   }
 

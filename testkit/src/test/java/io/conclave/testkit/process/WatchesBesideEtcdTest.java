@@ -3,8 +3,8 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.testkit.golden.InProcessServer;
 import java.io.BufferedReader;
-import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -155,16 +155,12 @@ class WatchesBesideEtcdTest {
     to.watch(create(",\"start_revision\":" + last), 1, () -> {}, 1);
   }
 
-  private Path home(String name) throws IOException {
-    return Files.createDirectory(home.resolve(name));
-  }
-
   @Test
   void bothTellTheSame() throws Exception {
     assumeTrue(Files.isExecutable(ETCD), "etcd is missing");
     LaunchCommand theirs = LaunchCommand.installed(ETCD);
-    try (MemberProcess ours = MemberProcess.prepare(LaunchCommand.member(), "ours", home("ours"));
-        MemberProcess etcd = MemberProcess.prepare(theirs, "etcd", home("etcd"))) {
+    try (var ours = new InProcessServer("ours");
+        MemberProcess etcd = MemberProcess.prepare(theirs, "etcd", home)) {
       ours.start(List.of("--v3", "on"));
       etcd.start(List.of("--enable-v2")); // by which it tells that it is ready
       ours.awaitReady();
