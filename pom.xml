@@ -65,8 +65,9 @@
     <excludedGroups>campaign</excludedGroups>
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
     <conclave.tests.at-once>4</conclave.tests.at-once>
-    <!-- A test JVM lives for a minute or two: what the second compiler would do for it costs more. -->
-    <conclave.tests.compiler>-XX:TieredStopAtLevel=1</conclave.tests.compiler>
+    <!-- A test JVM lives for a minute or two: what the second compiler would do for it costs more.
+         Without it the code cache would be 48 MB, which is tight for two copies of the server. -->
+    <conclave.tests.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</conclave.tests.compiler>
   </properties>
 
   <dependencyManagement>
