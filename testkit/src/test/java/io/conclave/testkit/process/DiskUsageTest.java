@@ -9,85 +9,84 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.junit.ConclaveExtension;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests {@code conclavectl du}, and what {@code doctor} says about a store that is nearly full. */
 @Tag("slow")
 class DiskUsageTest {
   private static final String ROOT = "--username=root:pw";
 
-  @TempDir private Path home;
+  @RegisterExtension
+  static final ConclaveExtension etcd =
+      ConclaveExtension.builder()
+          .withAdditionalArgs("--quota-backend-bytes=1000000", "--bcrypt-cost=4")
+          .build();
 
-  private URI member;
+  private final URI member = etcd.member(0).clientEndpoint();
 
   @Test
   void duAndDoctorNameTheLargestPrefixThatTheUserMayRead() throws Exception {
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
-      cluster.form("--quota-backend-bytes=1000000");
-      member = cluster.member(1).clientUrl();
-      for (int i = 0; i < 8; i++) {
-        ctl(0, "put", "/registry/events/e" + i, "v".repeat(100_000));
-      }
-      ctl(0, "put", "/registry/pods/web", "v".repeat(50_000));
-      ctl(0, "put", "/gone/a", "v".repeat(20_000));
-      ctl(0, "del", "/gone/a");
-      ctl(0, "put", "/odd\033[2J\n", "v");
-
-      assertEquals(List.of("/registry/", "/gone/", "/odd\\x1b[2J\\x0a", "total"), labels("du"));
-      assertEquals(
-          List.of(
-              "/registry/",
-              "  /registry/events/",
-              "  (others; raise --limit)",
-              "(others; raise --limit)",
-              "total"),
-          labels("du", "--depth=2", "--limit=1"));
-      assertEquals(List.of("/registry/pods/", "total"), labels("du", "/registry/po"));
-      assertEquals(List.of("total"), labels("du", "/gone/", "--live-only"));
-      assertTrue(
-          ctl(0, "du", "/registry").matches("(?s).* 8 +80\\d kB .* 8  /registry/events/\n.*"));
-      JsonNode gone = new ObjectMapper().readTree(ctl(0, "du", "-w", "json")).at("/children/1");
-      assertEquals("/gone/", gone.get("name").asText());
-      assertEquals(0, gone.get("keys").asLong());
-      assertEquals(2, gone.get("recent_writes").asLong());
-      assertTrue(gone.get("history_bytes").asLong() > 20_000);
-      assertTrue(ctl(128, "du", "--limit=0").contains("--limit must be"));
-
-      cluster.awaitFact("the finding", () -> run("doctor").output.contains("of the quota"));
-      String finding = "the largest prefix is /registry/events/, with 8 keys and 94 % of the live";
-      assertTrue(ctl(5, "doctor").contains(finding));
-      WireRequest open = WireRequest.get("/v2/stats/cluster");
-      assertFalse(
-          WireConnection.exchange(member, open, ProcessCluster.PATIENCE)
-              .body()
-              .utf8()
-              .contains("registry"));
-
-      ctl(0, "user", "add", "root:pw");
-      ctl(0, "user", "add", "ann:pw");
-      ctl(0, "role", "add", "pods");
-      ctl(0, "role", "grant", "pods", "--path=/registry/pods/*", "--read");
-      ctl(0, "user", "grant", "ann", "--roles=pods");
-      ctl(0, "auth", "enable");
-      ctl(0, ROOT, "role", "remove", "guest");
-      assertEquals(
-          List.of("/registry/", "  /registry/pods/", "total"),
-          labels("du", "--user=ann:pw", "--depth=2"));
-      assertTrue(ctl(5, "doctor").contains("the largest prefix is unknown"));
-      assertTrue(ctl(5, ROOT, "doctor").contains(finding));
+    for (int i = 0; i < 8; i++) {
+      ctl(0, "put", "/registry/events/e" + i, "v".repeat(100_000));
     }
+    ctl(0, "put", "/registry/pods/web", "v".repeat(50_000));
+    ctl(0, "put", "/gone/a", "v".repeat(20_000));
+    ctl(0, "del", "/gone/a");
+    ctl(0, "put", "/odd\033[2J\n", "v");
+
+    assertEquals(List.of("/registry/", "/gone/", "/odd\\x1b[2J\\x0a", "total"), labels("du"));
+    assertEquals(
+        List.of(
+            "/registry/",
+            "  /registry/events/",
+            "  (others; raise --limit)",
+            "(others; raise --limit)",
+            "total"),
+        labels("du", "--depth=2", "--limit=1"));
+    assertEquals(List.of("/registry/pods/", "total"), labels("du", "/registry/po"));
+    assertEquals(List.of("total"), labels("du", "/gone/", "--live-only"));
+    assertTrue(ctl(0, "du", "/registry").matches("(?s).* 8 +80\\d kB .* 8  /registry/events/\n.*"));
+    JsonNode gone = new ObjectMapper().readTree(ctl(0, "du", "-w", "json")).at("/children/1");
+    assertEquals("/gone/", gone.get("name").asText());
+    assertEquals(0, gone.get("keys").asLong());
+    assertEquals(2, gone.get("recent_writes").asLong());
+    assertTrue(gone.get("history_bytes").asLong() > 20_000);
+    assertTrue(ctl(128, "du", "--limit=0").contains("--limit must be"));
+
+    Polling.await(() -> "the finding", () -> run("doctor").output.contains("of the quota"));
+    String finding = "the largest prefix is /registry/events/, with 8 keys and 94 % of the live";
+    assertTrue(ctl(5, "doctor").contains(finding));
+    WireRequest open = WireRequest.get("/v2/stats/cluster");
+    assertFalse(
+        WireConnection.exchange(member, open, ProcessCluster.PATIENCE)
+            .body()
+            .utf8()
+            .contains("registry"));
+
+    ctl(0, "user", "add", "root:pw");
+    ctl(0, "user", "add", "ann:pw");
+    ctl(0, "role", "add", "pods");
+    ctl(0, "role", "grant", "pods", "--path=/registry/pods/*", "--read");
+    ctl(0, "user", "grant", "ann", "--roles=pods");
+    ctl(0, "auth", "enable");
+    ctl(0, ROOT, "role", "remove", "guest");
+    assertEquals(
+        List.of("/registry/", "  /registry/pods/", "total"),
+        labels("du", "--user=ann:pw", "--depth=2"));
+    assertTrue(ctl(5, "doctor").contains("the largest prefix is unknown"));
+    assertTrue(ctl(5, ROOT, "doctor").contains(finding));
   }
 
   /** Returns the last column of the rows. */

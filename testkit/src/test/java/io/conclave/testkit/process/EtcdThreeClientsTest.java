@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.junit.ConclaveExtension;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -34,6 +35,7 @@ import io.etcd.jetcd.support.Observers;
 import io.etcd.jetcd.watch.WatchResponse;
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,31 +49,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests real etcd 3 clients against three members that serve both APIs. */
 @Tag("slow")
 class EtcdThreeClientsTest {
   private static final Path SCRIPT = Path.of("src/test/resources/scripts/both-apis");
 
-  private static ProcessCluster cluster;
-
-  @TempDir private static Path home;
-
-  @BeforeAll
-  static void form() throws Exception {
-    cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home);
-    cluster.form("--v3", "on");
-  }
-
-  @AfterAll
-  static void end() {
-    cluster.close();
-  }
+  @RegisterExtension
+  static final ConclaveExtension etcd =
+      ConclaveExtension.builder().withNodes(3).withAdditionalArgs("--bcrypt-cost=4").build();
 
   static boolean isInstalled(String tool) {
     return Stream.of(System.getenv("PATH").split(File.pathSeparator))
@@ -79,7 +68,7 @@ class EtcdThreeClientsTest {
   }
 
   private static List<String> urls() {
-    return cluster.members().stream().map(member -> member.clientUrl().toString()).toList();
+    return etcd.clientEndpoints().stream().map(URI::toString).toList();
   }
 
   @Test
@@ -89,7 +78,7 @@ class EtcdThreeClientsTest {
     command.addAll(urls());
     Process script = new ProcessBuilder(command).redirectErrorStream(true).start();
     String told = new String(script.getInputStream().readAllBytes(), UTF_8);
-    assertEquals(0, script.waitFor(), () -> told + cluster.lastWords());
+    assertEquals(0, script.waitFor(), told);
   }
 
   private static ByteSequence bytes(String text) {

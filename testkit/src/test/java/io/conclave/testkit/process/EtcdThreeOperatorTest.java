@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.golden.InProcessServer;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -186,10 +187,10 @@ class EtcdThreeOperatorTest {
 
   @Test
   void theAlarmLastsWhileWritesAreRefused() throws Exception {
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
-      URI probes = FreePorts.take().clientUrl();
-      cluster.form("--listen-metrics-urls=" + probes, "--quota-backend-bytes=1048576");
-      MemberProcess member = cluster.member(1);
+    URI probes = FreePorts.take().clientUrl();
+    String[] flags = {"--listen-metrics-urls=" + probes, "--quota-backend-bytes=1048576"};
+    try (var etcd = ConclaveCluster.builder().withAdditionalArgs(flags).start()) {
+      URI member = etcd.member(0).clientEndpoint();
       assertEquals("", etcdctl(member, "alarm", "list"));
       int keys = 0;
       for (int bytes = 100_000; bytes > 0; bytes /= 4) {
@@ -211,12 +212,11 @@ class EtcdThreeOperatorTest {
 
   @Test
   void withoutV3AMemberIsEtcdTwo() throws Exception {
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
-      cluster.form("--v3", "off");
-      MemberProcess member = cluster.member(1);
-      assertHas("\"etcdserver\":\"2.3.8\"", ProcessCluster.ask(member, "/version"));
+    try (var etcd = ConclaveCluster.builder().withAdditionalArgs("--v3", "off").start()) {
+      URI member = etcd.member(0).clientEndpoint();
+      assertHas("\"etcdserver\":\"2.3.8\"", get(member, "/version"));
       assertHas("Error: ", etcdctl(member, "--command-timeout=1s", "put", "/a", "1"));
-      assertHas("Key not found", ProcessCluster.ask(member, "/v2/keys/a"));
+      assertHas("Key not found", get(member, "/v2/keys/a"));
     }
   }
 }

@@ -1,24 +1,36 @@
 package io.conclave.testkit.process;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.junit.Member;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * A concise client for the keys of one member.
  *
+ * @param logTail returns the end of the member's log, for messages about failures
  * @param timeout of one request
  */
-record Keys(MemberProcess member, Duration timeout) {
+record Keys(URI url, Supplier<String> logTail, Duration timeout) {
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  Keys(MemberProcess member, Duration timeout) {
+    this(member.clientUrl(), member::logTail, timeout);
+  }
 
   static Keys of(MemberProcess member) {
     return new Keys(member, ProcessCluster.PATIENCE);
+  }
+
+  static Keys of(Member member) {
+    return new Keys(member.clientEndpoint(), () -> "", ProcessCluster.PATIENCE);
   }
 
   /** Sets a key and asserts that the write is acknowledged. */
@@ -26,7 +38,7 @@ record Keys(MemberProcess member, Duration timeout) {
     WireResponse response = trySet(key, value);
     int status = response.head().status();
     if (status != 200 && status != 201) {
-      throw new AssertionError(status + " " + response.body().utf8() + member.logTail());
+      throw new AssertionError(status + " " + response.body().utf8() + logTail.get());
     }
   }
 
@@ -38,7 +50,7 @@ record Keys(MemberProcess member, Duration timeout) {
   private WireResponse answered(WireRequest request) throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
-      WireResponse response = WireConnection.exchange(member.clientUrl(), request, timeout);
+      WireResponse response = WireConnection.exchange(url, request, timeout);
       boolean isLate = response.body().utf8().contains("request timed out");
       if (!isLate || System.nanoTime() > deadline) {
         return response;

@@ -6,19 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
+import io.conclave.junit.ConclaveExtension;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,8 +32,10 @@ final class LockBesideEtcdctlTest {
   private static final String ROOT = "root:secret";
   private static final String APP = "app:secret";
 
-  @TempDir private static Path home;
-  private static ProcessCluster cluster;
+  /** Each command logs in, so the passwords have the lowest cost. */
+  @RegisterExtension
+  static final ConclaveExtension etcd =
+      ConclaveExtension.builder().withAdditionalArgs("--bcrypt-cost=4").build();
 
   @TempDir private Path files;
   private final List<Process> started = new ArrayList<>();
@@ -39,8 +43,6 @@ final class LockBesideEtcdctlTest {
   @BeforeAll
   static void start() throws Exception {
     assumeTrue(EtcdThreeClientsTest.isInstalled("etcdctl"), "etcdctl is missing");
-    cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home);
-    cluster.form("--bcrypt-cost=4"); // each command logs in
     for (String step :
         List.of(
             "user add " + ROOT,
@@ -51,13 +53,6 @@ final class LockBesideEtcdctlTest {
             "user grant-role app app",
             "auth enable")) {
       assertEquals(0, etcdctl(List.of(step.split(" "))).start().waitFor(), step);
-    }
-  }
-
-  @AfterAll
-  static void stop() {
-    if (cluster != null) {
-      cluster.close();
     }
   }
 
@@ -75,11 +70,11 @@ final class LockBesideEtcdctlTest {
     List<Process> queue = new ArrayList<>();
     for (String holder : List.of("etcdctl-1", "ours-2", "etcdctl-3", "ours-4")) {
       queue.add(holder.startsWith("ours") ? ours(ROOT, name, holder) : theirs(name, holder));
-      cluster.awaitFact(holder + " in the queue", () -> keys(name + "/").size() == queue.size());
+      Polling.await(() -> holder + " in the queue", () -> keys(name + "/").size() == queue.size());
     }
     String expected = "";
     for (String holder : List.of("etcdctl-1", "ours-2", "etcdctl-3", "ours-4")) {
-      cluster.awaitFact(holder + " holds the lock", () -> read("log").contains("+" + holder));
+      Polling.await(() -> holder + " holds the lock", () -> read("log").contains("+" + holder));
       Files.createFile(files.resolve(holder));
       expected += "+" + holder + "\n-" + holder + "\n";
     }
@@ -97,11 +92,8 @@ final class LockBesideEtcdctlTest {
     String released = "/older/" + "%020d".formatted(1);
     assertEquals(0, asRoot("put", released, "").start().waitFor());
     Process waiting = ours(ROOT, "older", "ours");
-    cluster.awaitFact(
-        "its watch",
-        () ->
-            ProcessCluster.ask(cluster.member(1), "/metrics")
-                .matches("(?s).*\netcd_store_watchers [1-9].*"));
+    Polling.await(
+        () -> "its watch", () -> metrics().matches("(?s).*\netcd_store_watchers [1-9].*"));
     assertEquals("", read("log"));
     Files.createFile(files.resolve("ours"));
     assertEquals(0, asRoot("del", released).start().waitFor());
@@ -114,7 +106,7 @@ final class LockBesideEtcdctlTest {
       assertEquals(0, asRoot("put", key, "1").start().waitFor());
     }
     theirs("data/nested", "nested");
-    cluster.awaitFact("the nested lock", () -> read("log").contains("+nested"));
+    Polling.await(() -> "the nested lock", () -> read("log").contains("+nested"));
     Files.createFile(files.resolve("ours"));
     assertEquals(0, ours(ROOT, "data", "ours").waitFor());
   }
@@ -137,7 +129,7 @@ final class LockBesideEtcdctlTest {
   @Test
   void theCommandEndsWhenItsV3KeyIsDeleted() throws Exception {
     Process holder = ours(ROOT, "deleted", "ours");
-    cluster.awaitFact("the lock", () -> read("log").contains("+ours"));
+    Polling.await(() -> "the lock", () -> read("log").contains("+ours"));
     assertEquals(0, asRoot("del", "--prefix", "deleted/").start().waitFor());
     assertEquals(4, holder.waitFor());
     assertFalse(read("log").contains("-ours"));
@@ -161,7 +153,7 @@ final class LockBesideEtcdctlTest {
   private Process ours(String user, String name, String holder) throws IOException {
     List<String> command = new ArrayList<>(conclavectl());
     command.addAll(List.of("--timeout=60s", "--username=" + user));
-    command.addAll(List.of("--endpoints=" + cluster.member(1).clientUrl(), "lock", name));
+    command.addAll(List.of("--endpoints=" + etcd.member(0).clientEndpoint(), "lock", name));
     command.addAll(job(holder));
     return start(new ProcessBuilder(command), holder);
   }
@@ -201,7 +193,7 @@ final class LockBesideEtcdctlTest {
 
   private static ProcessBuilder etcdctl(List<String> words) {
     var builder = new ProcessBuilder("etcdctl", "--dial-timeout=60s", "--command-timeout=60s");
-    builder.command().add("--endpoints=" + cluster.member(1).clientUrl());
+    builder.command().add("--endpoints=" + etcd.member(0).clientEndpoint());
     builder.command().addAll(words);
     builder.environment().put("ETCDCTL_API", "3");
     return builder;
@@ -210,6 +202,14 @@ final class LockBesideEtcdctlTest {
   private static List<String> keys(String prefix) {
     try (var lines = asRoot("get", "--prefix", "--keys-only", prefix).start().inputReader()) {
       return lines.lines().filter(line -> !line.isEmpty()).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String metrics() {
+    try (var body = etcd.member(0).clientEndpoint().resolve("/metrics").toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

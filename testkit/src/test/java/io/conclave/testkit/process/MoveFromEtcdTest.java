@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.junit.ConclaveCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -54,10 +55,9 @@ class MoveFromEtcdTest {
       String written = command("backup", "--for-etcd", "2.3", "--data-dir", data, to(back));
       assertTrue(written.contains("etcd --name infra1 --data-dir " + back), written);
     }
-    try (ProcessCluster again =
-        ProcessCluster.prepare(LaunchCommand.member(), 1, home.resolve("again"))) {
-      again.form("--restore-from", back.toString());
-      assertEquals(Optional.of("1"), Keys.of(again.member(1)).quorumGet("new"));
+    try (var again =
+        ConclaveCluster.builder().withAdditionalArgs("--restore-from=" + back).start()) {
+      assertEquals(Optional.of("1"), Keys.of(again.member(0)).quorumGet("new"));
     }
   }
 

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.junit.ConclaveCluster;
+import io.conclave.junit.Member;
 import java.io.OutputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,23 +30,21 @@ final class SnapshotSaveTest {
   void aMemberWithoutAQuorumSendsASnapshotThatCanBeRestored() throws Exception {
     String large = "0123456789".repeat(60_000);
     Path file = home.resolve("snapshot.db");
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 2, home.resolve("old"))) {
-      cluster.form();
-      MemberProcess survivor = cluster.member(1);
-      Keys.of(survivor).set("large", large);
-      cluster.member(2).kill();
-      save(survivor, file);
-      assertTrue(survivor.log().contains("may lack the newest writes"), survivor::logTail);
+    try (var etcd = ConclaveCluster.start(2)) {
+      Keys.of(etcd.member(0)).set("large", large);
+      etcd.member(1).kill();
+      save(etcd.member(0), file);
+      assertTrue(etcd.log().contains("may lack the newest writes"), etcd::log);
     }
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 1, home.resolve("new"))) {
-      cluster.form("--restore-from", file.toString());
-      assertEquals(Optional.of(large), Keys.of(cluster.member(1)).quorumGet("large"));
+    try (var etcd =
+        ConclaveCluster.builder().withAdditionalArgs("--restore-from=" + file).start()) {
+      assertEquals(Optional.of(large), Keys.of(etcd.member(0)).quorumGet("large"));
     }
   }
 
-  private static void save(MemberProcess member, Path file) throws Exception {
+  private static void save(Member member, Path file) throws Exception {
     HttpRequest request =
-        HttpRequest.newBuilder(member.clientUrl().resolve("/v3/maintenance/snapshot"))
+        HttpRequest.newBuilder(member.clientEndpoint().resolve("/v3/maintenance/snapshot"))
             .POST(BodyPublishers.ofString("{}"))
             .build();
     try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
