@@ -2,13 +2,12 @@ package io.conclave.node.peerport;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.conclave.member.peer.FreePort;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.netty.channel.Channel;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +27,7 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 
 /**
  * An actor system with a member's Artery configuration and two actors that collect their messages.
- * It listens on otherwise unused loopback addresses, at a port that it reserves on 127.0.0.1.
+ * It listens on otherwise unused loopback addresses, at a port that no earlier test has used.
  */
 final class ArteryMember {
   private static final String KNOWN = "127.0.0.2";
@@ -40,14 +39,13 @@ final class ArteryMember {
 
   private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
   private final BlockingQueue<InetSocketAddress> closed = new LinkedBlockingQueue<>();
-  private final ServerSocket held = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-  private final InetSocketAddress address = new InetSocketAddress(KNOWN, held.getLocalPort());
+  private final InetSocketAddress address = new InetSocketAddress(KNOWN, FreePort.take());
   private final ActorSystem system;
   private final EventLoops loops = new EventLoops(true);
   private final PeerPort port;
 
   private ArteryMember(Optional<PeerTls> tls, boolean https) throws IOException {
-    var bound = new InetSocketAddress(BEHIND_PEER_PORT, held.getLocalPort());
+    var bound = behind();
     ActorSystemSetup setup =
         ActorSystemSetup.create(BootstrapSetup.create(config(bound, tls.isPresent())));
     if (tls.isPresent()) {
@@ -135,7 +133,6 @@ final class ArteryMember {
     }
     port.close();
     loops.close();
-    held.close();
   }
 
   private static Config config(InetSocketAddress bound, boolean tls) {
