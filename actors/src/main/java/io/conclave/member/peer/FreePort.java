@@ -18,8 +18,8 @@ public final class FreePort {
   private static final int COUNT = (1 << 16) - LOWEST;
   private static final Path EPHEMERAL = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
 
-  /** Linux's default ephemeral range. */
-  private static final String EPHEMERAL_DEFAULT = "32768 60999";
+  /** Covers the default ephemeral ranges of Linux and macOS. */
+  private static final String EPHEMERAL_DEFAULT = "32768 65535";
 
   /**
    * The shared instance. It starts at a random port, so that two JVMs seldom choose the same ones.
@@ -76,7 +76,7 @@ public final class FreePort {
     throw new IllegalStateException("no port is free outside " + avoided);
   }
 
-  /** Returns the system's ephemeral port range, or Linux's default if it can't be read. */
+  /** Returns the system's ephemeral port range, or the usual ones if it can't be read. */
   static Range ephemeral() {
     String[] bounds = ephemeralText().split("\\s+");
     return new Range(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[1]));

@@ -20,7 +20,7 @@ final class FreePortTest {
   @Test
   void noneIsOfTheEphemeralRangeOrGivenTwice() throws Exception {
     Path told = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
-    String range = Files.exists(told) ? Files.readAllLines(told).getFirst() : "32768 60999";
+    String range = Files.exists(told) ? Files.readAllLines(told).getFirst() : "32768 65535";
     try (Scanner bounds = new Scanner(range)) {
       int first = bounds.nextInt();
       int last = bounds.nextInt();
