@@ -1,6 +1,7 @@
 package io.conclave.node;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.conclave.member.ExitCode;
 import io.conclave.member.loop.Clocks;
@@ -53,6 +54,7 @@ class EmbeddedHost implements Host {
     var log = StartupLog.to(LOG);
     try {
       requireNetty();
+      config(); // refuses unreadable files of the application before anything is written
       return switch (CommandLine.read(flags, Map.of(), log)) {
         case CommandLine.Request.Start(FlagValues values) -> {
           RunningMember started =
@@ -65,6 +67,8 @@ class EmbeddedHost implements Host {
       };
     } catch (ClusterIsFull full) {
       throw StartRefused.because("%s", full.getMessage());
+    } catch (ConfigException unreadable) {
+      throw StartRefused.because("correct the configuration: %s", unreadable.getMessage());
     } catch (LinkageError error) {
       throw unusableLibrary("a library is missing or has an incompatible version", error);
     }

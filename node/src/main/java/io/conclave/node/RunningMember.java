@@ -12,6 +12,7 @@ import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.peer.PinStore;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.UnusableFile;
+import io.conclave.net.transport.MemberLoops;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
@@ -298,6 +299,9 @@ public final class RunningMember implements AutoCloseable {
                 NodeGuardian.create(member, modules), PeerAddress.SYSTEM, setup(member, config));
         system = begun;
         begun.getWhenTerminated().thenRun(() -> onTerminated(begun));
+        if (closing) {
+          begun.terminate(); // the member was abandoned during its restart
+        }
         return;
       } catch (InvalidSettings invalid) {
         throw StartRefused.because("%s", invalid.getMessage());
@@ -337,6 +341,7 @@ public final class RunningMember implements AutoCloseable {
     stop();
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().join();
+    MemberLoops.awaitClosed(system.classicSystem());
     if (closing) {
       end();
       return;
@@ -392,9 +397,7 @@ public final class RunningMember implements AutoCloseable {
   @Override
   public void close() {
     synchronized (this) {
-      if (closing) {
-        system.terminate(); // a restart may have replaced the system that was abandoned
-      } else {
+      if (!closing) {
         closeWithinGrace();
       }
     }
@@ -533,6 +536,14 @@ public final class RunningMember implements AutoCloseable {
    */
   private void onTerminated(ActorSystem<?> terminated) {
     if (replacedSystem.filter(terminated::equals).isEmpty()) {
+      Thread.ofPlatform().name("member-end").daemon(false).start(() -> endAfter(terminated));
+    }
+  }
+
+  private void endAfter(ActorSystem<?> terminated) {
+    try {
+      MemberLoops.awaitClosed(terminated.classicSystem());
+    } finally {
       end();
     }
   }

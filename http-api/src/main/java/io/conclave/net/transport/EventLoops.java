@@ -113,6 +113,14 @@ public final class EventLoops implements AutoCloseable {
   }
 
   /**
+   * Waits until {@link #close} has closed all sockets, but at most five seconds, because a loop may
+   * hang in a sync. Must not be called on a loop.
+   */
+  void awaitClosed() {
+    group.terminationFuture().awaitUninterruptibly(5, TimeUnit.SECONDS);
+  }
+
+  /**
    * Listens on {@code address}. Closing the returned channel stops listening, and leaves the
    * accepted connections open.
    *

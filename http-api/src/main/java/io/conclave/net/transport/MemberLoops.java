@@ -27,6 +27,13 @@ public final class MemberLoops implements Extension {
     return ID.get(system).loops;
   }
 
+  /** Waits until the sockets of a terminated system are closed. Must not be called on a loop. */
+  public static void awaitClosed(ActorSystem terminated) {
+    if (terminated.hasExtension(ID)) {
+      of(terminated).awaitClosed();
+    }
+  }
+
   private static final class Id extends AbstractExtensionId<MemberLoops> {
     @Override
     public MemberLoops createExtension(ExtendedActorSystem system) {
