@@ -8,6 +8,7 @@ import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.support.Observers;
 import java.net.URI;
@@ -59,6 +60,12 @@ public final class Worker implements AutoCloseable {
         .commit()
         .join()
         .isSucceeded();
+  }
+
+  /** Returns the number of workers that hold the lock or wait for it. */
+  public long contenders() {
+    GetOption count = GetOption.builder().isPrefix(true).withCountOnly(true).build();
+    return etcd.getKVClient().get(LOCK, count).join().getCount();
   }
 
   /** Returns the id of the lease that {@link #lock} has granted. */

@@ -44,9 +44,12 @@ class WorkerTest {
   }
 
   @Test
-  void aWaitingWorkerGetsTheLockWhenTheHoldersLeaseEnds() {
+  void aWaitingWorkerGetsTheLockWhenTheHoldersLeaseEnds() throws InterruptedException {
     first.lock().join();
     CompletableFuture<Void> waiting = second.lock();
+    while (second.contenders() < 2) {
+      Thread.sleep(10);
+    }
     assertFalse(waiting.isDone());
 
     etcd.expireLease(first.lease());
