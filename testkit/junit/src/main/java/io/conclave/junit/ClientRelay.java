@@ -49,7 +49,7 @@ final class ClientRelay {
         listener.socket().close();
         throw e;
       }
-      Thread.ofPlatform().daemon().name("conclave-relay").start(() -> accept(listener));
+      startThread(() -> accept(listener));
       listenerOrNull = listener;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot listen on " + address + ": " + e.getMessage(), e);
@@ -104,12 +104,17 @@ final class ClientRelay {
       try {
         var connection = new Connection(listener.socket().accept());
         connections.add(connection);
-        Thread.startVirtualThread(connection::run);
+        startThread(connection::run);
       } catch (IOException closedOrOutOfDescriptors) {
         LockSupport.parkNanos(1_000_000);
       }
     }
     listener.ended().complete(null);
+  }
+
+  /** A virtual thread would not run while the code under test pins all carrier threads. */
+  private static Thread startThread(Runnable work) {
+    return Thread.ofPlatform().daemon().name("conclave-relay").start(work);
   }
 
   private final class Connection {
@@ -125,7 +130,7 @@ final class ClientRelay {
           server) {
         awaitEndOfStalls();
         server.connect(member);
-        Thread responses = Thread.startVirtualThread(() -> forward(server, client));
+        Thread responses = startThread(() -> forward(server, client));
         forward(client, server);
         responses.join();
       } catch (IOException | InterruptedException memberIsGone) {

@@ -219,11 +219,16 @@ public sealed class ConclaveCluster implements AutoCloseable permits ConclaveExt
   @Override
   public synchronized void close() {
     closed = true;
+    endMembers();
+  }
+
+  /** Ends all members and deletes their data. The next use starts a new cluster on other ports. */
+  synchronized void endMembers() {
     members.ifPresent(Members::close);
     members = Optional.empty();
   }
 
-  /** Starts the cluster unless it runs. After a close, it starts a new one on other ports. */
+  /** Starts the cluster unless it runs, even if it was closed. */
   synchronized void open() {
     closed = false;
     started();

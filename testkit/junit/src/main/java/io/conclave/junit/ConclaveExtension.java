@@ -7,6 +7,7 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -21,7 +22,11 @@ import org.opentest4j.TestAbortedException;
  * <p>The members' log is printed to {@code System.err} only when a test fails.
  */
 public final class ConclaveExtension extends ConclaveCluster
-    implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, AfterEachCallback {
+    implements BeforeAllCallback,
+        AfterAllCallback,
+        BeforeEachCallback,
+        AfterEachCallback,
+        TestInstancePreDestroyCallback {
   private final boolean resets;
 
   /** The classes and tests that use the cluster now, each with the log's position at its start. */
@@ -59,14 +64,20 @@ public final class ConclaveExtension extends ConclaveCluster
     leave(context);
   }
 
+  /** Ends a cluster that the constructor of a disabled test has started. */
+  @Override
+  public synchronized void preDestroyTestInstance(ExtensionContext context) {
+    if (users.isEmpty()) {
+      endMembers();
+    }
+  }
+
   private synchronized void enter(ExtensionContext context) {
     users.put(context.getUniqueId(), lines().position());
     open();
   }
 
-  /**
-   * Reports a failure, and closes the cluster after its last user. Returns whether it still runs.
-   */
+  /** Reports a failure, and ends the cluster after its last user. Returns whether it still runs. */
   private synchronized boolean leave(ExtensionContext context) {
     Long position = users.remove(context.getUniqueId());
     if (position == null) {
@@ -79,7 +90,7 @@ public final class ConclaveExtension extends ConclaveCluster
           clusterName(), context.getDisplayName(), log.isEmpty() ? "(no lines)\n" : log);
     }
     if (users.isEmpty()) {
-      close();
+      endMembers();
     }
     return !users.isEmpty();
   }

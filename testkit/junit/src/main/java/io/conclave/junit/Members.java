@@ -15,12 +15,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** The members of a cluster from its start to its close: it starts them and finds their leader. */
 final class Members {
   /** How often the first member asks for votes while the others are still starting. */
   private static final long CAMPAIGN_NANOS = Duration.ofMillis(20).toNanos();
+
+  private static final int PORT_ATTEMPTS = 3;
+  private static final Pattern PORT_TAKEN = Pattern.compile("(?i)address already in use");
 
   private final ClusterBuilder.Plan plan;
   private final ClusterLog log;
@@ -46,16 +50,23 @@ final class Members {
     this.directory = TemporaryFiles.newDirectory("cluster");
   }
 
-  /** Starts a new cluster, and returns when all its members serve requests. */
+  /**
+   * Starts a new cluster, and returns when all its members serve requests. It tries other ports if
+   * another process has taken one that was just free.
+   */
   static Members found(ClusterBuilder.Plan plan, ClusterLog log) {
-    var members = new Members(plan, log);
-    try {
-      inParallel(members.all, member -> member.startServer(members.flags, members.directory));
-      members.await("the cluster has not elected its first leader", members::electFirstLeader);
-      return members;
-    } catch (RuntimeException | Error failed) {
-      members.close();
-      throw failed;
+    for (int attempt = 1; ; attempt++) {
+      var members = new Members(plan, log);
+      try {
+        inParallel(members.all, member -> member.startServer(members.flags, members.directory));
+        members.await("the cluster has not elected its first leader", members::electFirstLeader);
+        return members;
+      } catch (RuntimeException | Error failed) {
+        members.close();
+        if (attempt == PORT_ATTEMPTS || !PORT_TAKEN.matcher(failed.toString()).find()) {
+          throw failed;
+        }
+      }
     }
   }
 

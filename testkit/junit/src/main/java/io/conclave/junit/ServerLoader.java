@@ -11,6 +11,8 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Loads the server from the jars that the kit's own jar contains. The server sees the JDK and the
@@ -39,6 +41,8 @@ final class ServerLoader extends URLClassLoader {
   /** Returns the factory of members. The first call unpacks the jars. */
   static synchronized Server.Factory factory() {
     if (factory == null) {
+      // The JVM's thread for timeouts inherits the context class loader of its first user.
+      new CompletableFuture<Void>().completeOnTimeout(null, 0, TimeUnit.SECONDS);
       var loader = new ServerLoader();
       try {
         loader.unpack(TemporaryFiles.newDirectory("server"));

@@ -35,6 +35,16 @@ final class ClusterBuilderTest {
   }
 
   @Test
+  void aClosedClusterRefusesFurtherUse() {
+    ConclaveCluster cluster = builder.start();
+    Member member = cluster.member(0);
+    cluster.close();
+    cluster.close();
+    assertThrows(IllegalStateException.class, cluster::clientEndpoints);
+    assertThrows(IllegalStateException.class, member::restart);
+  }
+
+  @Test
   void flagsForTlsChangeTheSchemeOfTheEndpoints() {
     try (ConclaveCluster cluster = builder.withAdditionalArgs("--auto-tls").start()) {
       assertEquals("https", cluster.member(0).clientEndpoint().getScheme());

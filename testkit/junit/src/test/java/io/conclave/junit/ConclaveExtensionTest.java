@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -17,6 +16,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
@@ -59,21 +60,41 @@ final class ConclaveExtensionTest {
     }
   }
 
+  abstract static class Base {
+    @RegisterExtension static final ConclaveExtension etcd = ConclaveExtension.builder().build();
+  }
+
+  /** JUnit constructs it before it calls the extension for the class. */
+  @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+  static final class Derived extends Base {
+    private final Member member = etcd.member(0);
+
+    @Test
+    void usesTheClusterOfItsConstructor() {
+      assertTrue(member.isRunning());
+      used.add(member);
+    }
+  }
+
   static final class OneEach {
     @RegisterExtension final ConclaveExtension etcd = ConclaveExtension.builder().build();
 
     /** This runs before JUnit calls the extension. */
     private final Member member = etcd.member(0);
 
-    @Test
-    void first() {
-      assertSame(member, etcd.member(0));
+    OneEach() {
       used.add(member);
     }
 
     @Test
-    void second() {
-      first();
+    void runs() {
+      assertSame(member, etcd.member(0));
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "never.set", matches = ".+")
+    void isOnlyConstructed() {
+      runs();
     }
   }
 
@@ -89,7 +110,6 @@ final class ConclaveExtensionTest {
     }
     assertEquals(List.of(used.getFirst(), used.getFirst()), used);
     assertFalse(used.getFirst().isRunning());
-    assertThrows(IllegalStateException.class, Shared.etcd::clientEndpoints);
     String log = printed.toString(UTF_8);
     assertEquals(
         List.of("Log of the cluster 'sample' during fails():"),
@@ -101,9 +121,17 @@ final class ConclaveExtensionTest {
 
   @Test
   void anInstanceFieldGivesEachTestANewCluster() {
-    assertEquals(2, run(OneEach.class).getTestsSucceededCount());
+    assertEquals(1, run(OneEach.class).getTestsSucceededCount());
     assertEquals(2, Set.copyOf(used).size());
     assertTrue(used.stream().noneMatch(Member::isRunning));
+  }
+
+  @Test
+  void aBaseClassStartsItsClusterAgainForTheNextClass() {
+    for (int round = 0; round < 2; round++) {
+      assertEquals(1, run(Derived.class).getTestsSucceededCount());
+      assertFalse(used.getFirst().isRunning());
+    }
   }
 
   private static TestExecutionSummary run(Class<?> sample) {

@@ -22,6 +22,7 @@ final class StoreControlsTest {
   static final ConclaveExtension etcd =
       ConclaveExtension.builder()
           .withAdditionalArgs("--max-txn-ops", "1", "--bcrypt-cost=4")
+          .withAdditionalArgs("--election-timeout=50000") // so that no stall extends the leases
           .withResetBetweenTests()
           .build();
 
@@ -37,7 +38,7 @@ final class StoreControlsTest {
     assertEquals(Set.of(1L, 2L), Set.copyOf(etcd.leases()));
     assertTrue(Http.has(member, "/ttl"));
 
-    etcd.advanceTime(Duration.ofMinutes(10));
+    etcd.advanceTime(Duration.ofMinutes(12));
     assertFalse(Http.has(member, "/hour"));
     assertFalse(Http.has(member, "/ttl"));
     long left = number("TTL", Http.call(member, "lease/timetolive", "{'ID':2}"));
