@@ -301,11 +301,13 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   }
 
   private Behavior<Command> onCheckReady() {
-    if (!listeningReported && !published.now().get().equals(ClusterNow.UNKNOWN)) {
+    MemberView view = published.view().get();
+    // A ready member is not checked again, so it must be reported in this check at the latest.
+    boolean recovered = view.ready() || !published.now().get().equals(ClusterNow.UNKNOWN);
+    if (recovered && !listeningReported) {
       listeningReported = true;
       onBlocking(member.host()::listening);
     }
-    MemberView view = published.view().get();
     if (view.ready()) {
       timers.cancel(Event.CHECK_READY);
       NodeSettings settings = member.settings();
