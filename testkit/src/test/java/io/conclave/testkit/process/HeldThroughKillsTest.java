@@ -4,21 +4,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.conclave.junit.ConclaveExtension;
-import io.conclave.junit.Member;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that the leases and locks of {@code etcdctl} survive the kill of each member, including
@@ -32,18 +30,28 @@ class HeldThroughKillsTest {
   /** The TTL. All kills together take longer, so no lease survives without renewals. */
   private static final String SECONDS = "20";
 
-  @RegisterExtension
-  static final ConclaveExtension etcd = ConclaveExtension.builder().withNodes(3).build();
-
+  @TempDir private Path home;
+  private ProcessCluster cluster;
   private final List<Process> started = new ArrayList<>();
+
+  @BeforeEach
+  void form() throws Exception {
+    assumeTrue(Files.isExecutable(ETCDCTL), "etcdctl is missing");
+    cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home);
+    cluster.form();
+  }
 
   @AfterEach
   void end() {
     started.forEach(Process::destroyForcibly);
+    if (cluster != null) {
+      cluster.close();
+    }
   }
 
   private Process etcdctl(String... arguments) throws IOException {
-    List<String> urls = etcd.clientEndpoints().stream().map(URI::toString).toList();
+    List<String> urls =
+        cluster.members().stream().map(member -> member.clientUrl().toString()).toList();
     List<String> command = new ArrayList<>(List.of(ETCDCTL.toString(), "--endpoints"));
     command.add(String.join(",", urls));
     command.addAll(List.of(arguments));
@@ -57,7 +65,6 @@ class HeldThroughKillsTest {
 
   @Test
   void aKeyALockAndASeatStay() throws Exception {
-    assumeTrue(Files.isExecutable(ETCDCTL), "etcdctl is missing");
     String lease = etcdctl("lease", "grant", SECONDS).inputReader().readLine().split(" ")[1];
     assertEquals("OK", etcdctl("put", "--lease", lease, "key", "x").inputReader().readLine());
     BufferedReader renewals = etcdctl("lease", "keep-alive", lease).inputReader();
@@ -66,13 +73,14 @@ class HeldThroughKillsTest {
     Process next = etcdctl("lock", "--ttl", SECONDS, "mutex", "echo", "next");
     String seat = etcdctl("elect", "seat", "me").inputReader().readLine();
 
-    for (Member member : etcd.members()) {
+    for (MemberProcess member : cluster.members()) {
       member.kill();
       for (int i = 0; i < 2; i++) { // one may have been on its way
         String renewal = renewals.readLine();
         assertTrue(renewal.endsWith("keepalived with TTL(" + SECONDS + ")"), renewal);
       }
-      member.restart();
+      cluster.start(member);
+      member.awaitReady();
     }
 
     for (String key : List.of("key", lock, seat)) {
