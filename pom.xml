@@ -61,7 +61,7 @@
     <conclave.release.directory>${conclave.root}/target/release</conclave.release.directory>
     <!-- true: the module is not part of a release -->
     <conclave.internal>false</conclave.internal>
-    <!-- Tags of tests to leave out: "slow" starts members or takes seconds, "campaign" takes minutes (profile campaigns). -->
+    <!-- Tags of tests to leave out: CONTRIBUTING.md explains "slow" and "campaign". -->
     <excludedGroups>campaign</excludedGroups>
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
     <conclave.tests.at-once>4</conclave.tests.at-once>
