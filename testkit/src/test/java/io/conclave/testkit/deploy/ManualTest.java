@@ -54,7 +54,6 @@ final class ManualTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "README.md",
         "docs/backup.md",
         "docs/command-line.md",
         "docs/history.md",
@@ -71,6 +70,18 @@ final class ManualTest {
       for (String block : commands) {
         type(member, block);
       }
+    }
+  }
+
+  @Test
+  void theExampleOfTheReadmePrintsWhatItShows() throws Exception {
+    String example = commandsOf("README.md").getFirst();
+    List<String> shown =
+        example.lines().filter(line -> line.startsWith("# ")).map(line -> line.substring(2)).toList();
+    try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
+      member.start(List.of());
+      member.awaitReady();
+      assertEquals(shown, type(member, example).lines().toList());
     }
   }
 
@@ -181,8 +192,8 @@ final class ManualTest {
         };
   }
 
-  /** Runs the commands, all of which must succeed. */
-  private void type(MemberProcess member, String commands) throws Exception {
+  /** Runs the commands, all of which must succeed, and returns their output. */
+  private String type(MemberProcess member, String commands) throws Exception {
     String url = member.clientUrl().toString();
     String programs = ShellScript.root() + "/deploy/";
     String here = commands.replace("http://127.0.0.1:2379", url).replace("deploy/", programs);
@@ -191,6 +202,7 @@ final class ManualTest {
         Map.of("PATH", programs + "bin:" + System.getenv("PATH"), "ETCDCTL_ENDPOINTS", url);
     ShellScript.Outcome outcome = ShellScript.run(List.of(script.toString()), home, variables);
     assertEquals(0, outcome.exitCode(), () -> here + outcome.output() + member.logTail());
+    return outcome.output();
   }
 
   private static String page(String name) throws IOException {

@@ -141,7 +141,8 @@ final class PackageTest {
           run(home, ctl, "--version"));
       String endpoint = member.clientUrl().toString();
       run(home, ctl, "--endpoints", endpoint, "--timeout", "60s", "set", "/a", "packed");
-      assertEquals("packed\n", run(home, ctl, "--endpoints", endpoint, "get", "/a"));
+      List<String> get = List.of(ctl, "--endpoints", endpoint, "get", "/a");
+      assertEquals("/a\npacked\n", ShellScript.run(get, home, Map.of("ETCDCTL_API", "3")).output());
     }
   }
 
