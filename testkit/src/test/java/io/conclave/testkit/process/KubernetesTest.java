@@ -74,7 +74,7 @@ final class KubernetesTest {
         Files.exists(PROGRAMS.resolve("kube-apiserver"))
             || "required".equals(System.getenv("CONCLAVE_KUBERNETES_TESTS")),
         "kube-apiserver is not in " + PROGRAMS);
-    manifest = generateManifest();
+    manifest = generateManifest("");
     // The options come a second time, and so replace the small heap of other tests.
     String options = "@" + LaunchCommand.projectRoot().resolve("deploy/jvm.options");
     var secured = new LaunchCommand(LaunchCommand.member(List.of(options)).words(), "https");
@@ -117,9 +117,13 @@ final class KubernetesTest {
         "the API server rejects the reported version");
   }
 
-  /** The member has the setting of the image for kubeadm. No pod runs, as there is no kubelet. */
+  /**
+   * The member has the setting of the image for kubeadm, and the flags that kubeadm chooses for the
+   * tag of that image. No pod runs, as there is no kubelet.
+   */
   @Test
   void theStatefulSetIsAcceptedAtTheRestrictedSecurityLevel() throws Exception {
+    manifest = generateManifest("etcd: {local: {imageRepository: example.com/c, imageTag: 1.0.0}}");
     startMember("--enable-v2=false");
     startApiServer("--watch-cache=false");
     // The mode "enforce" checks only pods, while "warn" also checks their templates.
@@ -152,7 +156,7 @@ final class KubernetesTest {
   }
 
   /** Lets kubeadm write the certificates, and returns its manifest for etcd. */
-  private String generateManifest() throws Exception {
+  private String generateManifest(String moreConfig) throws Exception {
     String version = kubeadm("version", "--output=short").strip().split("[-+]")[0];
     String config =
         """
@@ -165,8 +169,9 @@ final class KubernetesTest {
         kind: ClusterConfiguration
         certificatesDir: "%s"
         kubernetesVersion: %s
+        %s
         """
-            .formatted(NODE_ADDRESS, home.resolve("absent.sock"), pki(""), version);
+            .formatted(NODE_ADDRESS, home.resolve("absent.sock"), pki(""), version, moreConfig);
     String flag = "--config=" + Files.writeString(home.resolve("kubeadm.yaml"), config);
     for (String name : List.of("etcd-ca", "etcd-server", "etcd-peer", "apiserver-etcd-client")) {
       kubeadm("init", "phase", "certs", name, flag);
