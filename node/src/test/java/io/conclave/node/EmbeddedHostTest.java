@@ -8,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Logger;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.conclave.client.DnsCache;
 import io.conclave.member.peer.FreePort;
+import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.DurableFiles;
 import java.io.File;
 import java.net.URI;
@@ -86,6 +89,21 @@ final class EmbeddedHostTest {
     try (var member = RunningMember.start(flags(",absent=http://127.0.0.1:" + FreePort.take()))) {
       assertThrows(TimeoutException.class, () -> member.awaitReady(Duration.ofMillis(200)));
     }
+  }
+
+  @Test
+  void aMalformedConfigurationOfTheHostRefusesTheStart() {
+    var host =
+        new EmbeddedHost() {
+          @Override
+          public Config config() {
+            return ConfigFactory.parseString("conclave {");
+          }
+        };
+    var refused =
+        assertThrows(StartRefused.class, () -> host.run(flags(""), RunningMember.SYSTEM_CLOCKS));
+    assertTrue(refused.getMessage().startsWith("correct the configuration"), refused::getMessage);
+    assertFalse(Files.exists(home.resolve("data")));
   }
 
   @Test
