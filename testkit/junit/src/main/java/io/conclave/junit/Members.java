@@ -66,6 +66,7 @@ final class Members {
         if (attempt == PORT_ATTEMPTS || !PORT_TAKEN.matcher(failed.toString()).find()) {
           throw failed;
         }
+        log.action("start again on other ports, because one was taken");
       }
     }
   }

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.List;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,6 +45,17 @@ final class ClusterBuilderTest {
     cluster.close();
     assertThrows(IllegalStateException.class, cluster::clientEndpoints);
     assertThrows(IllegalStateException.class, member::restart);
+  }
+
+  @Test
+  void aStartIsTriedThreeTimesIfAPortIsTaken() throws Exception {
+    try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String flag = "--listen-metrics-urls=http://127.0.0.1:" + taken.getLocalPort();
+      var plan = new ClusterBuilder.Plan("c", "m", 1, List.of(flag), Duration.ofMinutes(1));
+      var log = new ClusterLog();
+      assertThrows(RuntimeException.class, () -> Members.found(plan, log));
+      assertEquals(2, log.since(0).lines().filter(line -> line.contains("other ports")).count());
+    }
   }
 
   @Test
