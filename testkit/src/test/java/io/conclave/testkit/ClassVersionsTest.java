@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
-import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the server's modules and their dependencies can be loaded by Java 21. */
@@ -33,7 +32,10 @@ final class ClassVersionsTest {
       versions.put(entry, Files.isDirectory(entry) ? newestBelow(entry) : newestInJar(entry));
     }
     assertEquals(ClassFile.JAVA_21_VERSION, versions.get(locationOf(RunningMember.class)));
-    assertTrue(versions.get(locationOf(ActorSystem.class)) > 0);
+    assertTrue(
+        versions.entrySet().stream()
+            .anyMatch(
+                jar -> jar.getKey().toString().contains("pekko-actor") && jar.getValue() > 0));
 
     versions.keySet().removeAll(List.of(locationOf(Mutant.class), locationOf(getClass())));
     versions.values().removeIf(version -> version <= ClassFile.JAVA_21_VERSION);

@@ -77,7 +77,11 @@ final class ManualTest {
   void theExampleOfTheReadmePrintsWhatItShows() throws Exception {
     String example = commandsOf("README.md").getFirst();
     List<String> shown =
-        example.lines().filter(line -> line.startsWith("# ")).map(line -> line.substring(2)).toList();
+        example
+            .lines()
+            .filter(line -> line.startsWith("# "))
+            .map(line -> line.substring(2))
+            .toList();
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
       member.start(List.of());
       member.awaitReady();
