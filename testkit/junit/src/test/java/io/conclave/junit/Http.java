@@ -1,8 +1,6 @@
 package io.conclave.junit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -34,13 +32,13 @@ final class Http {
   /** Makes a v3 call that must succeed. The JSON has single quotes in place of double ones. */
   static String call(Member member, String path, String json) {
     HttpResponse<String> response = send(member, "POST", "/v3/" + path, json.replace('\'', '"'));
-    assertEquals(200, response.statusCode(), response.body());
+    require(response.statusCode() == 200, response.body());
     return response.body();
   }
 
   static void set(Member member, String key, String form) {
     HttpResponse<String> response = send(member, "PUT", "/v2/keys" + key, form);
-    assertEquals(2, response.statusCode() / 100, response.body());
+    require(response.statusCode() / 100 == 2, response.body());
   }
 
   /** Reads the member's own tree, which needs no quorum and may be stale. */
@@ -56,6 +54,13 @@ final class Http {
   static void lease(Member member, long id, long seconds, String key) {
     call(member, "lease/grant", "{'ID':%d,'TTL':%d}".formatted(id, seconds));
     call(member, "kv/put", "{'key':'%s','lease':%d}".formatted(base64(key), id));
+  }
+
+  /** Fails without JUnit, which {@link KitMeasurement} does not have on its class path. */
+  private static void require(boolean condition, String message) {
+    if (!condition) {
+      throw new AssertionError(message);
+    }
   }
 
   static String base64(String text) {
@@ -78,7 +83,7 @@ final class Http {
     var text = new StringBuilder();
     while (!text.toString().endsWith(end)) {
       int next = socket.getInputStream().read();
-      assertNotEquals(-1, next, "the connection ended after " + text);
+      require(next != -1, "the connection ended after " + text);
       text.append((char) next);
     }
     return text.toString();
