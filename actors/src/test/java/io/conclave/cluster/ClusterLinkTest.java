@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three actor systems that have no Raft, only what it would publish. */
-@Tag("slow")
+@Tag("campaign")
 final class ClusterLinkTest {
   private static final MemberId NOBODY = MemberId.NONE;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -76,7 +76,6 @@ final class ClusterLinkTest {
 
   /** The restarted member leads, so it cannot down the missing one itself. */
   @Test
-  @Tag("campaign")
   void aRestartedLeaderIsAdmittedWhileAnotherMemberIsGone() throws Exception {
     processes.forEach(process -> process.link(new MemberId(2)));
     for (Process process : processes) {

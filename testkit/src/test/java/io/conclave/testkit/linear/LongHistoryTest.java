@@ -37,7 +37,7 @@ final class LongHistoryTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("campaign")
   @Test
   void oneValueThatComesBackIsFound() {
     int spoiled = 0;

@@ -108,6 +108,7 @@ class ClusterProcessTest {
   }
 
   @Test
+  @Tag("campaign")
   void afterAllWereKilledTwoInAnyOrderAreEnough() throws Exception {
     for (int i = 0; i < 30; i++) {
       Keys.of(cluster.member(1 + i % 3)).set("k" + i, "v" + i);

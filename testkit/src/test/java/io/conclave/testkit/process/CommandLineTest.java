@@ -101,6 +101,7 @@ final class CommandLineTest {
 
   /** A watch that resumed from its last event would find that index gone from the history. */
   @Test
+  @Tag("campaign")
   void aWatchOfAQuietKeyOutlivesWhatHappensToOthers() throws Exception {
     MemberProcess watched = cluster.member(3);
     Path seen = home.resolve("quiet");
@@ -152,6 +153,7 @@ final class CommandLineTest {
    * before the lock could expire.
    */
   @Test
+  @Tag("campaign")
   void aCommandEndsBeforeItsLockCanBeLost() throws Exception {
     Path out = home.resolve("lost");
     Process holder =

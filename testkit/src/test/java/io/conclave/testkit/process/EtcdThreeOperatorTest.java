@@ -114,6 +114,7 @@ class EtcdThreeOperatorTest {
   }
 
   @Test
+  @Tag("campaign")
   void aLearnerStaysOneUntilItIsPromotedAndARemovalKeepsTheQuorum() throws Exception {
     try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 2, home)) {
       cluster.form();

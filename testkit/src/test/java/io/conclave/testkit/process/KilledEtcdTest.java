@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Kills a real etcd after random requests, and compares the import of its directory with what etcd
  * served. The properties {@code etcd} and {@code etcd.seeds} choose another binary and more runs.
  */
-@Tag("slow")
+@Tag("campaign")
 class KilledEtcdTest {
   private static final Path ETCD = Path.of(System.getProperty("etcd", "/usr/bin/etcd"));
   private static final String ALL_KEYS = "'key':'AA==','range_end':'AA=='";

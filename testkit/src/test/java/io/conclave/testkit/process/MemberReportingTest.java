@@ -77,6 +77,7 @@ final class MemberReportingTest {
   }
 
   @Test
+  @Tag("campaign")
   void anotherNameOnTheSameDataIsToldAndCounts() throws Exception {
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
       member.start(List.of());

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how a cluster reports its state, grows and shrinks (spec v2-cluster §3 to §10). */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("campaign")
 class MembershipProcessTest {
   /** The statuses of a removal that succeeded now, or in an attempt whose response was lost. */
   private static final List<Integer> REMOVED = List.of(204, 410);
@@ -51,7 +51,6 @@ class MembershipProcessTest {
   }
 
   @Test
-  @Tag("campaign")
   void aClusterGrowsAndShrinks() throws Exception {
     cluster.form();
     addAndRemoveSomeThatNeverStart();
@@ -93,7 +92,6 @@ class MembershipProcessTest {
 
   /** The member returns with a new ID, first as a learner. */
   @Test
-  @Tag("campaign")
   void allTellTheSameAndWhoWasRemovedCanBeAddedAgain() throws Exception {
     cluster.form();
     assertAllTellTheSameOfTheirCluster();

@@ -155,6 +155,7 @@ final class ProxyTest {
 
   /** Clients that know only the proxy would give up, or miss what happens meanwhile. */
   @Test
+  @Tag("campaign")
   void aQuietWatchGoesOnWithAnotherMember() throws Exception {
     MemberProcess asked = firstAsked();
     // The index as clients in Go send it; they mean from now on.

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,8 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Changes of the members as etcd's guides on reconfiguration and recovery make them. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Order(2)
-@Tag("slow")
+@Tag("campaign")
 class ReconfigurationTest {
   @TempDir private Path home;
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Data that does not fit the heap is refused with the size of a heap that it does fit. */
-@Tag("slow")
+@Tag("campaign")
 class SmallHeapTest {
   private static final String SMALL = "-Xmx64m";
   private static final Pattern ADVICE = Pattern.compile("does not fit the heap.*=(-Xmx\\d+m)");
@@ -49,7 +49,6 @@ class SmallHeapTest {
   }
 
   @Test
-  @Tag("campaign")
   void aBackupAndASnapshotOfSmallValuesAreRefused() throws Exception {
     String value = "v".repeat(1000);
     List<String> restore = List.of("--restore-from=" + backup(70_000, value));
