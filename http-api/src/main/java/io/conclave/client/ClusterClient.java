@@ -85,13 +85,12 @@ public final class ClusterClient {
   }
 
   /**
-   * An HTTP request.
+   * An HTTP request. Its constructor throws an {@link IllegalArgumentException} if the method, the
+   * target or a header contains a character that could break HTTP's syntax.
    *
    * @param method the HTTP method
    * @param target the path and query, already encoded: {@code /v2/keys/a%2Fb?recursive=true}
    * @param headers the headers other than Host, Connection, Authorization and Content-Length
-   * @throws IllegalArgumentException if the method, the target or a header contains a character
-   *     that could break HTTP's syntax
    */
   public record Request(String method, String target, Map<String, String> headers, Bytes body) {
     public Request {
@@ -169,7 +168,7 @@ public final class ClusterClient {
   /**
    * Sends a request and reads the whole response.
    *
-   * @throws Unanswered if no endpoint returned a complete response within the size and time limits
+   * @throws NoResponse if no endpoint returned a complete response within the size and time limits
    */
   public Response send(Request request) throws NoResponse {
     return send(request, settings.readTimeout().multipliedBy(TOTAL_TIMEOUT_FACTOR));
@@ -201,7 +200,7 @@ public final class ClusterClient {
    *     java.net.SocketTimeoutException}; zero waits for ever
    * @return the open exchange, which the caller must close; closing it from any thread aborts a
    *     read
-   * @throws Unanswered if no endpoint began a response
+   * @throws NoResponse if no endpoint began a response
    */
   public Exchange open(Request request, Duration readTimeout) throws NoResponse {
     return first(request, Optional.of(readTimeout), Duration.ZERO);
