@@ -442,9 +442,18 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  /** Returns the first of the member's advertised client URLs. */
+  /**
+   * Returns the first of the member's advertised client URLs.
+   *
+   * @throws IllegalStateException if that URL has port 0, to which no client can connect
+   */
   public URI clientUrl() {
-    return URI.create(settings.advertiseClientUrls().getFirst().toString());
+    URI url = URI.create(settings.advertiseClientUrls().getFirst().toString());
+    if (url.getPort() == 0 && url.getScheme().startsWith("http")) {
+      throw new IllegalStateException(
+          "no client can connect to " + url + ": choose a free port and give it in the flags");
+    }
+    return url;
   }
 
   /**

@@ -85,6 +85,15 @@ final class EmbeddedHostTest {
   }
 
   @Test
+  void aClientUrlWithPortZeroIsNotReturned() throws Exception {
+    try (var member =
+        RunningMember.start(flags("", "--advertise-client-urls=http://127.0.0.1:0"))) {
+      var refused = assertThrows(IllegalStateException.class, member::clientUrl);
+      assertTrue(refused.getMessage().contains("choose a free port"), refused::getMessage);
+    }
+  }
+
+  @Test
   void aMemberWithoutAQuorumIsNotReady() throws Exception {
     try (var member = RunningMember.start(flags(",absent=http://127.0.0.1:" + FreePort.take()))) {
       assertThrows(TimeoutException.class, () -> member.awaitReady(Duration.ofMillis(200)));
