@@ -49,6 +49,10 @@ final class PackageTest {
     assertServes(tree);
     assertEquals("etcdctl version 2.3.8\n", run(home, tree + "/bin/etcdctl", "--version"));
     assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/install.md");
+    String readme = Files.readString(tree.resolve("README.md"));
+    assertTrue(readme.contains(" conclavectl get /message") && readme.contains("License"), readme);
+    assertEquals(
+        0, Pattern.compile("deploy/bin|mvn |need Maven").matcher(readme).results().count());
     assertExist(tree, "licenses/JAVA-RUNTIME.txt", "runtime/legal/java.base/LICENSE");
     assertNoticeCoversLibraries(tree);
   }
