@@ -30,14 +30,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a proxy in front of a cluster, as {@code deploy/Procfile} starts them. */
 @Order(2)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("slow")
 final class ProxyTest {
   private static final String ENDPOINTS = "/v2/config/local/proxy";
@@ -330,6 +333,7 @@ final class ProxyTest {
    */
   @Test
   @Tag("campaign")
+  @Order(Integer.MAX_VALUE) // the other tests need the founders
   void allMembersAreReplacedWhileAClientWrites() throws Exception {
     AtomicBoolean done = new AtomicBoolean();
     Map<String, Integer> refusals = new ConcurrentHashMap<>();
