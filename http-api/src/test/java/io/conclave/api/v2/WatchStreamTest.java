@@ -88,6 +88,7 @@ final class WatchStreamTest {
         try (Wire two = Wire.to(small.clientPort())) {
           assertEquals(200, two.request("GET", key).head().status());
           assertTrue(three.request("GET", key).answer("GET").body().contains("open watches"));
+          small.await("both are counted", () -> small.watchers() == 2);
         }
         small.await("one is left", () -> small.watchers() == 1);
         assertEquals(200, three.request("GET", key).head().status());
