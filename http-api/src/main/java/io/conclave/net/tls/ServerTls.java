@@ -91,6 +91,7 @@ public final class ServerTls implements AutoCloseable {
   private Optional<Contexts> replaced = Optional.empty();
 
   private Optional<Contexts> present = Optional.empty();
+  private boolean closed;
 
   /**
    * @param forBusyClients the context of OpenSSL beside that of the JDK, if client certificates are
@@ -259,13 +260,24 @@ public final class ServerTls implements AutoCloseable {
     return live.secondsLeft();
   }
 
-  /** Stops reloading the files. Open connections are not affected. */
+  /**
+   * Stops reloading the files, and frees the native memory of OpenSSL. Open connections are not
+   * affected, but new ones may fail.
+   */
   @Override
-  public void close() {
+  public synchronized void close() {
     live.close();
+    closed = true;
+    replaced.ifPresent(Contexts::release);
+    present.ifPresent(Contexts::release);
+    replaced = Optional.empty();
+    present = Optional.empty();
   }
 
-  private Contexts replace(TlsMaterial material) {
+  private synchronized Contexts replace(TlsMaterial material) {
+    if (closed) {
+      return live.context(); // a reload was under way
+    }
     boolean hasOpenSsl = OpenSsl.isAvailable() && suitsOpenSsl(material.chain().getFirst());
     try {
       SslProvider usual =
