@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.DnsClient.Target;
+import io.conclave.member.peer.FreePort;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -187,7 +188,10 @@ final class DnsClientTest {
 
   /** Knows {@link #THREE}; tells them in datagrams as far as it is set, and whole over TCP. */
   private final class Server {
-    private final DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+    /** Its port must also be free for TCP, which one that the system chooses need not be. */
+    private final DatagramSocket socket =
+        new DatagramSocket(FreePort.take(), InetAddress.getLoopbackAddress());
+
     private final AtomicInteger queries = new AtomicInteger();
     private final int told;
     private final int code;
