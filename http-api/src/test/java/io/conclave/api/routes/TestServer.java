@@ -31,7 +31,6 @@ import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatchStats;
 import io.conclave.watch.WatcherHub;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -232,18 +231,17 @@ public final class TestServer implements AutoCloseable {
                 true));
   }
 
-  /** Returns the value of a metric without labels. */
+  /**
+   * Returns the value of a metric without labels. It does not request {@code /metrics}, whose
+   * response would itself use the budgets that the tests watch.
+   */
   public long metric(String name) {
-    try {
-      return Wire.ask(clientPort(), "GET", "/metrics")
-          .body()
-          .lines()
-          .filter(line -> line.startsWith(name + " "))
-          .mapToLong(line -> (long) Double.parseDouble(line.split(" ")[1]))
-          .sum();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Metrics.of(kit.system())
+        .toString()
+        .lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToLong(line -> (long) Double.parseDouble(line.split(" ")[1]))
+        .sum();
   }
 
   /** Watches that the hub knows of. */
