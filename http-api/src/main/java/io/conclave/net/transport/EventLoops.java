@@ -198,7 +198,10 @@ public final class EventLoops implements AutoCloseable {
     try {
       SocketFile file = new SocketFile(path);
       listener.closeFuture().addListener(closed -> file.delete());
-      return listener.read(); // a socket that Netty has not bound does not start by itself
+      // A socket that Netty has not bound does not start by itself. It must start after the queued
+      // task with which Netty adds its acceptor, or a connection would be accepted and then lost.
+      listener.eventLoop().execute(listener::read);
+      return listener;
     } catch (IOException gone) {
       listener.close();
       throw new UncheckedIOException(gone);

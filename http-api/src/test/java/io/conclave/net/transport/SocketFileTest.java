@@ -15,7 +15,9 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -64,6 +66,32 @@ final class SocketFileTest {
     assertServed(path);
     close(listener);
     assertFalse(Files.exists(path));
+  }
+
+  /** The client connects, and the loop polls its sockets, before any further task runs. */
+  @Test
+  void aConnectionThatArrivesWhileTheListenerIsSetUpIsServed() throws Exception {
+    Path path = directory.resolve("a");
+    var queued = new CompletableFuture<Void>();
+    loops.all().getFirst().execute(queued::join);
+    try (var client = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+      var connected =
+          loops
+              .listen(path, 16, accepted -> accepted.writeAndFlush(Unpooled.copyBoolean(true)))
+              .thenRun(() -> connectAndUseUpTheTurn(client, path));
+      queued.complete(null);
+      connected.toCompletableFuture().join();
+      assertEquals(1, client.read(ByteBuffer.allocate(1)));
+    }
+  }
+
+  private static void connectAndUseUpTheTurn(SocketChannel client, Path path) {
+    try {
+      client.connect(UnixDomainSocketAddress.of(path));
+      Thread.sleep(Duration.ofNanos(2 * EventLoops.TASKS_NANOS_MAX));
+    } catch (IOException | InterruptedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   @Test
