@@ -14,6 +14,7 @@ import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Command.Condition;
+import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
@@ -27,10 +28,13 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Member;
 import io.conclave.raft.core.Stamp;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pins the formats of commands and of the tree, because data on disk must stay readable. */
 final class CodecGoldenTest {
@@ -258,6 +262,95 @@ final class CodecGoldenTest {
   @Test
   void raisingTheVersionHasTheBytesOfTheGoldenFile() {
     requireGolden("founding-codec-v1.txt", Map.of("raise-version", new Command.RaiseVersion(6)));
+  }
+
+  @Test
+  void theCommandsOfVersion7HaveTheBytesOfTheGoldenFile() {
+    Map<String, Command> commands = new LinkedHashMap<>();
+    commands.put("raise-version", new Command.RaiseVersion(7));
+    commands.put("auto-compact", new Command.AutoCompact(300));
+    commands.put("discard-history", new Command.DiscardHistory(70_000));
+    requireGolden("command-codec-v7.txt", commands);
+  }
+
+  @Test
+  void theCommandsOfVersion8HaveTheBytesOfTheGoldenFile() {
+    Command delete = new Command.Delete(KEY, true, true);
+    Bytes name = Bytes.utf8("büro");
+    Caller user = new Caller.Known(Bytes.utf8("jürgen"), Bytes.utf8("12345678"));
+    Map<String, Command> commands = new LinkedHashMap<>();
+    commands.put("raise-version", new Command.RaiseVersion(8));
+    commands.put("guest", new Command.WithCaller(new Caller.Guest(), true, false, name, delete));
+    commands.put("owner", new Command.WithCaller(new Caller.Owner(), false, true, name, delete));
+    commands.put("user", new Command.WithCaller(user, false, false, name, put("a", VALUE, -1)));
+    requireGolden("command-codec-v8.txt", commands);
+  }
+
+  private static Command put(String key, Bytes value, long lease) {
+    return new Command.Operate(
+        new KeyOperation.Put(Bytes.utf8(key), value, lease, false, false, false));
+  }
+
+  /**
+   * Returns a tree with large values in its keys, its events, its closed pages and its open page.
+   * From version 8 on, its changes have origins.
+   */
+  private static KeySpace treeWithLargeValues(int commandVersion) {
+    Bytes large = Bytes.utf8("L".repeat(1_024));
+    Bytes replaced = Bytes.utf8("R".repeat(1_025));
+    List<Command> commands = new ArrayList<>();
+    commands.add(new Command.RaiseVersion(6));
+    commands.add(put("inherited", VALUE, 0));
+    commands.add(new Command.RaiseVersion(commandVersion));
+    commands.addAll(authCommands().values());
+    commands.add(new Command.Grant(-1, 6_000));
+    commands.add(new Command.Grant(7, 6_000));
+    commands.add(put("revoked", VALUE, 7));
+    commands.add(new Command.Compact(1));
+    commands.add(new Command.AutoCompact(2));
+    commands.add(put("/large", replaced, 0));
+    commands.add(put("/large", large, -1));
+    commands.add(new Command.Set(KEY, Bytes.utf8("D".repeat(1_026)), false, MINUTE, false));
+    commands.add(new Command.Delete(KeyPath.of("/foo"), true, true));
+    commands.add(put("closes-the-page", Bytes.utf8("s".repeat(1_023)), 0));
+    commands.add(new Command.Set(KEY, VALUE, false, new Ttl.Seconds(1), false));
+    commands.add(new Command.Sync());
+    commands.add(new Command.Revoke(7));
+    Command last = put("/large/below", Bytes.utf8("B".repeat(1_027)), 0);
+    Bytes certificate = commandVersion == 8 ? Bytes.utf8("büro") : Bytes.EMPTY;
+    commands.add(new Command.WithCaller(new Caller.Guest(), false, false, certificate, last));
+
+    KeySpaceBatch batch = KeySpace.initial(new HistoryLimits(20, 16 << 10)).batch();
+    long time = 0;
+    for (Command command : commands) {
+      time += 20_000;
+      batch.apply(command, new Stamp(time, 1_700_000_000_000L + time));
+    }
+    return batch.seal();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {7, 8})
+  void format3HasTheBytesOfTheGoldenFile(int commandVersion) {
+    KeySpace tree = treeWithLargeValues(commandVersion);
+    Map<String, Bytes> now = new LinkedHashMap<>();
+    List<Bytes> chunks = new ArrayList<>();
+    TreeCodec.write(tree, chunks::add, large -> now.put("value-" + now.size(), large.read()));
+    now.put("tree", chunks.stream().reduce(Bytes.EMPTY, Bytes::concat));
+    Map<String, Bytes> golden =
+        GoldenValues.read("tree-codec-v3-commands-v" + commandVersion + ".txt");
+    assertEquals(GoldenValues.text(golden, bytes -> bytes), GoldenValues.text(now, bytes -> bytes));
+
+    Bytes records = golden.remove("tree");
+    TreeCodec.Reader reader = new TreeCodec.Reader();
+    golden.values().forEach(reader::acceptLarge);
+    reader.accept(records);
+    assertEquals(tree, reader.finish());
+  }
+
+  @Test
+  void pagesAndOriginsInFormat2HaveTheBytesOfTheGoldenFile() {
+    requireGolden("tree-codec-v2-commands-v8.txt", Map.of(), treeWithLargeValues(8));
   }
 
   private static KeySpace treeWithUsers() {
