@@ -6,7 +6,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Finds out whether a client offers {@code http/1.1} with ALPN, which OpenSSL's engine does not
+ * Finds out whether a client offers {@code http/1.1} with ALPN, which Netty's handler does not
  * reveal. It searches the bytes of the handshake for that name with its length prefix. The offer is
  * in plain text, and all data that a proxy passes on for its own clients is encrypted.
  */

@@ -22,8 +22,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
@@ -41,9 +39,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Server-side TLS for the connections that Netty accepts. It uses OpenSSL if there is a native
- * library for the machine, and the JDK's engine otherwise. If client certificates are required,
- * {@link EngineChoice} decides for each connection. {@link LiveTls} reloads the files when they
- * change. Thread-safe.
+ * library for the machine, and the JDK's engine otherwise. Client certificates always need the
+ * JDK's engine, because OpenSSL refuses some that etcd accepts (ADR 8). {@link LiveTls} reloads the
+ * files when they change. Thread-safe.
  */
 public final class ServerTls implements AutoCloseable {
   /**
@@ -79,30 +77,20 @@ public final class ServerTls implements AutoCloseable {
   private static final AttributeKey<Boolean> OFFERED_HTTP_1 =
       AttributeKey.valueOf("offered-http-1");
 
+  private static final int DIGITAL_SIGNATURE = 0;
+
   private final LongAdder refused = new LongAdder();
   private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
   private final boolean demandsCertificate;
   private final TlsPolicy policy;
   private final Preferred preferred;
-  private final EngineChoice choice = new EngineChoice(System::nanoTime);
-  private final LiveTls<Contexts> live;
+  private final LiveTls<SslContext> live;
 
-  /** The previous contexts, kept because a connection that fetched them just now may need them. */
-  private Optional<Contexts> replaced = Optional.empty();
+  /** The previous context, kept because a connection that fetched it just now may need it. */
+  private Optional<SslContext> replaced = Optional.empty();
 
-  private Optional<Contexts> present = Optional.empty();
+  private Optional<SslContext> present = Optional.empty();
   private boolean closed;
-
-  /**
-   * @param forBusyClients the context of OpenSSL beside that of the JDK, if client certificates are
-   *     required
-   */
-  private record Contexts(SslContext usual, Optional<SslContext> forBusyClients) {
-    void release() {
-      ReferenceCountUtil.release(usual);
-      forBusyClients.ifPresent(ReferenceCountUtil::release);
-    }
-  }
 
   private ServerTls(
       TlsFiles files, boolean demandsCertificate, TlsPolicy policy, Preferred preferred)
@@ -133,22 +121,12 @@ public final class ServerTls implements AutoCloseable {
 
   /** Adds TLS at the front of a new connection's pipeline. */
   public void secure(Channel connection) {
-    Contexts contexts = live.context();
-    Optional<InetAddress> client = addressOf(connection);
-    Optional<SslContext> openSsl =
-        contexts
-            .forBusyClients()
-            .filter(context -> client.filter(choice::prefersOpenSsl).isPresent());
-    SslHandler tls = openSsl.orElse(contexts.usual()).newHandler(connection.alloc());
+    SslHandler tls = live.context().newHandler(connection.alloc());
     PlainText plain = new PlainText();
     tls.handshakeFuture()
         .addListener(
             done -> {
               if (!done.isSuccess()) {
-                if (openSsl.isPresent()) {
-                  choice.failedWithOpenSsl(
-                      client.orElseThrow(), done.cause() instanceof SSLException);
-                }
                 failed(connection.remoteAddress(), plain.responded ? PLAIN : done.cause());
               } else if (demandsCertificate) {
                 recordOffer(connection);
@@ -162,23 +140,12 @@ public final class ServerTls implements AutoCloseable {
     connection.pipeline().addFirst(plain);
   }
 
-  /** Returns the client's IP address; empty for a Unix socket. */
-  private static Optional<InetAddress> addressOf(Channel connection) {
-    return connection.remoteAddress() instanceof InetSocketAddress remote
-        ? Optional.of(remote.getAddress())
-        : Optional.empty();
-  }
-
   private static void recordOffer(Channel connection) {
     Http1Offer offer = connection.pipeline().get(Http1Offer.class);
     if (offer != null) {
       connection.attr(OFFERED_HTTP_1).set(offer.isFound());
       connection.pipeline().remove(offer);
     }
-  }
-
-  EngineChoice choice() {
-    return choice;
   }
 
   /** Returns whether a client with a certificate has offered {@code http/1.1} with ALPN. */
@@ -208,7 +175,6 @@ public final class ServerTls implements AutoCloseable {
       certificate.checkValidity();
       policy.allowedNames().check(certificate);
       connection.attr(COMMON_NAME).set(AllowedNames.commonName(certificate));
-      addressOf(connection).ifPresent(client -> choice.accepted(client, certificate));
     } catch (SSLPeerUnverifiedException | CertificateException refusal) {
       failed(connection.remoteAddress(), refusal);
       // Discard any request that arrived with the end of the handshake, or it would be executed.
@@ -268,41 +234,28 @@ public final class ServerTls implements AutoCloseable {
   public synchronized void close() {
     live.close();
     closed = true;
-    replaced.ifPresent(Contexts::release);
-    present.ifPresent(Contexts::release);
+    replaced.ifPresent(ReferenceCountUtil::release);
+    present.ifPresent(ReferenceCountUtil::release);
     replaced = Optional.empty();
     present = Optional.empty();
   }
 
-  private synchronized Contexts replace(TlsMaterial material) {
+  private synchronized SslContext replace(TlsMaterial material) {
     if (closed) {
       return live.context(); // a reload was under way
     }
-    boolean hasOpenSsl = OpenSsl.isAvailable() && suitsOpenSsl(material.chain().getFirst());
+    boolean usesOpenSsl =
+        !demandsCertificate && OpenSsl.isAvailable() && suitsOpenSsl(material.chain().getFirst());
     try {
-      SslProvider usual =
-          hasOpenSsl && !demandsCertificate ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK;
-      Contexts next =
-          new Contexts(
-              context(material, usual),
-              hasOpenSsl && demandsCertificate ? optionalOpenSsl(material) : Optional.empty());
-      replaced.ifPresent(Contexts::release);
+      SslContext next =
+          context(material, usesOpenSsl ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
+      replaced.ifPresent(ReferenceCountUtil::release);
       replaced = present;
       present = Optional.of(next);
       return next;
     } catch (SSLException refused) {
       throw new IllegalStateException(
           "cannot set up TLS with these files: " + refused.getMessage(), refused);
-    }
-  }
-
-  /** Returns OpenSSL's context, or empty if only the JDK's engine can use these files. */
-  private Optional<SslContext> optionalOpenSsl(TlsMaterial material) {
-    try {
-      return Optional.of(context(material, SslProvider.OPENSSL_REFCNT));
-    } catch (SSLException | IllegalArgumentException unsuitable) {
-      LOG.debug("all connections use the JDK's TLS engine", unsuitable);
-      return Optional.empty();
     }
   }
 
@@ -321,7 +274,8 @@ public final class ServerTls implements AutoCloseable {
 
   /** OpenSSL does not present a certificate with an elliptic-curve key that may not sign. */
   private static boolean suitsOpenSsl(X509Certificate own) {
-    return own.getPublicKey() instanceof RSAPublicKey || EngineChoice.maySign(own);
+    boolean[] usage = own.getKeyUsage();
+    return own.getPublicKey() instanceof RSAPublicKey || usage == null || usage[DIGITAL_SIGNATURE];
   }
 
   /** Responds with an explanation to plain HTTP, whose client would otherwise only see a close. */

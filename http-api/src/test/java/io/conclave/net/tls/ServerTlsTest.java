@@ -45,7 +45,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
@@ -64,7 +63,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -115,9 +113,8 @@ final class ServerTlsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"h2, false", "h2, true", "'h2,http/1.1', false", "'h2,http/1.1', true"})
-  void anHttp2RequestHasANameOnlyIfHttp11WasOfferedToo(String offer, boolean busy)
-      throws Exception {
+  @ValueSource(strings = {"h2", "h2,http/1.1"})
+  void anHttp2RequestHasANameOnlyIfHttp11WasOfferedToo(String offer) throws Exception {
     SSLContext alice =
         new TlsFiles(
                 made.file("alice.crt"),
@@ -126,7 +123,7 @@ final class ServerTlsTest {
                 List.of())
             .read()
             .context();
-    try (Served served = busy ? Served.by(true).busy() : Served.by(true);
+    try (Served served = Served.by(true);
         var socket =
             (SSLSocket)
                 alice
@@ -182,15 +179,6 @@ final class ServerTlsTest {
       return new Served(tls, http, http.addresses().getFirst().getPort(), handled);
     }
 
-    /** Makes loopback count as an address that reconnects often. */
-    Served busy() throws UnusableFile {
-      X509Certificate usual = filesIn(made).read().chain().getFirst();
-      for (int i = 0; i < 2 * EngineChoice.BUSY_HANDSHAKES; i++) {
-        tls.choice().accepted(InetAddress.getLoopbackAddress(), usual);
-      }
-      return this;
-    }
-
     Response ask(String host, Certificates of, String name) throws UnusableFile, NoResponse {
       TlsFiles files =
           name.isEmpty()
@@ -226,27 +214,7 @@ final class ServerTlsTest {
   }
 
   @Test
-  void aBusyAddressIsCheckedLikeAnyOther() throws Exception {
-    try (Served served = Served.by(true)) {
-      SSLContext resuming =
-          TlsFiles.of(made.file("alice.crt"), made.file("alice.key"), made.file("ca.crt"))
-              .read()
-              .context();
-      for (int i = 0; i < 3; i++) {
-        assertEquals("alice", served.busy().ask("127.0.0.1", resuming).body().utf8());
-      }
-    }
-    for (String name : List.of("", "carol", "mallory")) {
-      try (Served served = Served.by(true).busy()) {
-        served.refused(name.equals("mallory") ? strangers : made, name);
-        awaitRefused(served, 1);
-        assertEquals(0, served.handled().get());
-      }
-    }
-  }
-
-  @Test
-  void aCertificateThatOpenSslRefusesGetsInAtTheLatestWithItsNextAttempt() throws Exception {
+  void aCertificateThatOpenSslRefusesGetsInAfterManyHandshakesOfOthers() throws Exception {
     made.write("odd.ext", "keyUsage=keyEncipherment\n");
     made.openssl("req -new -key alice.key -subj /CN=odd -out odd.csr");
     made.openssl(
@@ -256,36 +224,23 @@ final class ServerTlsTest {
         TlsFiles.of(made.file("odd.crt"), made.file("alice.key"), made.file("ca.crt"))
             .read()
             .context();
-    try (Served served = Served.by(true).busy()) {
-      if (!isIn(served, odd)) {
-        awaitRefused(served, 1);
+    SSLSocketFactory alice = socketsOfAlice();
+    try (Served served = Served.by(true)) {
+      for (int i = 0; i < 250; i++) {
+        try (var client =
+            (SSLSocket) alice.createSocket(InetAddress.getLoopbackAddress(), served.port())) {
+          client.setEnabledProtocols(new String[] {"TLSv1.2"}); // resumes without a key exchange
+          client.setTcpNoDelay(true);
+          client.setSoTimeout(PATIENCE_MILLIS);
+          client.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+          String response =
+              new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+          assertTrue(response.endsWith("alice"), response);
+        }
       }
       assertEquals("odd", served.ask("127.0.0.1", odd).body().utf8());
-      assertFalse(served.busy().tls().choice().prefersOpenSsl(InetAddress.getLoopbackAddress()));
+      assertEquals(0, served.tls().refused());
     }
-  }
-
-  @Test
-  void onlyAnAddressThatReconnectsOftenGetsOpenSsl() throws Exception {
-    AtomicLong now = new AtomicLong();
-    EngineChoice choice = new EngineChoice(now::get);
-    InetAddress busy = InetAddress.ofLiteral("10.0.0.1");
-    X509Certificate usual = filesIn(made).read().chain().getFirst();
-    for (int i = 0; i < EngineChoice.BUSY_HANDSHAKES; i++) {
-      assertFalse(choice.prefersOpenSsl(busy));
-      choice.accepted(busy, usual);
-    }
-    now.addAndGet(EngineChoice.WINDOW.toNanos());
-    assertTrue(choice.prefersOpenSsl(busy));
-    assertFalse(choice.prefersOpenSsl(InetAddress.ofLiteral("10.0.0.2")));
-    now.addAndGet(EngineChoice.WINDOW.toNanos());
-    assertFalse(choice.prefersOpenSsl(busy));
-
-    choice.failedWithOpenSsl(busy, true);
-    for (int i = 0; i < EngineChoice.BUSY_HANDSHAKES; i++) {
-      choice.accepted(busy, usual);
-    }
-    assertFalse(choice.prefersOpenSsl(busy));
   }
 
   @Test
