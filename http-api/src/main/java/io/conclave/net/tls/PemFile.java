@@ -34,6 +34,7 @@ import org.bouncycastle.openssl.PEMParser;
  */
 record PemFile(String name, String text) {
   private static final int BYTES_MAX = 4 << 20;
+  private static final int DER_SEQUENCE = 0x30;
 
   /**
    * Matches a PEM block, even one without an END line, so that a truncated file is not mistaken for
@@ -115,15 +116,23 @@ record PemFile(String name, String text) {
         : "is damaged: " + reason.replaceFirst(".*Exception: ", "");
   }
 
-  /** Returns all certificate revocation lists in the file, and throws if there is none. */
+  /**
+   * Returns all certificate revocation lists in the file, and throws if there is none. The file may
+   * also be in DER, which is the only format that etcd 3.6 reads.
+   */
   List<X509CRL> revocations() throws UnusableFile {
     List<X509CRL> revocations = new ArrayList<>();
-    for (Block block : blocks("X509 CRL")) {
-      try {
+    try {
+      for (Block block : blocks("X509 CRL")) {
         revocations.add((X509CRL) x509().generateCRL(in(block)));
-      } catch (GeneralSecurityException | IllegalArgumentException broken) {
-        throw new UnusableFile(name, "a list of revoked certificates in it is damaged");
       }
+      if (revocations.isEmpty() && text.indexOf(DER_SEQUENCE) == 0) {
+        x509()
+            .generateCRLs(new ByteArrayInputStream(text.getBytes(ISO_8859_1)))
+            .forEach(list -> revocations.add((X509CRL) list));
+      }
+    } catch (GeneralSecurityException | IllegalArgumentException broken) {
+      throw new UnusableFile(name, "a list of revoked certificates in it is damaged");
     }
     if (revocations.isEmpty()) {
       throw new UnusableFile(name, "there is no list of revoked certificates (X509 CRL) in it");

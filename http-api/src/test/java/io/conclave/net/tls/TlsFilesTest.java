@@ -116,6 +116,21 @@ final class TlsFilesTest {
   }
 
   @Test
+  void aRevocationListMayBeInDer() throws Exception {
+    made.make("--revoke", "alice");
+    made.openssl("crl -in revoked.crl -outform DER -out revoked.der");
+    PemFile der = PemFile.read(made.file("revoked.der"));
+    assertEquals(PemFile.read(made.file("revoked.crl")).revocations(), der.revocations());
+    assertEquals(2, new PemFile("two", der.text().repeat(2)).revocations().size());
+    String half = der.text().substring(0, der.text().length() / 2);
+    for (String cut : List.of(half, der.text() + half)) {
+      assertEquals(
+          "cut: a list of revoked certificates in it is damaged",
+          assertThrows(UnusableFile.class, new PemFile("cut", cut)::revocations).getMessage());
+    }
+  }
+
+  @Test
   void whatIsOverOrNotYetBegunIsRefused() throws Exception {
     String key = made.file("m1.key");
     assertTrue(
