@@ -11,11 +11,11 @@ import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import javax.net.ssl.X509TrustManager;
 
 /**
@@ -23,6 +23,9 @@ import javax.net.ssl.X509TrustManager;
  * from the certificate to a trusted CA, and {@code extendedKeyUsage} must allow the use. {@code
  * keyUsage} is checked only for CAs. The JDK's own trust manager also requires {@code
  * digitalSignature} in it, which many recipes for certificates leave out.
+ *
+ * <p>The JDK's PKIX validator checks each chain. This class finds the chains, and adds the limits
+ * of the trusted CA itself, which that validator ignores (ADR 8).
  *
  * <p>The JDK wraps a plain {@link X509TrustManager} to add host name verification, if that is
  * enabled.
@@ -56,12 +59,14 @@ final class Trust implements X509TrustManager {
   public void checkClientTrusted(X509Certificate[] presented, String type)
       throws CertificateException {
     verify(presented, CLIENT, "clients");
+    allowedNames.check(presented[0]);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] presented, String type)
       throws CertificateException {
     verify(presented, SERVER, "servers");
+    allowedNames.check(presented[0]);
   }
 
   @Override
@@ -86,23 +91,37 @@ final class Trust implements X509TrustManager {
       throw new CertificateException(
           "all trusted CA certificates are revoked, expired or not yet valid");
     }
-    Deque<X509Certificate> chain = new ArrayDeque<>(List.of(presented[0]));
-    if (!trusted.contains(presented[0])) {
-      if (!extendToAuthority(chain, new ArrayList<>(Arrays.asList(presented)), trusted)) {
-        throw new CertificateException(
-            "%s: it is not signed by a trusted CA; its issuer is %s"
-                .formatted(name(presented[0]), presented[0].getIssuerX500Principal()));
-      }
-      validate(chain);
+    if (trusted.contains(presented[0])) {
+      checkUse(presented[0], uses, whom);
+      return;
     }
-    for (X509Certificate one : chain) {
-      List<String> allowed = one.getExtendedKeyUsage();
-      if (allowed != null && allowed.stream().noneMatch(uses::contains)) {
-        throw new CertificateException(
-            "%s is not valid for %s: see its extendedKeyUsage".formatted(name(one), whom));
+    Optional<CertificateException> refusal = Optional.empty();
+    for (List<X509Certificate> chain : chains(presented, trusted)) {
+      try {
+        validate(chain);
+        checkLimits(chain, uses.equals(SERVER));
+        for (X509Certificate one : chain) {
+          checkUse(one, uses, whom);
+        }
+        return;
+      } catch (CertificateException refused) {
+        refusal = refusal.or(() -> Optional.of(refused));
       }
     }
-    allowedNames.check(presented[0]);
+    throw refusal.orElseGet(
+        () ->
+            new CertificateException(
+                "%s: it is not signed by a trusted CA; its issuer is %s"
+                    .formatted(name(presented[0]), presented[0].getIssuerX500Principal())));
+  }
+
+  private static void checkUse(X509Certificate certificate, Set<String> uses, String whom)
+      throws CertificateException {
+    List<String> allowed = certificate.getExtendedKeyUsage();
+    if (allowed != null && allowed.stream().noneMatch(uses::contains)) {
+      throw new CertificateException(
+          "%s is not valid for %s: see its extendedKeyUsage".formatted(name(certificate), whom));
+    }
   }
 
   private static String name(X509Certificate certificate) {
@@ -114,51 +133,76 @@ final class Trust implements X509TrustManager {
   }
 
   /**
-   * Extends {@code chain} to a trusted CA through the other presented certificates, in any order,
-   * and returns whether that succeeded. Each certificate is tried only once, so that a malicious
-   * set cannot make the search slow.
+   * Returns the chains from the first certificate through the others, in any order, to a trusted
+   * CA. Each certificate is followed only once, so that a malicious set cannot make the search
+   * slow.
    */
-  private static boolean extendToAuthority(
-      Deque<X509Certificate> chain,
-      List<X509Certificate> untried,
-      Collection<X509Certificate> authorities) {
-    X509Certificate last = chain.getLast();
-    for (X509Certificate authority : authorities) {
-      if (maySign(authority) && TlsFiles.isSignedBy(last, authority)) {
-        chain.addLast(authority);
-        return true;
-      }
-    }
-    for (X509Certificate next : List.copyOf(untried)) {
-      if (untried.contains(next)
-          && maySign(next)
-          && TlsFiles.isValidNow(next)
-          && TlsFiles.isSignedBy(last, next)) {
-        untried.remove(next);
-        chain.addLast(next);
-        if (extendToAuthority(chain, untried, authorities)) {
-          return true;
+  private static List<List<X509Certificate>> chains(
+      X509Certificate[] presented, List<X509Certificate> trusted) {
+    List<X509Certificate> unused = new ArrayList<>(List.of(presented).subList(1, presented.length));
+    unused.removeIf(one -> !isCa(one) || !TlsFiles.isValidNow(one) || trusted.contains(one));
+    List<List<X509Certificate>> complete = new ArrayList<>();
+    Deque<List<X509Certificate>> partial = new ArrayDeque<>(List.of(List.of(presented[0])));
+    while (!partial.isEmpty()) {
+      List<X509Certificate> chain = partial.remove();
+      for (X509Certificate authority : trusted) {
+        if (TlsFiles.isSignedBy(chain.getLast(), authority)
+            && (isCa(authority) || isOldRoot(authority))) {
+          complete.add(extended(chain, authority));
         }
-        chain.removeLast();
+      }
+      for (X509Certificate next : List.copyOf(unused)) {
+        if (TlsFiles.isSignedBy(chain.getLast(), next)) {
+          unused.remove(next);
+          partial.add(extended(chain, next));
+        }
       }
     }
-    return false;
+    return complete;
+  }
+
+  private static List<X509Certificate> extended(
+      List<X509Certificate> chain, X509Certificate issuer) {
+    return Stream.concat(chain.stream(), Stream.of(issuer)).toList();
+  }
+
+  private static boolean isCa(X509Certificate certificate) {
+    boolean[] usage = certificate.getKeyUsage();
+    return certificate.getBasicConstraints() >= 0 && (usage == null || usage[KEY_CERT_SIGN]);
   }
 
   /**
-   * Returns whether the certificate may act as a CA. Old ones, before version 3, cannot declare
-   * that and are accepted.
+   * Before version 3, a certificate cannot declare itself a CA. Only a self-signed one may be one.
    */
-  private static boolean maySign(X509Certificate certificate) {
-    boolean[] usage = certificate.getKeyUsage();
-    return certificate.getVersion() < 3
-        || certificate.getBasicConstraints() >= 0 && (usage == null || usage[KEY_CERT_SIGN]);
+  private static boolean isOldRoot(X509Certificate certificate) {
+    return certificate.getVersion() < 3 && TlsFiles.isSignedBy(certificate, certificate);
+  }
+
+  /**
+   * Checks the path lengths, and the name constraints of the trusted CA. Unlike the JDK, Go also
+   * counts an intermediate that has the same subject as its issuer.
+   */
+  private static void checkLimits(List<X509Certificate> chain, boolean isServer)
+      throws CertificateException {
+    boolean limitsNames = chain.getLast().getExtensionValue(IssuerNames.CONSTRAINTS) != null;
+    for (int depth = 0; depth < chain.size() - 1; depth++) {
+      X509Certificate issuer = chain.get(depth + 1);
+      if (isCa(issuer) && depth > issuer.getBasicConstraints()) {
+        throw new CertificateException(
+            "%s allows %d intermediate CAs (pathlen), but %s has %d"
+                .formatted(
+                    name(issuer), issuer.getBasicConstraints(), name(chain.getFirst()), depth));
+      }
+      if (limitsNames) {
+        IssuerNames.check(chain.getLast(), chain.get(depth), isServer && depth == 0);
+      }
+    }
   }
 
   /**
    * Validates the chain by RFC 5280, and rejects revoked certificates and SHA-1 or MD signatures.
    */
-  private void validate(Deque<X509Certificate> chain) throws CertificateException {
+  private void validate(List<X509Certificate> chain) throws CertificateException {
     List<X509Certificate> path = new ArrayList<>(chain);
     TrustAnchor authority = new TrustAnchor(path.removeLast(), null);
     for (X509Certificate one : path) {

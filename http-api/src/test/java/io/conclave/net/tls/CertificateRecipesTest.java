@@ -88,7 +88,7 @@ final class CertificateRecipesTest {
     String subject = name;
     String options = "-sha256 -days 99";
     List<String> extensions = new ArrayList<>();
-    for (String word : words.split("; *")) {
+    for (String word : words.split("; +")) {
       String value = word.substring(word.indexOf('=') + 1);
       switch (word.substring(0, word.length() - value.length())) {
         case "CN=" -> subject = value;
