@@ -5,8 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.persistence.LeveldbSegment.Event;
 import io.conclave.persistence.RecordFormat.Mark;
+import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
@@ -26,6 +32,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -100,6 +107,46 @@ final class JournalGoldenTest {
     assertEquals(handle.meta(), read.meta());
     assertEquals(handle.owner(), read.owner());
     assertEquals(Bytes.utf8("tree"), SnapshotFixture.tree(file));
+  }
+
+  /** A member's own snapshot has handles into a value file. A backup contains the values. */
+  @ParameterizedTest
+  @CsvSource({"snapshot-v1-handles.hex, true", "snapshot-v1-values.hex, false"})
+  void largeValuesAreWrittenAsEverAndRead(String name, boolean hasHandles) throws IOException {
+    Path snapshots = Files.createDirectory(directory.resolve("snap"));
+    Path file = snapshots.resolve("written");
+    var disk = ValueDirectory.beside(snapshots, DiskReserve.of(snapshots, 0));
+    var log = new ValueLog(disk, new ValueLog.Options(1 << 20, 1 << 20, 0), () -> 0, () -> {});
+    try {
+      KeySpaceBatch batch = KeySpace.initial(20).batch(value -> log.keep(value, 1));
+      batch.apply(new Command.RaiseVersion(8), Stamp.ZERO);
+      for (String key : List.of("a", "b")) {
+        Bytes value = Bytes.utf8(key.repeat(1_024));
+        batch.apply(
+            new Command.Set(KeyPath.of("/" + key), value, false, Ttl.PERMANENT, false), Stamp.ZERO);
+      }
+      KeySpace tree = batch.seal();
+      log.writeQueued();
+      var handle =
+          new SnapshotHandle(
+              SnapshotFixture.meta(12),
+              SnapshotFixture.owner(40, false),
+              SnapshotHandle.Tree.of(tree));
+      SnapshotWriter.save(
+          file,
+          handle,
+          bytes -> {},
+          hasHandles ? Optional.of(log.beginSave(12, log.epoch())) : Optional.empty());
+
+      assertGolden(name, file);
+      assertEquals(
+          "a".repeat(1_024) + "b".repeat(1_024),
+          Files.readString(directory.resolve("values/0000000000000001.values")));
+      assertEquals(
+          tree, InPlaceLoader.load(file, parts -> SnapshotReader.read(file, parts)).tree());
+    } finally {
+      log.close();
+    }
   }
 
   @Test
