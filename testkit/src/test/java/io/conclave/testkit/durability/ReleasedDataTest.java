@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.conclave.base.Bytes;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.wire.Readiness;
@@ -18,6 +19,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -35,8 +38,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the data of every released version can still be opened completely. Each archive in
- * {@code resources/released} holds a data directory and the responses of the member that wrote it;
- * the script there creates more.
+ * {@code resources/released} holds a data directory or a backup, and the responses of the member
+ * that wrote it; the script there creates more.
  */
 @Tag("slow")
 final class ReleasedDataTest {
@@ -45,6 +48,7 @@ final class ReleasedDataTest {
 
   @TempDir private Path directory;
   private final FreePorts ports = FreePorts.take();
+  private Optional<String> token = Optional.empty();
 
   static List<Path> archives() throws Exception {
     URI released = ReleasedDataTest.class.getResource("/released").toURI();
@@ -57,13 +61,16 @@ final class ReleasedDataTest {
   @MethodSource("archives")
   void allThatItHoldsIsThere(Path archive) throws Exception {
     unpack(archive);
+    restoreModificationTimes();
     for (int starts = 1; starts <= 2; starts++) { // the second reads what the first one wrote
       RunningMember member = start();
+      token = Optional.empty();
       try {
         Readiness.await(ports.clientUrl(), Duration.ZERO, PATIENCE, () -> {});
         for (String line : Files.readAllLines(directory.resolve("expected"))) {
           String[] parts = line.split("\t");
-          requireSame(parts[0], JSON.readTree(parts[1]), JSON.readTree(ask(parts[0])));
+          String found = parts.length == 2 ? ask(parts[0]) : askV3(parts[0], parts[2]);
+          requireSame(parts[0], JSON.readTree(parts[1]), JSON.readTree(found));
         }
       } finally {
         member.close();
@@ -87,15 +94,49 @@ final class ReleasedDataTest {
     }
   }
 
+  /** A member recognizes the files that it took over from etcd by these times. */
+  private void restoreModificationTimes() throws IOException {
+    Path times = directory.resolve("modified");
+    if (Files.exists(times)) {
+      for (String line : Files.readAllLines(times)) {
+        String[] parts = line.split(" ", 2);
+        Files.setLastModifiedTime(
+            directory.resolve(parts[1]), FileTime.from(Long.parseLong(parts[0]), TimeUnit.SECONDS));
+      }
+    }
+  }
+
   private RunningMember start() throws Exception {
-    return RunningMember.start(
-        List.of(
-            "--name=released",
-            "--snapshot-count=2", // so that the second start reads a snapshot of this version
-            "--data-dir=" + directory.resolve("data"),
-            "--listen-client-urls=" + ports.clientUrl(),
-            "--advertise-client-urls=" + ports.clientUrl(),
-            "--listen-peer-urls=" + ports.peerUrl()));
+    List<String> flags =
+        new ArrayList<>(
+            List.of(
+                "--name=released",
+                "--enable-v2",
+                "--snapshot-count=2", // so that the second start reads a snapshot of this version
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=" + ports.clientUrl(),
+                "--advertise-client-urls=" + ports.clientUrl(),
+                "--listen-peer-urls=" + ports.peerUrl()));
+    if (Files.exists(directory.resolve("backup"))) {
+      flags.add("--restore-from=" + directory.resolve("backup"));
+      flags.add("--initial-advertise-peer-urls=" + ports.peerUrl());
+      flags.add("--initial-cluster=released=" + ports.peerUrl());
+    }
+    return RunningMember.start(flags);
+  }
+
+  private String askV3(String path, String body) throws IOException {
+    if (token.isEmpty()) {
+      String login = post("/v3/auth/authenticate", "{\"name\":\"root\",\"password\":\"secret\"}");
+      token = Optional.of(JSON.readTree(login).required("token").asText());
+    }
+    return post(path, body);
+  }
+
+  private String post(String path, String body) throws IOException {
+    var headers = token.map(value -> new WireHeader("Authorization", value)).stream().toList();
+    var request = new WireRequest("POST", path, headers, Optional.of(Bytes.utf8(body)));
+    return WireConnection.exchange(ports.clientUrl(), request, PATIENCE).body().utf8();
   }
 
   private String ask(String path) throws IOException {
@@ -106,7 +147,8 @@ final class ReleasedDataTest {
   }
 
   /**
-   * Compares two responses, except for times and for client URLs, which each start publishes again.
+   * Compares two responses, except for what a start changes: TTLs, client URLs, tokens and the
+   * header of v3.
    */
   private static void requireSame(String path, JsonNode expected, JsonNode found) {
     Map<String, Long> ttls = takeTimes(expected);
@@ -117,7 +159,10 @@ final class ReleasedDataTest {
     ttls.forEach(
         (key, ttl) -> {
           long passed = ttl - left.get(key);
-          assertTrue(passed >= -2 && passed < 600, path + ": " + key + " lost " + passed + " s");
+          // An election extends leases, and so the TTLs of their keys.
+          long gainMax = key.matches("lease .*|/\\w+/leased/.*") ? 60 : 2;
+          assertTrue(
+              passed >= -gainMax && passed < 600, path + ": " + key + " lost " + passed + " s");
         });
   }
 
@@ -132,7 +177,10 @@ final class ReleasedDataTest {
         if (object.has("expiration")) {
           ttls.put(object.path("key").asText(), object.path("ttl").asLong());
         }
-        object.remove(List.of("ttl", "expiration", "clientURLs"));
+        if (object.has("grantedTTL")) {
+          ttls.put("lease " + object.path("ID").asText(), object.remove("TTL").asLong());
+        }
+        object.remove(List.of("ttl", "expiration", "clientURLs", "token", "header"));
       }
     }
     return ttls;
