@@ -1,17 +1,19 @@
 package io.conclave.ctl;
 
+import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.v3.Root;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
  * Decides whether a command line is one of etcdctl 2 or of etcdctl 3. {@code ETCDCTL_API} decides
- * for the commands that both have. Without it, a valid v2 command line stays v2, and v3 gets those
- * that only it accepts.
+ * for the commands that both have. Without it, v3 gets the command lines that only it accepts, and
+ * those that both accept if the server does not serve v2.
  */
 final class ApiChoice {
   /** The global flags of v3 that take a value, apart from those that v2 has too. */
@@ -31,7 +33,60 @@ final class ApiChoice {
           "keepalive-time",
           "keepalive-timeout");
 
+  private static final List<String> V3_TLS_VARIABLES =
+      List.of("ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
+
   private ApiChoice() {}
+
+  /** Returns whether the user has left the choice of the API to the command. */
+  static boolean isAutomatic(Console console) {
+    return console.variable("ETCDCTL_API").isEmpty();
+  }
+
+  /**
+   * Returns the v3 command line to run instead of a valid one of v2. The server is asked before the
+   * command starts, so that nothing is prompted for or changed twice.
+   */
+  static Optional<List<String>> insteadOfV2(
+      List<String> words, Arguments arguments, Console console) throws Failure {
+    if (!isAutomatic(console) || !isShared(arguments) || !needsV3(arguments, console)) {
+      return Optional.empty();
+    }
+    List<String> line = new ArrayList<>(words);
+    if (arguments.command().orElseThrow() == Command.LOCK && arguments.positional().size() > 1) {
+      int child = words.size() - arguments.positional().size() + 1;
+      if (!words.subList(0, child + 1).contains("--")) {
+        line.add(child, "--"); // v3 would take the child's options for its own
+      }
+    }
+    return Optional.of(line).filter(Root::accepts);
+  }
+
+  private static boolean isShared(Arguments arguments) {
+    if (arguments.command().isEmpty() || arguments.is(Option.HELP)) {
+      return false;
+    }
+    return switch (arguments.command().get()) {
+      case MEMBER_ADD, MEMBER_UPDATE -> false; // v3 needs --peer-urls, and these work without v2
+      default -> Root.COMMANDS.contains(arguments.topic().split(" ")[0]);
+    };
+  }
+
+  private static boolean needsV3(Arguments arguments, Console console) throws Failure {
+    if (arguments
+        .text(Option.ENDPOINTS, "ETCDCTL_ENDPOINTS", console)
+        .matches("(.*,)?unixs?:/.*")) {
+      return true;
+    }
+    boolean isAboutKeys = arguments.command().orElseThrow().group().isEmpty();
+    return Cluster.given(
+            arguments.without(Option.USERNAME).without(Option.DEBUG),
+            console,
+            isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT)
+        .lacksV2()
+        .orElseGet(
+            () -> V3_TLS_VARIABLES.stream().anyMatch(name -> !console.variable(name).isEmpty()));
+  }
 
   static boolean isV3(List<String> words, Console console) throws Failure {
     List<String> names = names(words);

@@ -43,6 +43,13 @@ record Arguments(
     return new Arguments(topic, command, positional, changed);
   }
 
+  /** Returns a copy without the option. */
+  Arguments without(Option option) {
+    Map<Option, List<String>> changed = new EnumMap<>(options);
+    changed.remove(option);
+    return new Arguments(topic, command, positional, changed);
+  }
+
   /**
    * Fails with the message {@code text} unless there are exactly {@code count} positional
    * arguments.

@@ -13,6 +13,7 @@ import io.conclave.client.Exchange;
 import io.conclave.client.Failover;
 import io.conclave.client.Failover.Failed;
 import io.conclave.client.V2Off;
+import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
@@ -45,8 +46,15 @@ final class Cluster {
    */
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
-  private static final Pattern WITHOUT_CLUSTER_ID = Pattern.compile("/version|/v3/.*");
+  private static final Pattern WITHOUT_CLUSTER_ID =
+      Pattern.compile("/version|/v3/.*|" + Reports.PATH);
 
+  private static final String V2_OFF =
+      "this command line needs the v2 API, which is switched off (--enable-v2=false):"
+          + " 'ETCDCTL_API=3 conclavectl help' lists the v3 commands";
+
+  private static final Pattern VERSION_3 = Pattern.compile("\"etcdserver\":\"3\\.");
+  private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
   private static final String NO_MEMBER = " is not a member of a cluster";
   private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -198,10 +206,9 @@ final class Cluster {
         endpoint -> {
           Response response = follow(endpoint, request);
           if (response.headers().containsKey(V2Off.HEADER)) {
-            throw failure(V2Off.MESSAGE);
+            throw failure(V2_OFF);
           }
-          if (response.status() == BAD_REQUEST
-              && WANTS_HTTPS.matcher(response.body().utf8()).find()) {
+          if (wantsHttps(response)) {
             attempts.reason = endpoint + " speaks https: the URL must begin with https://";
             throw NoResponse.unusable(attempts.reason);
           }
@@ -217,6 +224,48 @@ final class Cluster {
           prefer(endpoint);
           return response;
         });
+  }
+
+  private static boolean wantsHttps(Response response) {
+    return response.status() == BAD_REQUEST && WANTS_HTTPS.matcher(response.body().utf8()).find();
+  }
+
+  /** Returns whether the first endpoint that responds serves only v3; empty if none responds. */
+  Optional<Boolean> lacksV2() throws Failure {
+    return new Attempts(true)
+        .firstIfAny(
+            endpoint -> {
+              Response response = follow(endpoint, Request.get("/v2/machines"));
+              if (wantsHttps(response) || response.status() >= 500) {
+                throw NoResponse.unusable(endpoint + " answered " + response.status());
+              }
+              prefer(endpoint);
+              // etcd 3 does not mark its 404, and a proxy may hide single paths.
+              return response.headers().containsKey(V2Off.HEADER)
+                  || response.status() == 404
+                      && follow(endpoint, Request.get("/v2/keys/")).status() == 404
+                      && reportsV3();
+            });
+  }
+
+  /** Returns whether the server reports a version that has the v3 API. */
+  boolean reportsV3() throws Failure {
+    return VERSION_3.matcher(send(Request.get("/version"), true).body().utf8()).find();
+  }
+
+  /** Returns a v3 client with these endpoints, certificates and timeouts. The caller closes it. */
+  Client v3Client() throws Failure {
+    return new Client(
+        inOrder().stream().map(Endpoint::toString).toList(),
+        new Client.Settings(
+            tls,
+            false,
+            credentials.or(() -> ConnectionOptions.v3Credentials(console)),
+            timeout,
+            total,
+            KEEP_ALIVE,
+            KEEP_ALIVE,
+            debug ? Optional.of(console.err()) : Optional.empty()));
   }
 
   /** Returns whether the endpoints are the default ones. */
@@ -268,7 +317,7 @@ final class Cluster {
               new ClusterClient(url, settings).open(at(endpoint, request, !continued), readTimeout);
           if (exchange.header(V2Off.HEADER).isPresent()) {
             exchange.close();
-            throw failure(V2Off.MESSAGE);
+            throw failure(V2_OFF);
           }
           if (exchange.status() >= 500) {
             serverError = errorText(exchange);

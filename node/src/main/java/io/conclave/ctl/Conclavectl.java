@@ -19,6 +19,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The entry point of {@code conclavectl}, the command-line client. Commands that etcdctl 2.3.8 has
@@ -89,7 +90,13 @@ public final class Conclavectl {
       } else if (ApiChoice.isV3(words, console)) {
         Root.run(words, console);
       } else {
-        run(ApiChoice.parseV2(words, console), console);
+        Arguments arguments = ApiChoice.parseV2(words, console);
+        Optional<List<String>> inV3 = ApiChoice.insteadOfV2(words, arguments, console);
+        if (inV3.isPresent()) {
+          Root.run(inV3.get(), console);
+        } else {
+          run(arguments, console);
+        }
       }
       if (showsOwnVersion) {
         console.out().println("conclavectl version " + BuildVersion.conclave());

@@ -86,6 +86,16 @@ final class ConnectionOptions {
         arguments.text(Option.CA_FILE, "ETCDCTL_CA_FILE", console));
   }
 
+  /** Returns the user that the variables of etcdctl 3 name, if they include the password. */
+  static Optional<Credentials> v3Credentials(Console console) {
+    String user = console.variable("ETCDCTL_USER");
+    String password = console.variable("ETCDCTL_PASSWORD");
+    List<String> parts = password.isEmpty() ? List.of(user.split(":", 2)) : List.of(user, password);
+    return user.isEmpty() || parts.size() < 2
+        ? Optional.empty()
+        : Optional.of(new Credentials(parts.getFirst(), parts.getLast()));
+  }
+
   /**
    * Parses {@code --username}, and prompts for a missing password. The password is stored in the
    * arguments, so that a command prompts only once.

@@ -17,8 +17,6 @@ final class KeyCommands {
   private static final String NO_JSON =
       "client: response is invalid json. The endpoint is probably not valid etcd cluster endpoint.";
 
-  private static final int UNAUTHORIZED = 401;
-
   private final Arguments arguments;
   private final Console console;
   private final Cluster cluster;
@@ -54,7 +52,8 @@ final class KeyCommands {
       }
       found.print(console, format(arguments));
     } catch (Failure missed) {
-      throw response.status() == UNAUTHORIZED ? missed : V3KeyHint.addTo(missed, key(), cluster);
+      MissedKey.read(missed, key(), arguments.is(Option.QUORUM), cluster, console)
+          .print(console, format(arguments));
     }
   }
 
@@ -166,6 +165,11 @@ final class KeyCommands {
       throw Failure.error(Failure.REFUSED, "key required");
     }
     return arguments.positional().getFirst();
+  }
+
+  /** Returns whether a failure of {@link #event} says that the user lacks the permission. */
+  static boolean isUnauthorized(Failure failure) {
+    return failure.getMessage().startsWith("Error:  110: ");
   }
 
   static String format(Arguments arguments) {

@@ -1,21 +1,72 @@
 package io.conclave.ctl;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
+import io.conclave.net.grpc.Message;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
  * A response of the v2 keys API: the action, the resulting node and the previous node.
  *
  * @param index the store's index at the time of the response, or when a watch began
+ * @param value the value of the node, which need not be text if v3 delivered it
  */
-record KeyEvent(Json json, String index) {
+record KeyEvent(Json json, String index, Bytes value) {
   private static final String SHOWN_WITHOUT_VALUE = "delete";
 
   /** Matches the JSON escape of U+FFFD, unless its backslash is itself escaped. */
   private static final Pattern ESCAPED_REPLACEMENT =
       Pattern.compile("(?<!\\\\)((?:\\\\\\\\)*)\\\\ufffd");
+
+  KeyEvent(Json json, String index) {
+    this(json, index, Bytes.utf8(json.at("node").at("value").text()));
+  }
+
+  /**
+   * Converts a {@code KeyValue} of a v3 response, so that a command has one format for all keys.
+   */
+  static KeyEvent ofV3(
+      String action, Message kv, Optional<Message> previous, Message response, Client client) {
+    String text =
+        "{\"action\":\"%s\",\"node\":%s,\"prevNode\":%s}"
+            .formatted(
+                action,
+                nodeOfV3(kv, ttl(kv, client)),
+                previous.map(old -> nodeOfV3(old, 0)).orElse("null"));
+    long revision = response.message("header").map(header -> header.number("revision")).orElse(0L);
+    try {
+      return new KeyEvent(Json.parse(Bytes.utf8(text)), Long.toString(revision), kv.bytes("value"));
+    } catch (IOException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Returns the seconds that the key's lease has left; 0 without a lease, and -1 if unknown. */
+  private static long ttl(Message kv, Client client) {
+    Message request = Message.of("LeaseTimeToLiveRequest").set("ID", kv.number("lease"));
+    try {
+      return kv.number("lease") == 0
+          ? 0
+          : client.call("Lease/LeaseTimeToLive", request).number("TTL");
+    } catch (CallFailure unknown) {
+      return -1;
+    }
+  }
+
+  private static String nodeOfV3(Message kv, long ttl) {
+    return "{\"key\":%s,\"value\":%s,\"createdIndex\":%s,\"modifiedIndex\":%s,\"ttl\":%s}"
+        .formatted(
+            Json.quote(kv.bytes("key").utf8()),
+            Json.quote(kv.bytes("value").utf8()),
+            kv.number("create_revision"),
+            kv.number("mod_revision"),
+            ttl);
+  }
 
   String action() {
     return json.at("action").text();
@@ -69,7 +120,7 @@ record KeyEvent(Json json, String index) {
   }
 
   private void value(Console console) {
-    console.line(Bytes.utf8(node().at("value").text()));
+    console.line(value);
   }
 
   private void printPreviousValue(Console console) {

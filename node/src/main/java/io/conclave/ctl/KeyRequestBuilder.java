@@ -46,6 +46,11 @@ final class KeyRequestBuilder {
     return new Request(method, target, headers, Bytes.utf8(encode(form)));
   }
 
+  /** Returns whether v2 and v3 mean the same key by this name. */
+  static boolean isCanonical(String key) {
+    return key.startsWith("/") && !key.endsWith("/") && clean(key).equals(key);
+  }
+
   /** Returns the absolute path without dot segments or empty segments. A trailing slash is kept. */
   static String clean(String path) {
     return RequestTarget.clean(Bytes.utf8(path)).utf8();

@@ -17,7 +17,7 @@ import java.time.Duration;
  * watch is reopened periodically to advance its start index to the member's current index. Another
  * member can then still resume it.
  */
-final class Watch {
+final class Watch implements KeyEvents {
   private static final String INDEX = "X-Etcd-Index";
   private static final int TIMED_OUT = -2;
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(2);
@@ -52,8 +52,8 @@ final class Watch {
     return cluster;
   }
 
-  /** Waits for the next change. */
-  KeyEvent next() throws Failure {
+  @Override
+  public KeyEvent next() throws Failure {
     while (true) {
       Exchange exchange = open(false);
       begun = true;
@@ -136,7 +136,7 @@ final class Watch {
       try {
         return cluster.open(request, Duration.ZERO, IDLE_TIMEOUT, continued);
       } catch (Failure failure) {
-        if (!begun || System.nanoTime() > deadlineNanos) {
+        if (!begun || Thread.currentThread().isInterrupted() || System.nanoTime() > deadlineNanos) {
           throw failure;
         }
         Console.pause(PAUSE);

@@ -38,6 +38,19 @@ final class WatchCommands {
     boolean recursive = arguments.is(Option.RECURSIVE);
     long after = arguments.number(Option.AFTER_INDEX);
     var watch = new Watch(cluster, key, recursive, after == 0 ? 0 : after + 1);
+    if (recursive
+        || after != 0
+        || KeyRequestBuilder.isCanonical(key)
+        || !ApiChoice.isAutomatic(console)) {
+      print(watch, recursive);
+    } else {
+      try (var both = new WatchOfBothApis(watch, cluster.withoutDebug(), key, console)) {
+        print(both, false);
+      }
+    }
+  }
+
+  private void print(KeyEvents watch, boolean recursive) throws Failure {
     boolean done = false;
     while (!done) {
       KeyEvent event = watch.next();

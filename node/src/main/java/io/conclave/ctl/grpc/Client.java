@@ -102,6 +102,36 @@ public final class Client implements AutoCloseable {
     return one;
   }
 
+  /**
+   * Returns whether gRPC reaches a member, which a proxy for HTTP/1 prevents. Unlike a call, this
+   * tries each endpoint only once.
+   */
+  public boolean reachesMember() {
+    Duration timeout = settings.commandTimeout();
+    for (int index = 0; index < addresses.size(); index++) {
+      current = index;
+      try {
+        Connection connection = connect(addresses.get(index), timeout);
+        var timer = connection.failAfter(timeout);
+        try {
+          // A member refuses the missing key without a quorum or credentials.
+          unary(connection, named("KV/Range"), Message.of("RangeRequest"), List.of());
+          return true;
+        } finally {
+          timer.complete(false);
+          connection.close();
+        }
+      } catch (CallFailure refused) {
+        if (refused.description().startsWith("etcdserver: ")) {
+          return true;
+        }
+      } catch (IOException unreachable) {
+        // Try the next endpoint.
+      }
+    }
+    return false;
+  }
+
   /** Sends a request and returns its response, within {@code --command-timeout}. */
   public Message call(String name, Message request) throws CallFailure {
     return call(name, request, settings.commandTimeout());

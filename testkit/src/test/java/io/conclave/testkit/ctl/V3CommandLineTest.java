@@ -9,6 +9,7 @@ import io.conclave.testkit.ctl.Etcdctl.Running;
 import io.conclave.testkit.golden.InProcessServer;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.FreePorts;
+import io.conclave.testkit.process.ProcessCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -63,11 +64,61 @@ class V3CommandLineTest {
   void aV2GetSaysThatV3HasTheKey() throws Exception {
     run("put plain v");
     for (String key : List.of("plain", "/plain")) {
-      Outcome missed = run("get " + key);
+      Outcome missed = run("get " + key, "ETCDCTL_API=2");
       assertEquals(new Outcome(4, "", missed.err()), missed);
       assertTrue(missed.err().endsWith("ETCDCTL_API=3 conclavectl get plain\n"), missed::err);
     }
     assertEquals(1, run("get nowhere").err().lines().count());
+  }
+
+  @Test
+  void getReadsEveryKeyThatPutWrote() throws Exception {
+    run("put /parent/child v");
+    for (String key : List.of("greeting", "/slash/", "/two//slashes", "/parent")) {
+      Etcdctl.ours(variables(), "hello\u00ff", words("put " + key));
+      assertEquals(printed("hello\u00ff\n"), run("get " + key));
+    }
+    assertEquals(4, run("get /greeting").status());
+    run("set greeting v2");
+    assertEquals(printed("v2\n"), run("get greeting"));
+    run("put leased v --lease " + run("lease grant 900").out().split(" ")[1]);
+    assertTrue(run("get leased -o extended").out().matches("(?s).*TTL: \\d{3}\n.*"));
+  }
+
+  @Test
+  void watchSeesBothPutAndSet() throws Exception {
+    try (var watch =
+        new Running(variables(), InputStream.nullInputStream(), words("watch news --forever"))) {
+      for (String write : List.of("put", "set")) {
+        long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+        while (!watch.out().contains(write)) { // a watch prints nothing when it begins
+          assertTrue(System.nanoTime() < deadline, watch::out);
+          run(write + " news " + write);
+        }
+      }
+      run("del news");
+      watch.awaitOutput("PrevNode.Value: put\n");
+    }
+  }
+
+  @Test
+  void sharedCommandsUseV3IfTheServerHasV2Off() throws Exception {
+    try (var modern = new InProcessServer("m3")) {
+      modern.start(List.of("--enable-v2=false", "--enable-grpc-gateway=false", "--bcrypt-cost=4"));
+      String at = "ETCDCTL_ENDPOINTS=" + modern.clientUrl();
+      run("get /a --prefix", at); // waits for the leader
+      run("put /a 1", at);
+      assertEquals(printed("/a\n1\n"), run("get /a", at));
+      assertTrue(run("get /a", at, "ETCDCTL_API=2").err().contains("ETCDCTL_API=3"));
+      assertTrue(run("member list", at).out().contains(", started, m3, "));
+      assertEquals(7, run("lock job sh -c 'exit 7'", at).status());
+      assertEquals(7, run("lock job -- sh -c 'exit 7'", at).status());
+      run("user add root:pw", at);
+      assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
+      assertEquals(
+          printed("Password: \nroot\n"),
+          Etcdctl.ours(variables(at), "pw\n", words("user list -u root")));
+    }
   }
 
   @Test
@@ -200,6 +251,22 @@ class V3CommandLineTest {
       assertEquals(
           printed("Password: \nOK\n"),
           Etcdctl.ours(variables(at), "pw\n", words(tls + "put a b --user root")));
+      assertEquals(
+          printed("b\n"),
+          run(
+              tls.replace("--cacert", "--ca-file").replaceAll("--(cert|key) ", "--$1-file ")
+                  + "get a",
+              at,
+              "ETCDCTL_USER=root:pw"));
+      assertEquals(
+          printed("a\nb\n"),
+          run(
+              "get a",
+              at,
+              "ETCDCTL_USER=root:pw",
+              "ETCDCTL_CACERT=" + files.resolve("ca.crt"),
+              "ETCDCTL_CERT=" + files.resolve("me.crt"),
+              "ETCDCTL_KEY=" + files.resolve("me.key")));
       assertEquals(2, run(tls + "put a b --user root:wrong", at).status());
       assertEquals(
           0,
