@@ -1,29 +1,36 @@
 package io.conclave.ctl;
 
-import io.conclave.client.ClusterClient.Request;
-import io.conclave.client.ClusterClient.Response;
+import io.conclave.base.Bytes;
 import io.conclave.ctl.Cluster.ErrorFormat;
+import io.conclave.ctl.ComparedCluster.Account;
 import io.conclave.ctl.StoredKeys.Stored;
+import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.Message;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Implements {@code compare}: checks whether two clusters hold the same keys, users and roles, for
- * example after a migration. Keys that changed in the first cluster since the second was created
- * are counted, not listed. Hidden keys are skipped, because the API cannot list them.
+ * example after a migration.
+ *
+ * <p>The first pass compares what v2 lists, which includes directories and TTLs. There, keys that
+ * changed in the first cluster since the second was created are counted, not listed. The second
+ * pass compares all other keys through v3. A move merges the two stores of an etcd, so a key that
+ * one API misses is looked up through the other.
  */
 final class Compare {
   /** Maximum number of differences that are printed. The rest are only counted. */
   private static final int SHOWN_MAX = 100;
 
-  private static final int UNAUTHORIZED = 401;
   private static final int VALUE_CHARS_MAX = 40;
 
   private final Arguments arguments;
@@ -33,6 +40,9 @@ final class Compare {
   /** The {@link Difference#modified} index of each difference that is counted but not stored. */
   private final LongStream.Builder others = LongStream.builder();
 
+  /** The fingerprints of the keys that the first pass has dealt with. */
+  private final LongStream.Builder settled = LongStream.builder();
+
   private long compared;
   private long newestOfSecond;
   private long ttlDifferenceMax;
@@ -40,8 +50,8 @@ final class Compare {
   /**
    * One difference between the clusters.
    *
-   * @param modified the key's modified index in the first cluster; 0 if it is missing there or is
-   *     not a key
+   * @param modified the key's modified index in the first cluster; 0 if it is missing there, or is
+   *     not a key that v2 lists
    */
   private record Difference(long modified, String text) {}
 
@@ -53,37 +63,43 @@ final class Compare {
   void run() throws Failure {
     arguments.require(
         2, "compare takes the endpoints of two clusters: compare URL[,URL] URL[,URL]");
-    Cluster first = connect(0);
-    Cluster second = connect(1);
-    compareUsers(first, second, "users", "user");
-    compareUsers(first, second, "roles", "role");
-    try (var ofFirst = new StoredKeys(first);
-        var ofSecond = new StoredKeys(second)) {
-      compare(ofFirst, ofSecond);
+    ConnectionOptions.credentials(arguments, console); // prompts once for both clusters
+    try (var first = connect(0);
+        var second = connect(1)) {
+      compareAccounts(first, second, "user");
+      compareAccounts(first, second, "role");
+      if (first.hasV2 && second.hasV2 || first.hasOwnV2Store() || second.hasOwnV2Store()) {
+        try (var ofFirst = first.v2Keys();
+            var ofSecond = second.v2Keys()) {
+          compareV2(first, ofFirst, second, ofSecond);
+        }
+      }
+      compareV3(first, second);
     } catch (IOException failed) {
       throw new Failure(Failure.REFUSED, "cannot read all keys: " + failed.getMessage());
     }
     report();
   }
 
-  private Cluster connect(int number) throws Failure {
+  private ComparedCluster connect(int number) throws Failure {
     Arguments withEndpoints = arguments.withEndpoints(arguments.positional().get(number));
-    Cluster cluster = Cluster.given(withEndpoints, console, ErrorFormat.IN_SHORT);
-    cluster.removeDeadline();
-    return cluster;
+    return new ComparedCluster(Cluster.given(withEndpoints, console, ErrorFormat.IN_SHORT));
   }
 
-  private void compare(StoredKeys ofFirst, StoredKeys ofSecond) throws Failure, IOException {
+  private void compareV2(
+      ComparedCluster one, StoredKeys ofFirst, ComparedCluster other, StoredKeys ofSecond)
+      throws Failure, IOException {
     Optional<Stored> first = ofFirst.next();
     Optional<Stored> second = ofSecond.next();
     while (first.isPresent() || second.isPresent()) {
       int order =
           first.isEmpty() ? 1 : second.isEmpty() ? -1 : first.get().compareOrder(second.get());
       if (order < 0) {
-        differ(first.get().modified(), first.get().key() + ": only in the first cluster");
+        unpairedInV2(first.get(), true, one, other);
       } else if (order > 0) {
-        differ(0, second.get().key() + ": only in the second cluster");
-      } else {
+        unpairedInV2(second.get(), false, other, one);
+      } else if (!(one.hasOneStore && other.hasOneStore && mayBeBinary(first.get()))) {
+        settle(first.get(), second.get());
         compare(first.get(), second.get());
       }
       if (order >= 0) {
@@ -96,6 +112,102 @@ final class Compare {
     }
   }
 
+  /** v2 replaces the bytes that are not UTF-8, so only v3 can compare such a key. */
+  private static boolean mayBeBinary(Stored entry) {
+    return !entry.directory() && (entry.key() + entry.value()).contains("\ufffd");
+  }
+
+  private void unpairedInV2(
+      Stored entry, boolean isInFirst, ComparedCluster holder, ComparedCluster other)
+      throws Failure {
+    boolean listsTheSame = other.hasV2 && (!other.hasV3 || holder.hasOneStore == other.hasOneStore);
+    if (!listsTheSame && (holder.hasOneStore || entry.directory() && !other.hasV2)) {
+      return; // The second pass sees the key, and v3 has no directories.
+    }
+    settle(entry);
+    Optional<Bytes> own = Optional.of(Bytes.utf8(entry.value()));
+    Optional<Bytes> found =
+        listsTheSame || entry.directory() ? Optional.empty() : other.valueInV3(entry.key());
+    compareValues(
+        Bytes.utf8(entry.key()),
+        isInFirst ? own : found,
+        isInFirst ? found : own,
+        isInFirst && other.hasV2 ? entry.modified() : 0);
+  }
+
+  private void settle(Stored... ofOneKey) {
+    if (Stream.of(ofOneKey).noneMatch(Stored::directory)) {
+      settled.add(fingerprint(Bytes.utf8(ofOneKey[0].key())));
+    }
+  }
+
+  private static long fingerprint(Bytes key) {
+    UUID hash = UUID.nameUUIDFromBytes(key.unsafeArray());
+    return hash.getMostSignificantBits() ^ hash.getLeastSignificantBits();
+  }
+
+  private void compareV3(ComparedCluster one, ComparedCluster other) throws Failure {
+    long[] known = settled.build().sorted().toArray();
+    Optional<Message> nextOfFirst = one.nextV3Key();
+    Optional<Message> nextOfSecond = other.nextV3Key();
+    while (nextOfFirst.isPresent() || nextOfSecond.isPresent()) {
+      Bytes key =
+          Stream.concat(nextOfFirst.stream(), nextOfSecond.stream())
+              .map(kv -> kv.bytes("key"))
+              .min(Bytes::compareTo)
+              .orElseThrow();
+      Optional<Message> first = nextOfFirst.filter(kv -> kv.bytes("key").equals(key));
+      Optional<Message> second = nextOfSecond.filter(kv -> kv.bytes("key").equals(key));
+      boolean isSettled =
+          (first.isEmpty() || one.hasOneStore)
+              && (second.isEmpty() || other.hasOneStore)
+              && Arrays.binarySearch(known, fingerprint(key)) >= 0;
+      if (!isSettled
+          && compareValues(key, value(key, first, one), value(key, second, other), 0)
+          && first.isPresent()
+          && second.isPresent()) {
+        compareLeases(key, first.get().number("lease") != 0, second.get().number("lease") != 0);
+      }
+      nextOfFirst = first.isPresent() ? one.nextV3Key() : nextOfFirst;
+      nextOfSecond = second.isPresent() ? other.nextV3Key() : nextOfSecond;
+    }
+  }
+
+  private static Optional<Bytes> value(Bytes key, Optional<Message> inV3, ComparedCluster cluster)
+      throws Failure {
+    return inV3.isPresent()
+        ? Optional.of(inV3.get().bytes("value"))
+        : cluster.valueInOwnV2Store(key.utf8());
+  }
+
+  /** Returns whether both clusters have the key with the same value. */
+  private boolean compareValues(
+      Bytes key, Optional<Bytes> first, Optional<Bytes> second, long modified) {
+    if (first.isEmpty() || second.isEmpty()) {
+      differ(modified, TerminalText.of(key) + ": " + onlyIn(first.isPresent()));
+      return false;
+    }
+    compared++;
+    if (!first.equals(second)) {
+      differ(
+          modified,
+          "%s: %s and %s"
+              .formatted(
+                  TerminalText.of(key), shown(first.get().utf8()), shown(second.get().utf8())));
+    }
+    return first.equals(second);
+  }
+
+  private void compareLeases(Bytes key, boolean inFirst, boolean inSecond) {
+    if (inFirst != inSecond) {
+      differ(0, TerminalText.of(key) + ": a lease " + onlyIn(inFirst));
+    }
+  }
+
+  private static String onlyIn(boolean first) {
+    return first ? "only in the first cluster" : "only in the second cluster";
+  }
+
   private void compare(Stored first, Stored second) {
     compared++;
     String problem = "";
@@ -106,14 +218,13 @@ final class Compare {
     } else if (first.modified() != second.modified()) {
       problem = "modifiedIndex " + first.modified() + " and " + second.modified();
     } else if ((first.ttl() == 0) != (second.ttl() == 0)) {
-      problem =
-          first.ttl() == 0 ? "a TTL only in the second cluster" : "a TTL only in the first cluster";
+      problem = "a TTL " + onlyIn(first.ttl() != 0);
     } else {
       long apart = Math.abs(first.ttl() - second.ttl());
       ttlDifferenceMax = Math.max(ttlDifferenceMax, apart);
     }
     if (!problem.isEmpty()) {
-      differ(first.modified(), first.key() + ": " + problem);
+      differ(first.modified(), TerminalText.of(Bytes.utf8(first.key())) + ": " + problem);
     }
   }
 
@@ -134,36 +245,26 @@ final class Compare {
    * Compares the users or the roles. The API does not return passwords, so users are compared by
    * their roles.
    */
-  private void compareUsers(Cluster first, Cluster second, String what, String name)
+  private void compareAccounts(ComparedCluster first, ComparedCluster second, String kind)
       throws Failure {
-    Map<String, String> ofFirst = users(first, what, name);
-    Map<String, String> ofSecond = users(second, what, name);
+    Map<String, Account> ofFirst = first.accounts(kind);
+    Map<String, Account> ofSecond = second.accounts(kind);
     compared += ofFirst.size();
+    if (kind.equals("role")) { // v2 lists the role root even if nobody has created it
+      ofFirst.remove("root");
+      ofSecond.remove("root");
+    }
     ofFirst.forEach(
-        (key, value) -> {
-          if (!value.equals(ofSecond.remove(key))) {
-            differ(0, name + " " + key + ": differs in the second cluster");
+        (name, account) -> {
+          if (!ofSecond.containsKey(name) || account.contradicts(ofSecond.remove(name))) {
+            differ(0, title(kind, name) + "differs in the second cluster");
           }
         });
-    ofSecond.keySet().forEach(key -> differ(0, name + " " + key + ": only in the second cluster"));
+    ofSecond.keySet().forEach(name -> differ(0, title(kind, name) + onlyIn(false)));
   }
 
-  private Map<String, String> users(Cluster cluster, String what, String name) throws Failure {
-    Response response = cluster.send(Request.get("/v2/auth/" + what), true);
-    if (response.status() == UNAUTHORIZED) {
-      throw new Failure(
-          Failure.REFUSED, "cannot read the " + what + ": compare as root, with --username");
-    }
-    Map<String, String> all = new TreeMap<>();
-    try {
-      for (Json item : Json.parse(response.body()).at(what).items()) {
-        all.put(item.at(name).text(), item.toString());
-      }
-    } catch (IOException noJson) {
-      throw new Failure(
-          Failure.REFUSED, "cannot read the " + what + ": status " + response.status());
-    }
-    return all;
+  private static String title(String kind, String name) {
+    return kind + " " + TerminalText.of(Bytes.utf8(name)) + ": ";
   }
 
   private void report() throws Failure {

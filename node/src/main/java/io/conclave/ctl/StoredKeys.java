@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -45,9 +46,11 @@ final class StoredKeys implements AutoCloseable {
     }
   }
 
-  StoredKeys(Cluster cluster) throws Failure, IOException {
+  StoredKeys(Cluster cluster, List<String> directories) throws Failure, IOException {
     this.cluster = cluster;
-    open("/");
+    for (String directory : directories.reversed()) {
+      open(directory);
+    }
   }
 
   /** Returns the next entry, or empty at the end. */

@@ -1,0 +1,63 @@
+package io.conclave.testkit.ctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.testkit.ctl.Etcdctl.Outcome;
+import io.conclave.testkit.golden.InProcessServer;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("slow")
+class CompareTest {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void everyDifferenceIsListedOnce(boolean secondHasV2) throws Exception {
+    try (var first = new InProcessServer("a");
+        var second = new InProcessServer("b")) {
+      first.start(List.of());
+      second.start(List.of("--enable-v2=" + secondHasV2));
+      for (InProcessServer member : List.of(first, second)) {
+        run(member, "get ready", "");
+        for (int i = 0; i < 20; i++) {
+          run(member, "put key" + i, "same");
+        }
+      }
+      String compare = "compare " + first.clientUrl() + " " + second.clientUrl();
+      assertEquals(new Outcome(0, "the same: 21 entries\n", ""), run(first, compare, ""));
+      for (InProcessServer member : List.of(first, second)) {
+        for (String key : List.of("/listed", "/_hidden", "key9", "only-" + member.name())) {
+          run(member, "put " + key, member.name());
+        }
+        run(member, "put /binary", member == first ? "\u00fe" : "\u00ff");
+        run(member, "role add app", "");
+        run(member, "role grant-permission app read " + member.name() + " z", "");
+      }
+      run(
+          first,
+          "put key1 --lease " + run(first, "lease grant 900", "").out().split(" ")[1],
+          "same");
+      Outcome different = run(first, compare, "");
+      assertEquals(5, different.status(), different::err);
+      assertEquals(
+          List.of("/_hidden", "/binary", "/listed", "key1", "key9", "only-a", "only-b", "role app"),
+          different
+              .out()
+              .lines()
+              .filter(line -> line.contains(":"))
+              .map(line -> line.split(":")[0])
+              .sorted()
+              .toList());
+    }
+  }
+
+  private static Outcome run(InProcessServer member, String command, String input)
+      throws Exception {
+    return Etcdctl.ours(
+        Map.of("ETCDCTL_API", "3", "ETCDCTL_ENDPOINTS", member.clientUrl().toString()),
+        input,
+        SideBySide.words("--total-timeout 60s --timeout 60s " + command));
+  }
+}
