@@ -46,6 +46,7 @@ public final class BrowseCalls {
   private final Reads reads;
   private final ResponseBudget budget;
   private final ReplyHeader header;
+  private final ScanThreads threads = new ScanThreads("browse-", 2);
 
   public BrowseCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
     this.keys = keys;
@@ -59,8 +60,9 @@ public final class BrowseCalls {
         from,
         true,
         call.name().equals("BrowseLeases") ? LeaseCalls.TO_LIST : Reads.Permission.ANY_USER,
-        (tree, readable) ->
-            keys.readInHeap(
+        (tree, caller, readable) ->
+            keys.readOn(
+                threads.of(caller, readable),
                 () -> new Listing(tree, readable, request).reply(call.name()),
                 why -> new Reply.Failed(Writes.unavailable(why.cause()))));
   }

@@ -19,7 +19,6 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.time.Instant;
 import java.util.List;
@@ -49,7 +48,7 @@ public final class HistoryCalls {
   private final ResponseBudget budget;
   private final ReplyHeader header;
   private final UsageCalls usage;
-  private final Executor threads = ValueReads.threads("value-history-", 2);
+  private final ScanThreads threads = new ScanThreads("value-history-", 2);
 
   public HistoryCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
     this.keys = keys;
@@ -65,8 +64,12 @@ public final class HistoryCalls {
     }
     if (call.name().equals("RevisionGet")) {
       long time = Math.clamp(request.number("time"), 0, TIME_MAX);
-      return reads.linearizable(
-          from, Permission.ANY_USER, tree -> offLoop(() -> revisionAt(tree, time)));
+      return reads.filtered(
+          from,
+          false,
+          Permission.ANY_USER,
+          (tree, caller, readable) ->
+              readOn(threads.of(caller, readable), () -> revisionAt(tree, time)));
     }
     KeyRange range = new KeyRange(request.bytes("key"), request.bytes("range_end"));
     if (range.key().isEmpty()) {
@@ -76,11 +79,14 @@ public final class HistoryCalls {
         from,
         request.flag("serializable"),
         range.isOneKey() ? Permission.toRead(range) : Permission.ANY_USER,
-        (tree, readable) -> offLoop(() -> changes(tree, query(request, range, readable))));
+        (tree, caller, readable) ->
+            readOn(
+                threads.of(caller, readable),
+                () -> changes(tree, query(request, range, readable))));
   }
 
-  private CompletionStage<Reply> offLoop(Supplier<Reply> read) {
-    return keys.readOn(threads, read, why -> new Reply.Failed(Writes.unavailable(why.cause())));
+  private CompletionStage<Reply> readOn(Executor executor, Supplier<Reply> read) {
+    return keys.readOn(executor, read, why -> new Reply.Failed(Writes.unavailable(why.cause())));
   }
 
   private static ChangeSearch.Query query(Message request, KeyRange range, KeyRanges readable) {

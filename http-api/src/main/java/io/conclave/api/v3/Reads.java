@@ -49,7 +49,7 @@ final class Reads {
   /** A read whose response leaves out the keys that are not {@code readable} for its client. */
   @FunctionalInterface
   interface FilteredRead {
-    CompletionStage<Reply> apply(KeySpace tree, KeyRanges readable);
+    CompletionStage<Reply> apply(KeySpace tree, Caller caller, KeyRanges readable);
   }
 
   /** Starts a read of the whole store. */
@@ -78,7 +78,8 @@ final class Reads {
   CompletionStage<Reply> filtered(
       Credentials from, boolean isSerializable, Permission needed, FilteredRead read) {
     Function<KeySpace, CompletionStage<Reply>> check =
-        tree -> checked(from, tree, needed, caller -> read.apply(tree, readable(tree, caller)));
+        tree ->
+            checked(from, tree, needed, caller -> read.apply(tree, caller, readable(tree, caller)));
     return isSerializable ? check.apply(keys.newest()) : withLinearizableTree(check);
   }
 

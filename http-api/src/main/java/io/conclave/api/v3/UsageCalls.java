@@ -12,13 +12,11 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -43,7 +41,9 @@ final class UsageCalls {
   private final ReplyHeader header;
 
   /** Scans of the history take turns, so that there is only one sketch. */
-  private final Executor scans = ValueReads.threads("value-usage-", 1);
+  private final ScanThreads historyScans = new ScanThreads("value-usage-", 1);
+
+  private final ScanThreads liveScans = new ScanThreads("live-usage-", 2);
 
   UsageCalls(KeyGateway keys, Reads reads, ResponseBudget budget, ReplyHeader header) {
     this.keys = keys;
@@ -61,11 +61,10 @@ final class UsageCalls {
         from,
         request.flag("serializable"),
         Reads.Permission.ANY_USER,
-        (tree, readable) -> {
+        (tree, caller, readable) -> {
           Supplier<Reply> read = () -> usage(tree, query(request, readable));
-          return request.flag("live_only")
-              ? keys.readInHeap(read, tooLate)
-              : keys.readOn(scans, read, tooLate);
+          ScanThreads threads = request.flag("live_only") ? liveScans : historyScans;
+          return keys.readOn(threads.of(caller, readable), read, tooLate);
         });
   }
 

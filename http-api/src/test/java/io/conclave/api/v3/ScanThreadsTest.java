@@ -1,0 +1,36 @@
+package io.conclave.api.v3;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.KeyRanges;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class ScanThreadsTest {
+  private final ScanThreads threads = new ScanThreads("test-scan-", 2);
+
+  private Executor of(String user) {
+    return threads.of(new Caller.Known(Bytes.utf8(user), Bytes.EMPTY), KeyRanges.of(List.of()));
+  }
+
+  @Test
+  void theScansOfOneUserLeaveAThreadForOthers() throws Exception {
+    var release = new CompletableFuture<Void>();
+    var finished = new CountDownLatch(32);
+    for (int i = 0; i < 32; i++) {
+      CompletableFuture.runAsync(release::join, of("nobody")).thenRun(finished::countDown);
+    }
+    try {
+      CompletableFuture.runAsync(() -> {}, of("ann")).get(1, TimeUnit.MINUTES);
+    } finally {
+      release.complete(null);
+    }
+    assertTrue(finished.await(1, TimeUnit.MINUTES));
+  }
+}
