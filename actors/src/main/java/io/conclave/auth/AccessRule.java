@@ -186,7 +186,6 @@ public final class AccessRule {
           "/ui",
           "/ui/user",
           "/debug/vars",
-          "/config/local/log",
           "/v2/machines",
           "/v1/machines",
           "/machines",

@@ -115,7 +115,10 @@ final class AccessRuleTest {
     "-, GET, /health, false, true",
     "-, GET, /metrics, false, true",
     "-, GET, /debug/vars, false, true",
-    "-, PUT, /config/local/log, false, true",
+    // the log level
+    "-, PUT, /config/local/log, false, false",
+    "any, PUT, /config/local/log, false, false",
+    "admin, PUT, /config/local/log, false, true",
     // unknown paths
     "-, GET, /v2/keysx, false, false",
     "any, GET, /v2/membersx, false, false",
