@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
+import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.command.KeyBrowser.Entry;
@@ -63,13 +64,14 @@ public final class BrowseCalls {
         (tree, caller, readable) ->
             keys.readOn(
                 threads.of(caller, readable),
-                () -> new Listing(tree, readable, request).reply(call.name()),
+                () -> new Listing(tree, caller, readable, request).reply(call.name()),
                 why -> new Reply.Failed(Writes.unavailable(why.cause()))));
   }
 
   /** Builds one response. */
   private final class Listing {
     private final KeySpace tree;
+    private final Caller caller;
     private final KeyBrowser browser;
     private final Message request;
     private final KeyRanges readable;
@@ -77,8 +79,9 @@ public final class BrowseCalls {
     private final long now = keys.clusterTime();
     private long bytes;
 
-    Listing(KeySpace tree, KeyRanges readable, Message request) {
+    Listing(KeySpace tree, Caller caller, KeyRanges readable, Message request) {
       this.tree = tree;
+      this.caller = caller;
       this.browser = tree.browser();
       this.request = request;
       this.readable = readable;
@@ -110,7 +113,8 @@ public final class BrowseCalls {
     }
 
     private Message listLeases() {
-      Message response = Message.of("BrowseLeasesResponse").set("count", tree.leaseCount());
+      List<Lease> visible = LeaseCalls.visible(tree, caller).toList();
+      Message response = Message.of("BrowseLeasesResponse").set("count", visible.size());
       long id = request.number("ID");
       if (id != 0) {
         return response.setAll(
@@ -118,7 +122,7 @@ public final class BrowseCalls {
       }
       long from = request.number("from");
       List<Message> leases = new ArrayList<>();
-      for (Lease lease : tree.allLeases()) {
+      for (Lease lease : visible) {
         if (leases.size() == limit || bytes >= BYTES_MAX) {
           response.set("next", lease.id());
           break;

@@ -54,8 +54,8 @@ public final class ClusterCalls implements Calls {
     return switch (call.name()) {
       case "MemberList" ->
           request.flag("linearizable")
-              ? afterLinearizableRead(tree -> Reply.now(Reply.of(members(call))))
-              : Reply.now(Reply.of(members(call)));
+              ? afterLinearizableRead(tree -> list(call, from, tree))
+              : list(call, from, gateways.published().tree().get());
       case "MemberAdd" -> withUrls(request, urls -> change(call, adding(request, urls), from));
       case "MemberUpdate" ->
           withUrls(
@@ -63,6 +63,14 @@ public final class ClusterCalls implements Calls {
       case "MemberRemove" -> change(call, new Change.Remove(id(request)), from);
       default -> change(call, new Change.Promote(id(request)), from);
     };
+  }
+
+  private CompletionStage<Reply> list(EtcdApi.Call call, Credentials from, KeySpace tree) {
+    return Reply.now(
+        access
+            .userRefusal(from, tree)
+            .<Reply>map(Reply.Failed::new)
+            .orElseGet(() -> Reply.of(members(call))));
   }
 
   private static Change adding(Message request, List<String> urls) {

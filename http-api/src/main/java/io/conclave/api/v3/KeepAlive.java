@@ -1,5 +1,7 @@
 package io.conclave.api.v3;
 
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
@@ -10,12 +12,18 @@ import java.util.Optional;
 
 /**
  * One {@code LeaseKeepAlive} stream. Each request renews a lease through {@link Renewals}, and the
- * responses are sent in request order.
+ * responses are sent in request order. A renewal that the client may not make ends the stream,
+ * after the responses to the earlier ones.
  */
 final class KeepAlive implements StreamedCall {
   private final Renewals renewals;
   private final ReplyHeader header;
   private final Runnable wakeUp;
+  private final Reads reads;
+  private final Credentials from;
+
+  /** The client as of its last request. */
+  private volatile Caller caller;
 
   /** The responses waiting to be sent. This field and all below are guarded by {@code this}. */
   private final Deque<Renewed> responses = new ArrayDeque<>();
@@ -26,15 +34,20 @@ final class KeepAlive implements StreamedCall {
   private int outstanding;
 
   private boolean woken;
-  private boolean clientHasEnded;
   private boolean closed;
   private Optional<Status> failure = Optional.empty();
 
+  /** The status that follows the outstanding responses; empty while requests are accepted. */
+  private Optional<Status> ending = Optional.empty();
+
   private record Renewed(long lease, long seconds, long revision) {}
 
-  KeepAlive(Renewals renewals, ReplyHeader header, Runnable wakeUp) {
+  KeepAlive(Renewals renewals, ReplyHeader header, Reads reads, Credentials from, Runnable wakeUp) {
     this.renewals = renewals;
     this.header = header;
+    this.reads = reads;
+    this.from = from;
+    this.caller = reads.caller(from);
     this.wakeUp = wakeUp;
   }
 
@@ -42,12 +55,21 @@ final class KeepAlive implements StreamedCall {
   public void receive(Message request) {
     int before;
     synchronized (this) {
-      if (failure.isPresent()) {
+      if (failure.isPresent() || ending.isPresent()) {
         return;
       }
       before = outstanding;
     }
-    if (renewals.renew(request.number("ID"), before, this)) {
+    // Checking the token counts as a use of it. The stream keeps its user if it expires anyway.
+    Caller current = reads.caller(from);
+    if (current instanceof Caller.Known || !(caller instanceof Caller.Known)) {
+      caller = current;
+    }
+    long lease = request.number("ID");
+    if (!reads.mayRenew(caller, lease)) {
+      endAfterResponses(V3Access.refusal(current));
+      wake();
+    } else if (renewals.renew(lease, before, this)) {
       synchronized (this) {
         outstanding++;
       }
@@ -89,8 +111,14 @@ final class KeepAlive implements StreamedCall {
   }
 
   @Override
-  public synchronized void clientEnds() {
-    clientHasEnded = true;
+  public void clientEnds() {
+    endAfterResponses(new Status(Code.OK, ""));
+  }
+
+  private synchronized void endAfterResponses(Status status) {
+    if (ending.isEmpty()) {
+      ending = Optional.of(status);
+    }
   }
 
   @Override
@@ -119,9 +147,7 @@ final class KeepAlive implements StreamedCall {
 
   @Override
   public synchronized Optional<Status> end() {
-    return failure.isEmpty() && clientHasEnded && outstanding == 0
-        ? Optional.of(new Status(Code.OK, ""))
-        : failure;
+    return failure.isEmpty() && outstanding == 0 ? ending : failure;
   }
 
   @Override

@@ -3,9 +3,11 @@ package io.conclave.api.v3;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.Reads.Permission;
+import io.conclave.auth.AccessRule.Caller;
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
@@ -21,13 +23,14 @@ import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /** The {@code Lease} service: grants, revokes, renews, inspects and lists leases. */
 public final class LeaseCalls implements Calls {
@@ -62,13 +65,10 @@ public final class LeaseCalls implements Calls {
     this.renewals = new Renewals(gateways);
   }
 
-  /**
-   * Opens a {@code LeaseKeepAlive} stream. As in etcd, renewals need no permission: Patroni does
-   * not log in again when one is refused, and would lose its leader when its token expires.
-   */
+  /** Opens a {@code LeaseKeepAlive} stream. */
   @Override
   public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
-    return new KeepAlive(renewals, header, wakeUp);
+    return new KeepAlive(renewals, header, reads, from, wakeUp);
   }
 
   @Override
@@ -81,9 +81,16 @@ public final class LeaseCalls implements Calls {
               new Command.Revoke(request.number("ID")),
               outcome -> Reply.of(Message.of("LeaseRevokeResponse").set("header", at(outcome))));
       case "LeaseTimeToLive" ->
-          read(from, toInspect(request), tree -> timeToLive(tree, request))
+          reads
+              .linearizable(
+                  from, toInspect(request), tree -> reply(tree, () -> timeToLive(tree, request)))
               .thenCompose(this::withLeadersTime);
-      default -> read(from, TO_LIST, this::all);
+      default ->
+          reads.filtered(
+              from,
+              false,
+              TO_LIST,
+              (tree, caller, readable) -> reply(tree, () -> list(tree, caller)));
     };
   }
 
@@ -119,12 +126,8 @@ public final class LeaseCalls implements Calls {
   }
 
   /** There may be very many leases, or keys in one, so the response gets a thread of its own. */
-  private CompletionStage<Reply> read(
-      Credentials from, Permission needed, Function<KeySpace, Message> response) {
-    return reads.linearizable(
-        from,
-        needed,
-        tree -> LongReply.of(() -> response.apply(tree).set("header", header.at(tree.revision()))));
+  private CompletionStage<Reply> reply(KeySpace tree, Supplier<Message> response) {
+    return LongReply.of(() -> response.get().set("header", header.at(tree.revision())));
   }
 
   private Message timeToLive(KeySpace tree, Message request) {
@@ -167,11 +170,20 @@ public final class LeaseCalls implements Calls {
                 });
   }
 
-  /** Lists all leases. As in etcd, the one that expires next comes first. */
-  private Message all(KeySpace tree) {
-    List<Lease> all = new ArrayList<>();
-    tree.allLeases().forEach(all::add);
-    all.sort(Comparator.comparingLong(tree.leaseClock()::deadline));
+  /** Returns the leases that have no key that is hidden from {@code caller}. */
+  static Stream<Lease> visible(KeySpace tree, Caller caller) {
+    Stream<Lease> all = StreamSupport.stream(tree.allLeases().spliterator(), false);
+    return Permission.toRead(KeyRange.ALL).isGranted(tree, caller)
+        ? all
+        : all.filter(lease -> tree.allowsKeysOf(caller, lease.id()));
+  }
+
+  /** Lists the visible leases. As in etcd, the one that expires next comes first. */
+  private static Message list(KeySpace tree, Caller caller) {
+    List<Lease> all =
+        visible(tree, caller)
+            .sorted(Comparator.comparingLong(tree.leaseClock()::deadline))
+            .toList();
     List<Lease> listed =
         all.size() <= COPIED_LEASES_MAX ? all : new LazyList<>(all.size(), all::iterator);
     return Message.of("LeaseLeasesResponse")

@@ -57,22 +57,23 @@ public final class MaintenanceCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
-    if (call.name().equals("Status")) {
-      return Reply.now(Reply.of(status()));
-    }
-    if (call.name().equals("Alarm") && request.number("action") == Alarms.GET) {
-      return Reply.now(Reply.of(alarms.list(request)));
-    }
+    boolean isForUsers =
+        call.name().equals("Status")
+            || call.name().equals("Alarm") && request.number("action") == Alarms.GET;
     KeySpace tree = keys.newest();
-    return access
-        .rootRefusal(from, tree)
+    return (isForUsers ? access.userRefusal(from, tree) : access.rootRefusal(from, tree))
         .map(refusal -> Reply.now(new Reply.Failed(refusal)))
-        .orElseGet(() -> handleAsRoot(call, request, tree));
+        .orElseGet(() -> handleAllowed(call, request, tree));
   }
 
-  private CompletionStage<Reply> handleAsRoot(EtcdApi.Call call, Message request, KeySpace tree) {
+  private CompletionStage<Reply> handleAllowed(EtcdApi.Call call, Message request, KeySpace tree) {
     return switch (call.name()) {
-      case "Alarm" -> Reply.now(alarms.change(request));
+      case "Status" -> Reply.now(Reply.of(status()));
+      case "Alarm" ->
+          Reply.now(
+              request.number("action") == Alarms.GET
+                  ? Reply.of(alarms.list(request))
+                  : alarms.change(request));
       case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
       case "Downgrade" ->
           Reply.now(

@@ -32,8 +32,7 @@ final class Reads {
   /** The permission that a read needs. */
   @FunctionalInterface
   interface Permission {
-    Permission ANY_USER =
-        (tree, caller) -> !tree.auth().isEnabled() || AccessRule.hasRoles(tree.auth(), caller);
+    Permission ANY_USER = V3Access::isUser;
 
     boolean isGranted(KeySpace tree, Caller caller);
 
@@ -156,6 +155,14 @@ final class Reads {
       throw new Refused(refusal.get());
     }
     return tree;
+  }
+
+  /**
+   * Whether {@code caller} may renew a lease, which takes the same permissions as revoking it. The
+   * last known permissions count however old they are, so that leases outlive a full disk.
+   */
+  boolean mayRenew(Caller caller, long lease) {
+    return keys.newest().allows(caller, new Command.Revoke(lease));
   }
 
   /** The check itself. Watches call it with the tree that their event loop shares among them. */

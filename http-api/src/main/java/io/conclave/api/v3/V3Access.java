@@ -3,6 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.Tokens;
+import io.conclave.auth.AccessRule;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
@@ -123,6 +124,20 @@ public final class V3Access {
 
   Optional<Status> rootRefusal(Caller caller, KeySpace tree) {
     return refusal(caller, tree, ANY_AUTH_CHANGE);
+  }
+
+  /**
+   * Returns why a call for the status, the members or the alarms is refused, or empty if it is
+   * allowed. A member that is cut off still responds, because these calls show what is wrong.
+   */
+  Optional<Status> userRefusal(Credentials from, KeySpace tree) {
+    Caller caller = caller(from, tree);
+    return isUser(tree, caller) ? Optional.empty() : Optional.of(refusal(caller));
+  }
+
+  /** Whether {@code caller} may make the calls that need a user, but no permission. */
+  static boolean isUser(KeySpace tree, Caller caller) {
+    return !tree.auth().isEnabled() || AccessRule.hasRoles(tree.auth(), caller);
   }
 
   /** Returns the error status for a denied call from {@code caller}. */

@@ -189,17 +189,6 @@ final class AuthCallsTest {
     expect(400, "invalid auth management", root, "user/delete", "{'name':'root'}");
   }
 
-  /** Clients that renew a lease don't all log in again when their token has ended. */
-  @Test
-  void anybodyRenewsALease() throws Exception {
-    String granted = v3("lease/grant", token("ann", "pw"), "{\"TTL\":60}").body();
-    String id = granted.replaceFirst(".*\"ID\":\"([0-9]+)\".*", "$1");
-    for (String token : new String[] {"", "wrong"}) {
-      HttpResponse<String> renewed = v3("lease/keepalive", token, "{\"ID\":" + id + "}");
-      assertTrue(renewed.body().contains("\"TTL\":\"60\""), renewed.body());
-    }
-  }
-
   private static Message create(String key) {
     return Message.of("WatchRequest")
         .set("create_request", Message.of("WatchCreateRequest").set("key", key));

@@ -49,16 +49,16 @@ final class V3AuthorizationTest {
       Watch/Watch                rights  {'create_request':{'key':'</secret/db>','start_revision':1}}
       Lease/LeaseGrant           user    {'TTL':600}
       Lease/LeaseRevoke          rights  {'ID':7}
-      Lease/LeaseKeepAlive       anybody {'ID':7}
+      Lease/LeaseKeepAlive       rights  {'ID':7}
       Lease/LeaseTimeToLive      rights  {'ID':7,'keys':true}
       Lease/LeaseLeases          user    {}
       Cluster/MemberAdd          rights  {'peerURLs':['http://127.0.0.1:1']}
       Cluster/MemberRemove       rights  {'ID':1}
       Cluster/MemberUpdate       rights  {'ID':1,'peerURLs':['http://127.0.0.1:1']}
-      Cluster/MemberList         anybody {}
+      Cluster/MemberList         user    {}
       Cluster/MemberPromote      rights  {'ID':1}
       Maintenance/Alarm          rights  {'action':'DEACTIVATE'}
-      Maintenance/Status         anybody {}
+      Maintenance/Status         user    {}
       Maintenance/Defragment     rights  {}
       Maintenance/MoveLeader     rights  {'targetID':1}
       Maintenance/Hash           rights  {}
@@ -247,6 +247,70 @@ final class V3AuthorizationTest {
       String page = byJson(server, "browse/keys", logIn(client, "ann"), request);
       assertTrue(page.contains(json("'key':'</secret/a>'")), page);
       assertTrue(page.contains(json("'next':'<z>'")), page);
+    }
+  }
+
+  /** Adds the user ann, who may write the key of lease 8, and only read that of lease 9. */
+  private static String protectWithLeasesOfAnn(GrpcClient client) throws Exception {
+    must(client, "Lease/LeaseGrant", "{'ID':8,'TTL':3600}");
+    must(client, "Lease/LeaseGrant", "{'ID':9,'TTL':3600}");
+    must(client, "KV/Put", "{'key':'</own>','lease':8}");
+    must(client, "KV/Put", "{'key':'</shown>','lease':9}");
+    must(client, "Auth/RoleAdd", "{'name':'some'}");
+    must(
+        client,
+        "Auth/RoleGrantPermission",
+        "{'name':'some','perm':{'key':'</own>','permType':'READWRITE'}}");
+    must(client, "Auth/RoleGrantPermission", "{'name':'some','perm':{'key':'</shown>'}}");
+    must(client, "Auth/UserAdd", "{'name':'ann','password':'pw'}");
+    must(client, "Auth/UserGrantRole", "{'user':'ann','role':'some'}");
+    protect(client);
+    return logIn(client, "ann");
+  }
+
+  @Test
+  void aUserListsTheLeasesThatItMayReadAndRenewsThoseThatItMayWrite() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(server.clientPort())) {
+      String token = protectWithLeasesOfAnn(client);
+      for (String path : new String[] {"lease/leases", "browse/leases"}) {
+        String list = byJson(server, path, token, "{}");
+        assertTrue(list.contains(json("'ID':'8'")) && list.contains(json("'ID':'9'")), list);
+        assertFalse(list.contains(json("'ID':'7'")) || list.contains(json("'count':'3'")), list);
+      }
+
+      client.showToken(token);
+      EtcdApi.Call call = EtcdApi.ofGateway("lease/keepalive").orElseThrow();
+      GrpcStream renewals = client.open(call);
+      renewals.send(parse(call, json("{'ID':8}")));
+      renewals.send(parse(call, json("{'ID':9}")));
+      assertEquals(3600, renewals.next().number("TTL"));
+      assertTrue(renewals.status().startsWith("7 "), renewals.status());
+
+      GrpcStream open = client.open(call);
+      open.send(parse(call, json("{'ID':8}")));
+      assertEquals(3600, open.next().number("TTL"));
+      client.showToken(logIn(client, "root"));
+      must(client, "Auth/UserChangePassword", "{'name':'ann','password':'new'}");
+      open.send(parse(call, json("{'ID':8}")));
+      assertTrue(open.status().startsWith("16 "), open.status());
+    }
+  }
+
+  @Test
+  void aMemberThatIsCutOffShowsItsStateToUsersOnly() throws Exception {
+    AtomicLong nanos = new AtomicLong();
+    try (var server = TestServer.start("conclave.http.v3 = on", nanos::get);
+        var client = new GrpcClient(server.clientPort())) {
+      String token = protect(client);
+      server.loseLeader();
+      nanos.addAndGet(Duration.ofDays(1).toNanos());
+      for (String path :
+          new String[] {"maintenance/status", "maintenance/alarm", "cluster/member/list"}) {
+        assertFalse(byJson(server, path, token, "{}").contains(json("'code'")), path);
+        assertTrue(byJson(server, path, NO_TOKEN, "{}").contains("user name is empty"), path);
+        assertTrue(byJson(server, path, "wrong", "{}").contains("invalid auth token"), path);
+      }
     }
   }
 

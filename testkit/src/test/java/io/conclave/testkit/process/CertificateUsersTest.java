@@ -100,7 +100,11 @@ final class CertificateUsersTest {
 
   private static boolean isProxyReady() throws InterruptedException {
     try {
-      return post(proxy.clientUrl() + "/v3/cluster/member/list", "{}").statusCode() == 200;
+      return post(
+                  proxy.clientUrl() + "/v3/auth/authenticate",
+                  "{\"name\":\"ann\",\"password\":\"a\"}")
+              .statusCode()
+          == 200;
     } catch (IOException notListening) {
       return false;
     }
