@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.auth.AuthState;
+import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
@@ -59,7 +61,9 @@ class EtcdWriterTest {
           List.of(new EtcdData.Member(after.memberId(), "m1", SELF.peerUrls(), false)),
           after.members());
       assertEquals(before.tree().index(), after.tree().index());
-      assertEquals(before.tree().auth(), after.tree().auth());
+      AuthState auth = before.tree().auth();
+      boolean hasV3Users = version == Version.THREE && !auth.users().isEmpty();
+      assertEquals(hasV3Users ? EtcdTokens.revoke(auth) : auth, after.tree().auth());
       assertEquals(before.tree().history(), after.tree().history());
       var nodes = before.tree().storedNodes();
       var written = after.tree().storedNodes();

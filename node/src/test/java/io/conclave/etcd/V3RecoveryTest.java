@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.auth.EtcdTokens;
 import io.conclave.etcd.v3.ImportOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,6 +50,12 @@ final class V3RecoveryTest {
     }
     assertEquals(whole.tree().revision(), replayed.tree().revision());
     assertEquals(whole.tree().keysHash(), replayed.tree().keysHash());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"auth", "users"})
+  void anImportRevokesEtcdsTokens(String sample) throws IOException {
+    assertEquals(100_000_000, EtcdTokens.revisionMin(read(sample).tree().auth()));
   }
 
   @Test

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,7 +31,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>etcd ends all tokens at every change of users or roles, by their revision. We check the
  * current permissions on each call instead, and add the claim {@code pwd}, a digest of the user's
- * salted password hash, so that a new password ends that user's tokens.
+ * salted password hash, so that a new password ends that user's tokens. Only a token without that
+ * claim is checked by its revision; see {@link EtcdTokens}.
  */
 public final class JwtTokens implements Tokens {
   private static final int TOKEN_CHARS_MAX = 8 << 10;
@@ -70,7 +72,8 @@ public final class JwtTokens implements Tokens {
    *
    * @param passwordDigest empty if the token comes from another issuer
    */
-  private record Claims(Bytes user, String passwordDigest, double notBefore, double expires) {}
+  private record Claims(
+      Bytes user, String passwordDigest, double revision, double notBefore, double expires) {}
 
   JwtTokens(JwtKey key, Duration ttl, InstantSource clock) {
     this.key = key;
@@ -121,7 +124,8 @@ public final class JwtTokens implements Tokens {
                     .filter(
                         user ->
                             claims.passwordDigest.isEmpty()
-                                || claims.passwordDigest.equals(digest(user.passwordHash()))))
+                                ? claims.revision >= EtcdTokens.revisionMin(auth)
+                                : claims.passwordDigest.equals(digest(user.passwordHash()))))
         .<Caller>map(user -> new Caller.Known(user.name(), user.passwordHash()))
         .orElse(STRANGER);
   }
@@ -174,6 +178,7 @@ public final class JwtTokens implements Tokens {
                 new Claims(
                     Bytes.utf8(user),
                     claims.path("pwd").asText(),
+                    Math.max(0, claims.path("revision").asDouble()),
                     claims.path("nbf").asDouble(),
                     claims.has("exp") ? claims.get("exp").asDouble() : Double.MAX_VALUE));
   }

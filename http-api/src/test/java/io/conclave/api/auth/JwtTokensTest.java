@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.EtcdTokens;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
@@ -123,16 +124,25 @@ final class JwtTokensTest {
     }
   }
 
-  @Test
-  void aTokenWithOnlyEtcdsClaimsCounts() throws Exception {
+  @ParameterizedTest
+  @CsvSource({
+    "revision, 3, false",
+    "other, 3, false",
+    "revision, 100000000, true",
+    "revision, 18446744073709551615, true"
+  })
+  void anotherIssuersTokenNeedsANewRevisionOnlyAfterAMove(
+      String claim, String value, boolean countsAfterMove) throws Exception {
+    String claims = "{\"exp\":1000001,\"%s\":%s,\"username\":\"ann\"}".formatted(claim, value);
     String signed =
-        base64("{\"alg\":\"RS256\"}".getBytes(UTF_8))
-            + "."
-            + base64("{\"exp\":1000001,\"revision\":3,\"username\":\"ann\"}".getBytes(UTF_8));
+        base64("{\"alg\":\"RS256\"}".getBytes(UTF_8)) + "." + base64(claims.getBytes(UTF_8));
     JwtKey key = JwtKey.read("RS256", keys.resolve("rsa.key").toString(), "");
     String token = signed + "." + base64(key.sign(signed.getBytes(UTF_8)).orElseThrow());
-    assertEquals(
-        ANN, tokens("jwt,sign-method=RS256,pub-key=rsa.pub").check(token, HERE, annWith("h1"), 0));
+    JwtTokens tokens = tokens("jwt,sign-method=RS256,priv-key=rsa.key");
+    assertEquals(ANN, tokens.check(token, HERE, annWith("h1"), 0));
+    AuthState moved = EtcdTokens.revoke(annWith("h1"));
+    assertEquals(countsAfterMove ? ANN : STRANGER, tokens.check(token, HERE, moved, 0));
+    assertEquals(ANN, tokens.check(issue(tokens).orElseThrow(), HERE, moved, 0));
   }
 
   @ParameterizedTest

@@ -1,6 +1,7 @@
 package io.conclave.etcd.v3;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
@@ -177,6 +178,9 @@ public final class V3Import {
       bucket.ifPresent(this::restore);
       if (v2.isPresent()) {
         merge(v2.get());
+      }
+      if (!auth.users.isEmpty()) {
+        store.setAuth(EtcdTokens.revoke(store.auth()));
       }
       MessageDigest digest = SnapshotHash.newDigest();
       TreeOutline.writeForDigest(
