@@ -31,6 +31,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # UpgradeFromReleaseTest builds the last release from the history.
+          fetch-depth: 0
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-java@v5

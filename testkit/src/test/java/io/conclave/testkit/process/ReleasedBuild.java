@@ -1,0 +1,75 @@
+package io.conclave.testkit.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Builds the member of the last release from this repository's history. */
+final class ReleasedBuild {
+  /** Release 1.0.0. A clone need not have tags. */
+  private static final String COMMIT = "800897b72165899a9f9aa63f9f45d7ba43c70e3b";
+
+  private static final String JDK = System.getProperty("java.home");
+
+  private ReleasedBuild() {}
+
+  /**
+   * Builds the release in an empty directory, unless the system property {@code conclave.released}
+   * names the {@code bin/conclave} of an installed one.
+   */
+  static LaunchCommand member(Path directory) throws Exception {
+    String installed = System.getProperty("conclave.released", "");
+    return LaunchCommand.installed(installed.isBlank() ? build(directory) : Path.of(installed))
+        .under(List.of("env", "JAVA_OPTS=-Xms32m -Xmx256m -XX:TieredStopAtLevel=1"));
+  }
+
+  private static Path build(Path directory) throws Exception {
+    String root = LaunchCommand.projectRoot().toString();
+    String sources = directory.resolve("sources.tar").toString();
+    run(
+        directory,
+        "The release is not in this clone. Run git fetch --unshallow.",
+        "git",
+        "-C",
+        root,
+        "archive",
+        "-o",
+        sources,
+        COMMIT);
+    run(directory, "The sources of the release could not be unpacked.", "tar", "xf", sources);
+    run(
+        directory,
+        "The build of the release failed.",
+        "mvn",
+        "-B",
+        "-ntp",
+        "-Dmaven.test.skip",
+        "-Dconclave.aot.skip",
+        "-Dlicense.skipAddThirdParty",
+        "-pl",
+        "node",
+        "-am",
+        "package");
+    return directory.resolve("deploy/bin/conclave");
+  }
+
+  private static void run(Path directory, String failure, String... command) throws Exception {
+    Path output = directory.resolve(command[0] + ".log");
+    var builder = new ProcessBuilder(command).directory(directory.toFile());
+    builder.environment().put("JAVA_HOME", JDK);
+    builder.environment().put("JAVA25_HOME", JDK);
+    builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
+    Process process = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+    try {
+      assertTrue(process.waitFor(10, TimeUnit.MINUTES), command[0] + " has not ended");
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+    assertEquals(0, process.exitValue(), failure + "\n" + Files.readString(output));
+  }
+}
