@@ -20,8 +20,10 @@ import io.conclave.net.transport.MemberLoops;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Relocation;
 import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.flags.ClusterOrigin;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.peerport.MessageStreams;
 import io.conclave.node.peerport.PeerPort;
@@ -30,7 +32,9 @@ import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -117,6 +121,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       NodeSettings settings,
       DataDirectory directory,
       Founding founding,
+      ClusterOrigin origin,
       PeerSetup peers,
       Optional<PeerTls> peerTls,
       Clocks clocks,
@@ -158,7 +163,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
             http,
             new Listeners.Handlers(
                 handlers.clients(),
-                withTakeoverNote(handlers.peers()),
+                withNotes(handlers.peers()),
                 handlers.monitoring(),
                 apis.grpc(),
                 messages),
@@ -218,21 +223,20 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
                             + " one"));
   }
 
-  /** Adds the path at which the other members read this member's {@link TakeoverNote}. */
-  private RequestHandler withTakeoverNote(RequestHandler peers) {
-    Optional<TakeoverNote> note;
+  /** Adds the paths at which others read the {@link OriginNote} and the {@link TakeoverNote}. */
+  private RequestHandler withNotes(RequestHandler peers) {
+    Map<String, String> notes = new HashMap<>();
+    notes.put(OriginNote.PATH, OriginNote.encode(member.origin()));
     try {
-      note = TakeoverNote.read(member.directory().member());
+      TakeoverNote.read(member.directory().member())
+          .ifPresent(note -> notes.put(TakeoverNote.PATH, note.encode()));
     } catch (IOException unreadable) {
       LOG.warn("cannot read the note of the takeover", unreadable);
-      return peers;
     }
-    return note.isEmpty()
-        ? peers
-        : (request, target) ->
-            target.pathText().equals(TakeoverNote.PATH)
-                ? Responses.now(HttpResponse.create().withEntity(note.get().encode()))
-                : peers.handle(request, target);
+    return (request, target) ->
+        notes.containsKey(target.pathText())
+            ? Responses.now(HttpResponse.create().withEntity(notes.get(target.pathText())))
+            : peers.handle(request, target);
   }
 
   private static PeerUrls knownPeerUrls(DataDirectory directory) {

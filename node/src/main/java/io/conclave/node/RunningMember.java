@@ -17,11 +17,14 @@ import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
+import io.conclave.node.bootstrap.OriginSearch;
 import io.conclave.node.bootstrap.RestartChecks;
 import io.conclave.node.bootstrap.Restoring;
 import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.BuildVersion;
+import io.conclave.node.flags.ClusterOrigin;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
 import io.conclave.node.flags.NodeSettings;
@@ -76,6 +79,7 @@ public final class RunningMember implements AutoCloseable {
   private final NodeSettings settings;
   private final DataDirectory directory;
   private final Founding founding;
+  private final ClusterOrigin origin;
   private final Optional<PeerTls> peerTls;
   private final Clocks clocks;
   private final Host host;
@@ -96,12 +100,14 @@ public final class RunningMember implements AutoCloseable {
       NodeSettings settings,
       DataDirectory directory,
       Founding founding,
+      ClusterOrigin origin,
       Optional<PeerTls> peerTls,
       Clocks clocks,
       Host host) {
     this.settings = settings;
     this.directory = directory;
     this.founding = founding;
+    this.origin = origin;
     this.peerTls = peerTls;
     this.clocks = clocks;
     this.host = host;
@@ -128,9 +134,7 @@ public final class RunningMember implements AutoCloseable {
       throws ClusterIsFull, StartRefused {
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
-    settings.peerTls().prepare(settings.listenPeerUrls(), log);
-    settings.peerTls().checkNames(settings.advertisePeerUrls());
-    settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
+    prepareTls(values, settings, log);
     DescriptorBudget.check();
     boolean anew = content == DataDirectory.Content.MEMBER && values.startsAnew();
     if (anew) {
@@ -143,6 +147,10 @@ public final class RunningMember implements AutoCloseable {
         content == DataDirectory.Content.NOTHING && restoring.isEmpty()
             ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
             : Optional.empty();
+    ClusterOrigin origin = OriginSearch.find(settings, restoring, bootstrap, log);
+    settings = settings.forOrigin(origin, values);
+    settings.peerTls().checkRules(settings.listenPeerUrls(), log);
+    settings.clientTls().checkRules(settings.allClientUrls(), log);
     Runnable applyLogLevels = host.logLevels(values, log);
     if (anew) {
       // Delete only now, so that the data survives if the cluster refuses the member.
@@ -151,7 +159,7 @@ public final class RunningMember implements AutoCloseable {
     }
     DataDirectory directory = DataDirectory.open(settings);
     try {
-      settle(directory, restoring, bootstrap, log);
+      settle(directory, origin, restoring, bootstrap, log);
       log.info(
           "%s, member %s (%s), data %s"
               .formatted(
@@ -166,6 +174,7 @@ public final class RunningMember implements AutoCloseable {
               settings,
               directory,
               Bootstrap.founding(directory, bootstrap, settings.forceNewCluster()),
+              origin,
               peerTls(settings, log),
               clocks,
               host);
@@ -180,6 +189,18 @@ public final class RunningMember implements AutoCloseable {
       release(directory);
       throw refused;
     }
+  }
+
+  /**
+   * Checks the TLS flags before the cluster's origin is known. It assumes etcd 3's rules, which
+   * accept all flags that those of etcd 2 accept.
+   */
+  private static void prepareTls(FlagValues values, NodeSettings given, StartupLog log)
+      throws StartRefused {
+    NodeSettings settings = given.forOrigin(ClusterOrigin.ETCD_3, values);
+    settings.peerTls().prepare(settings.listenPeerUrls(), List.of(), log);
+    settings.peerTls().checkNames(settings.advertisePeerUrls());
+    settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
   }
 
   /**
@@ -199,11 +220,17 @@ public final class RunningMember implements AutoCloseable {
   /** Initializes the data directory for this member, if it is being restored or bootstrapped. */
   private static void settle(
       DataDirectory directory,
+      ClusterOrigin origin,
       Optional<Restoring> restoring,
       Optional<Bootstrap> bootstrap,
       StartupLog log)
       throws StartRefused {
     try {
+      if (restoring.isPresent() || bootstrap.isPresent()) {
+        directory.refuseMember();
+      }
+      // The note comes first, because an identity without one counts as that of an old release.
+      OriginNote.write(origin, directory);
       if (restoring.isPresent()) {
         restoring.get().initialize(directory, new SecureRandom(), log);
       }
@@ -258,6 +285,7 @@ public final class RunningMember implements AutoCloseable {
               tls.outgoing().isEmpty() ? Optional.empty() : Optional.of(tls.outgoingFiles()),
               tls.policy(),
               tls.demandsCertificate(),
+              tls.rules().wrongAddress(),
               takesPlain));
     } catch (UnusableFile unusable) {
       if (urls.stream().anyMatch(MemberUrl::isHttps)) {
@@ -279,6 +307,7 @@ public final class RunningMember implements AutoCloseable {
             settings,
             directory,
             founding,
+            origin,
             peerSetup(at),
             peerTls,
             clocks,

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * which it may not if the others know it as already started (spec v2-cluster §6).
  */
 final class Joining {
-  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
+  static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(1);
 
   /** The range of cluster versions that this member can join, each as major * 1000 + minor. */

@@ -35,6 +35,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   /** Maximum size of a response. A list of 64 members with 64 URLs each is smaller. */
   private static final int RESPONSE_BYTES_MAX = 4 << 20;
 
+  private static final int OK = 200;
   private static final int NOT_FOUND = 404;
 
   /** Maximum number of characters of an unparsable response that an error message quotes. */
@@ -70,6 +71,21 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     /** Returns the body of the first response for {@code path}, whatever its status. */
     Optional<String> text(List<MemberUrl> peerUrls, String path) {
       return first(peerUrls, path, "a response from ", response -> response.body().utf8());
+    }
+
+    /** Returns the note that a member serves at {@code path}, or "" if it has none. */
+    Optional<String> note(List<MemberUrl> peerUrls, String path) {
+      return first(
+          peerUrls,
+          path,
+          path + " from ",
+          response ->
+              switch (response.status()) {
+                case OK -> response.body().utf8();
+                case NOT_FOUND -> "";
+                default ->
+                    throw new IOException("the response has the status " + response.status());
+              });
     }
 
     /**

@@ -32,6 +32,7 @@ import java.util.regex.Pattern;
  *                 identity     the member that owns the data, see {@link Identity}
  *                 pins         the peers' known identities, see {@link PinFile}
  *                 peer-urls    the members' last known peer URLs, see {@link PeerUrls}
+ *                 origin       what decides the TLS rules, see {@link OriginNote}
  *                 journal/     or --wal-dir
  *                 snapshots/
  *                 values/      the files of large values
@@ -299,6 +300,16 @@ public final class DataDirectory implements AutoCloseable {
     identity = Optional.of(next);
   }
 
+  /** Refuses a first start if a member has formed or joined a cluster here in the meantime. */
+  public void refuseMember() throws StartRefused {
+    if (hasFormedOrJoined(identity)) {
+      throw StartRefused.because(
+          "%s: another process created a member here in the meantime: start again to run that"
+              + " member",
+          member);
+    }
+  }
+
   /**
    * Deletes the leftovers of a start that never formed or joined a cluster, including its identity.
    *
@@ -307,12 +318,7 @@ public final class DataDirectory implements AutoCloseable {
    *     call of {@link #contentOf}, which can be long ago
    */
   public void discardUnformed() throws IOException, StartRefused {
-    if (hasFormedOrJoined(identity)) {
-      throw StartRefused.because(
-          "%s: another process created a member here in the meantime: start again to run that"
-              + " member",
-          member);
-    }
+    refuseMember();
     List<String> segments = names(journal).stream().filter(SEGMENT).toList();
     if (identity.isEmpty() && !segments.isEmpty()) {
       throw StartRefused.because(
@@ -345,7 +351,8 @@ public final class DataDirectory implements AutoCloseable {
             known.member(), known.clusterId(), known.incarnation(), known.boot(), false, false));
     for (String name : names(member)) {
       Path entry = member.resolve(name);
-      if (!Set.of(LOCK, IDENTITY, TakeoverNote.FILE).contains(name) && !entry.equals(journal)) {
+      if (!Set.of(LOCK, IDENTITY, TakeoverNote.FILE, OriginNote.FILE).contains(name)
+          && !entry.equals(journal)) {
         delete(entry);
       }
     }

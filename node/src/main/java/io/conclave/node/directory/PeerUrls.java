@@ -5,6 +5,7 @@ import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -39,7 +40,12 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
 
   /** Reads the saved URLs. Returns empty if the file is missing or damaged. */
   public static Optional<PeerUrls> read(DataDirectory directory) throws IOException {
-    return CheckedLines.read(directory.member().resolve(FILE))
+    return read(directory.member());
+  }
+
+  /** Reads the URLs in a {@code member} directory that need not be locked. */
+  public static Optional<PeerUrls> read(Path member) throws IOException {
+    return CheckedLines.read(member.resolve(FILE))
         .flatMap(CheckedLines::open)
         .filter(lines -> lines.getFirst().equals(VERSION))
         .map(PeerUrls::ofLines);

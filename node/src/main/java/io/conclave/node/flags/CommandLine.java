@@ -2,9 +2,9 @@ package io.conclave.node.flags;
 
 import io.conclave.api.EtcdVersion;
 import io.conclave.node.log.StartupLog;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,9 +19,6 @@ import java.util.stream.Stream;
 public final class CommandLine {
   /** The subcommands of etcd 3, which Conclave does not have. */
   private static final Set<String> ETCD_PROXIES = Set.of("gateway", "grpc-proxy");
-
-  /** A path that exists in the data directory of a Conclave member, but not in one of etcd. */
-  private static final String MEMBER_MARK = "member/identity";
 
   /** The action that a command line requests. */
   public sealed interface Request {
@@ -78,22 +75,34 @@ public final class CommandLine {
     if (new FlagValues(flags.values()).isOn(Flag.VERSION)) {
       return version(flags.values(), environment);
     }
-    return new Request.Start(new FlagValues(withOtherSources(flags.values(), environment, log)));
+    return new Request.Start(withOtherSources(flags.values(), flags.mentioned(), environment, log));
   }
 
   /** Combines the flags with the variables, and with the configuration file if one is named. */
-  private static Map<Flag, String> withOtherSources(
-      Map<Flag, String> flags, Map<String, String> environment, StartupLog log)
+  private static FlagValues withOtherSources(
+      Map<Flag, String> flags,
+      Set<Flag> onCommandLine,
+      Map<String, String> environment,
+      StartupLog log)
       throws StartRefused {
     GivenFlags variables = Variables.read(environment, flags.keySet(), log);
     Map<Flag, String> given = new EnumMap<>(variables.values());
     given.putAll(flags);
+    Set<Flag> mentioned = new HashSet<>(onCommandLine);
+    mentioned.addAll(variables.mentioned());
     String file = given.getOrDefault(Flag.CONFIG_FILE, "");
     if (file.isEmpty()) {
-      return given;
+      var values = new FlagValues(given, mentioned);
+      given
+          .keySet()
+          .removeIf(flag -> !flags.containsKey(flag) && !environment.containsKey(flag.variable()));
+      OverlookedData.checkEtcd(
+          dataDirectory(given), values, "it ignores a variable behind a byte order mark", log);
+      return values;
     }
     log.info("reading the configuration file " + file);
     Map<Flag, String> inFile = ConfigFile.read(Path.of(file), log).values();
+    Path ofEtcd = dataDirectory(inFile);
     given.forEach(
         (flag, text) -> {
           if (flag.restrictsAccess() && flag.isDefault(inFile.getOrDefault(flag, ""))) {
@@ -110,25 +119,14 @@ public final class CommandLine {
                         file));
           }
         });
-    refuseAbandonedData(dataDirectory(given), dataDirectory(inFile), file);
-    return inFile;
+    var values = new FlagValues(inFile, mentioned);
+    OverlookedData.checkEarlierRelease(dataDirectory(given), values.dataDirectory(), file);
+    OverlookedData.checkEtcd(ofEtcd, values, "it reads only " + file, log);
+    return values;
   }
 
   private static Path dataDirectory(Map<Flag, String> given) {
     return new FlagValues(given).dataDirectory();
-  }
-
-  /**
-   * Released versions ignored {@code ETCD_CONFIG_FILE}, so a member's data may be where the flags
-   * and variables put it. Starting on the file's directory would found a new, empty cluster.
-   */
-  private static void refuseAbandonedData(Path before, Path now, String file) throws StartRefused {
-    if (Files.exists(before.resolve(MEMBER_MARK)) && !Files.exists(now.resolve(MEMBER_MARK))) {
-      throw StartRefused.because(
-          "%s holds the data of a member, but %s selects the data directory %s: set data-dir in"
-              + " that file to the former, or move the former away to start without its data",
-          before, file, now);
-    }
   }
 
   /** Prints the version that a member with these flags and variables reports to its clients. */
@@ -157,8 +155,8 @@ public final class CommandLine {
     }
     log.info("flags of etcd 0.1, which stand for: " + first.asCurrentCommandLine());
     return new Request.Start(
-        new FlagValues(
-            withOtherSources(first.flags(), environment, log), first.cluster(), first.anew()));
+        withOtherSources(first.flags(), first.flags().keySet(), environment, log)
+            .withEtcd01Options(first.cluster(), first.anew()));
   }
 
   /**

@@ -435,7 +435,7 @@ public enum Flag {
       OBEYED_IF_VALID,
       BOOLEAN,
       "false",
-      "Always in effect: a member's certificate need not name the address it connects from.",
+      "Admits a peer whose certificate does not name the address that it connects from.",
       Defaults.EXPERIMENTAL),
   PEER_TRUSTED_CA_FILE(
       Section.SECURITY, OBEYED, TEXT, "", "The authority that signs the members' certificates."),
@@ -847,6 +847,52 @@ public enum Flag {
           ENABLE_GRPC_GATEWAY ->
           true;
       default -> false;
+    };
+  }
+
+  /** Whether etcd 3 has this flag, and etcd 2 does not. */
+  boolean isOnlyOfEtcd3() {
+    return switch (section) {
+      case V3, INTERNALS -> true;
+      case PROXY, OLD, OTHER -> false;
+      default ->
+          switch (this) {
+            case CONFIG_FILE,
+                LISTEN_CLIENT_HTTP_URLS,
+                LISTEN_METRICS_URLS,
+                SOCKET_REUSE_PORT,
+                SOCKET_REUSE_ADDRESS,
+                MAX_CONCURRENT_STREAMS,
+                GRPC_KEEPALIVE_INTERVAL,
+                GRPC_KEEPALIVE_TIMEOUT,
+                QUOTA_BACKEND_BYTES,
+                DISCOVERY_SRV_NAME,
+                MAX_LEARNERS,
+                SET_MEMBER_LOCALADDR,
+                DISCOVERY_ENDPOINTS,
+                UNSAFE_NO_FSYNC,
+                FEATURE_GATES,
+                EXPERIMENTAL_ENABLE_V2V3 ->
+                true;
+            // etcd 2 has these.
+            case CA_FILE,
+                CERT_FILE,
+                KEY_FILE,
+                CLIENT_CERT_AUTH,
+                TRUSTED_CA_FILE,
+                PEER_CA_FILE,
+                PEER_CERT_FILE,
+                PEER_KEY_FILE,
+                PEER_CLIENT_CERT_AUTH,
+                PEER_TRUSTED_CA_FILE,
+                DEBUG,
+                LOG_PACKAGE_LEVELS,
+                ENABLE_PPROF ->
+                false;
+            // Only Conclave has these.
+            case CLIENT_CERT_USERS, CLIENT_CERT_ALLOWED_CN -> false;
+            default -> section == Section.SECURITY || section == Section.LOGGING;
+          };
     };
   }
 

@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -16,22 +18,41 @@ import java.util.stream.Stream;
  */
 public final class FlagValues {
   private final Map<Flag, String> given;
+  private final Set<Flag> mentioned;
   private final List<MemberUrl> clusterToJoin;
   private final boolean startsAnew;
 
   FlagValues(Map<Flag, String> given) {
-    this(given, List.of(), false);
+    this(given, given.keySet());
   }
 
   /**
-   * Creates the values for a command line of etcd 0.1, which had two options that no current flag
-   * expresses.
+   * @param mentioned all flags that were named, also those without effect
    */
-  FlagValues(Map<Flag, String> given, List<MemberUrl> clusterToJoin, boolean startsAnew) {
+  FlagValues(Map<Flag, String> given, Set<Flag> mentioned) {
+    this(given, mentioned, List.of(), false);
+  }
+
+  private FlagValues(
+      Map<Flag, String> given,
+      Set<Flag> mentioned,
+      List<MemberUrl> clusterToJoin,
+      boolean startsAnew) {
+    this.mentioned = Set.copyOf(mentioned);
     this.given = new EnumMap<>(Flag.class);
     this.given.putAll(given);
     this.clusterToJoin = List.copyOf(clusterToJoin);
     this.startsAnew = startsAnew;
+  }
+
+  /** Returns a copy with the two options of etcd 0.1 that no current flag expresses. */
+  FlagValues withEtcd01Options(List<MemberUrl> cluster, boolean anew) {
+    return new FlagValues(given, mentioned, cluster, anew);
+  }
+
+  /** Returns a flag which shows that these settings were written for etcd 3. */
+  Optional<Flag> flagOfEtcd3() {
+    return mentioned.stream().filter(Flag::isOnlyOfEtcd3).sorted().findFirst();
   }
 
   /** Returns client or peer URLs of a running cluster that should add this member; may be empty. */

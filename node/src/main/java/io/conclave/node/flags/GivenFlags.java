@@ -2,6 +2,7 @@ package io.conclave.node.flags;
 
 import io.conclave.node.log.StartupLog;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +23,7 @@ final class GivenFlags {
   /** The name by which each flag was set, which may be an old one. */
   private final Map<Flag, String> names = new EnumMap<>(Flag.class);
 
+  private final Set<Flag> mentioned = EnumSet.noneOf(Flag.class);
   private final StartupLog log;
 
   GivenFlags(StartupLog log) {
@@ -35,6 +37,7 @@ final class GivenFlags {
    * @return the reason if the start must be refused
    */
   Optional<String> add(Flag flag, String name, String text) {
+    mentioned.add(flag);
     if (text.isEmpty() && MAY_BE_EMPTY.contains(flag)) {
       return Optional.empty();
     }
@@ -81,6 +84,11 @@ final class GivenFlags {
   /** Returns the values of the settings that are obeyed. The map is this object's own. */
   Map<Flag, String> values() {
     return values;
+  }
+
+  /** Returns all flags that the source names, also those without effect. */
+  Set<Flag> mentioned() {
+    return Set.copyOf(mentioned);
   }
 
   /** Returns the name by which a setting among the {@link #values} was given. */

@@ -160,6 +160,21 @@ public record NodeSettings(
     if (problem.isPresent()) {
       throw StartRefused.because("the members that were found: %s", problem.get());
     }
+    return with(own, InitialCluster.parse(members), token, peerTls, clientTls);
+  }
+
+  /** Returns a copy of these settings with the TLS rules for a cluster of this origin. */
+  public NodeSettings forOrigin(ClusterOrigin origin, FlagValues values) {
+    return with(
+        name,
+        initialCluster,
+        clusterToken,
+        peerTls.forOrigin(origin, values),
+        clientTls.forOrigin(origin, values));
+  }
+
+  private NodeSettings with(
+      String own, InitialCluster founders, String token, TlsSettings peers, TlsSettings clients) {
     return new NodeSettings(
         own,
         dataDirectory,
@@ -181,15 +196,15 @@ public record NodeSettings(
         v3,
         v3Settings,
         http2Settings,
-        InitialCluster.parse(members),
+        founders,
         token,
         joinsCluster,
         restoreFrom,
         importFlags,
         forceNewCluster,
         strictReconfigCheck,
-        peerTls,
-        clientTls);
+        peers,
+        clients);
   }
 
   /** The listen URLs to which the certificates of the client side apply, as in etcd. */

@@ -20,8 +20,6 @@ import javax.net.ssl.SSLContext;
  * @param own the certificate for incoming connections, and by default for outgoing ones
  * @param outgoing the separate certificate for outgoing connections; may be empty
  * @param autoTls present if {@code own} is self-signed
- * @param demandsCertificate whether incoming connections must present a certificate
- * @param clientCertUsers whether the common name of a client's certificate is its user
  */
 public record TlsSettings(
     TlsSide side,
@@ -32,8 +30,7 @@ public record TlsSettings(
     String trustedCaFile,
     String crlFile,
     boolean clientCertAuth,
-    boolean demandsCertificate,
-    boolean clientCertUsers,
+    TlsRules rules,
     TlsPolicy policy) {
   /** The names of the files with a certificate and with its private key. */
   public record KeyPairFiles(String certificate, String key) {
@@ -43,7 +40,7 @@ public record TlsSettings(
   }
 
   /**
-   * Reads the flags of one side.
+   * Reads the flags of one side, with the rules of a new cluster.
    *
    * @param protocols the versions and cipher suites, which both sides share
    * @throws StartRefused if the flags contradict each other
@@ -71,22 +68,6 @@ public record TlsSettings(
     if (side == TlsSide.PEER && names.restricts() && !verifiesServers) {
       throw selfSignedPeersCannotBeVerified();
     }
-    Flag skipsSan = Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION;
-    if (side == TlsSide.PEER && hasCa && values.isGiven(skipsSan) && !values.isOn(skipsSan)) {
-      log.warn(
-          "%s=false has no effect: a peer's address is never compared with its certificate; use %s"
-              .formatted(name(skipsSan), name(side.allowedHostname)));
-    }
-    // The old flag --ca-file implies --client-cert-auth.
-    boolean authenticates = values.isOn(side.certAuth) || !values.text(side.ca).isEmpty();
-    boolean caSuffices =
-        values.followsEtcd3()
-            || names.restricts()
-            || side == TlsSide.PEER && !values.text(side.crl).isEmpty();
-    boolean namesUsers =
-        values.isGiven(Flag.CLIENT_CERT_USERS)
-            ? values.isOn(Flag.CLIENT_CERT_USERS)
-            : values.followsEtcd3() && authenticates;
     return new TlsSettings(
         side,
         auto.map(tls -> new KeyPairFiles(tls.certificate().toString(), tls.key().toString()))
@@ -97,9 +78,36 @@ public record TlsSettings(
         values.text(side.trustedCa),
         values.text(side.crl),
         values.isOn(side.certAuth),
-        authenticates || hasCa && caSuffices,
-        side == TlsSide.CLIENT && namesUsers,
+        TlsRules.of(side, values, ClusterOrigin.NEW),
         protocols.checking(names, verifiesServers));
+  }
+
+  /** Returns these settings with the rules for a cluster of this origin. */
+  TlsSettings forOrigin(ClusterOrigin origin, FlagValues values) {
+    return new TlsSettings(
+        side,
+        own,
+        outgoing,
+        autoTls,
+        caFile,
+        trustedCaFile,
+        crlFile,
+        clientCertAuth,
+        TlsRules.of(side, values, origin),
+        policy);
+  }
+
+  public boolean demandsCertificate() {
+    return rules.demandsCertificate();
+  }
+
+  public boolean clientCertUsers() {
+    return rules.clientCertUsers();
+  }
+
+  /** Whether a CA is named, but incoming connections are not asked for a certificate. */
+  public boolean ignoresCa() {
+    return hasCa() && !demandsCertificate();
   }
 
   private static AllowedNames allowedNames(TlsSide side, FlagValues values) throws StartRefused {
@@ -198,19 +206,9 @@ public record TlsSettings(
     }
   }
 
-  private TlsSettings connecting(KeyPairFiles presented, String ca, TlsPolicy rules) {
+  private TlsSettings connecting(KeyPairFiles presented, String ca, TlsPolicy checks) {
     return new TlsSettings(
-        side,
-        own,
-        presented,
-        autoTls,
-        ca,
-        trustedCaFile,
-        crlFile,
-        clientCertAuth,
-        demandsCertificate,
-        clientCertUsers,
-        rules);
+        side, own, presented, autoTls, ca, trustedCaFile, crlFile, clientCertAuth, rules, checks);
   }
 
   /**
@@ -220,7 +218,7 @@ public record TlsSettings(
    * @param urls the client or peer URLs, without the metrics URLs
    */
   public boolean leavesCaUnenforced(List<MemberUrl> urls) {
-    return hasCa() && !(demandsCertificate && hasHttps(urls) && exposed(urls).isEmpty());
+    return hasCa() && !(demandsCertificate() && hasHttps(urls) && exposed(urls).isEmpty());
   }
 
   private static boolean hasHttps(List<MemberUrl> urls) {
@@ -232,14 +230,40 @@ public record TlsSettings(
     return urls.stream().filter(url -> !url.isHttps() && !url.isLocal()).toList();
   }
 
-  /** Prepares a side that has no metrics URLs. */
+  /** Prepares a side that has no metrics URLs, and whose rules are final. */
   public void prepare(List<MemberUrl> urls, StartupLog log) throws StartRefused {
     prepare(urls, List.of(), log);
+    checkRules(urls, log);
+  }
+
+  /**
+   * Logs whom the final rules admit at these listen URLs.
+   *
+   * @throws StartRefused if a flag has no effect under these rules
+   */
+  public void checkRules(List<MemberUrl> urls, StartupLog log) throws StartRefused {
+    refuseIneffectiveChecks(hasHttps(urls));
+    if (!hasHttps(urls)) {
+      return;
+    }
+    if (demandsCertificate() && rules.etcd3Cause().isPresent()) {
+      log.info(
+          "%ss need a certificate, and etcd 3's TLS rules apply, because %s"
+              .formatted(side.text(), rules.etcd3Cause().get()));
+    }
+    if (rules.wrongAddress() == TlsRules.WrongAddress.WARN) {
+      log.warn(
+          ("a peer whose certificate does not name its address is admitted, because this cluster"
+               + " ran on a release without that check: set %s to false to refuse such peers, or to"
+               + " true to end this warning")
+              .formatted(name(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION)));
+    }
+    warnOfOpenAccess(urls, log);
   }
 
   /**
    * Checks that the listen URLs can be served with these settings, warns of insecure combinations,
-   * and creates the self-signed certificate if one is needed.
+   * and creates the self-signed certificate if one is needed. {@link #checkRules} must follow.
    *
    * @param metricsUrls use the same certificate, but do not decide whether access is protected
    * @throws StartRefused if the flags are inconsistent, or a URL is https and the files are
@@ -267,9 +291,6 @@ public record TlsSettings(
       throw StartRefused.because(
           "cannot listen on TLS for %s: KeyFile and CertFile are not presented", listener);
     }
-    if (hasHttps(urls)) {
-      warnOfOpenAccess(urls, log);
-    }
     if (side == TlsSide.PEER && !policy.versions().contains(TlsPolicy.TLS_1_3)) {
       log.warn(
           "--tls-max-version applies to HTTPS and gRPC: members exchange their own messages over"
@@ -293,7 +314,7 @@ public record TlsSettings(
     if (side == TlsSide.PEER && autoTls.isPresent() && hasHttps && (hasCa() || clientCertAuth)) {
       throw selfSignedPeersCannotBeVerified();
     }
-    if (clientCertUsers) {
+    if (clientCertUsers()) {
       requireCertificates(Flag.CLIENT_CERT_USERS, side.certAuth);
     }
     if (!crlFile.isEmpty()) {
@@ -310,7 +331,7 @@ public record TlsSettings(
   }
 
   private void requireCertificates(Flag flag, Flag remedy) throws StartRefused {
-    if (!demandsCertificate) {
+    if (!demandsCertificate()) {
       throw StartRefused.flags(
           "%s needs %s: without it, %ss are not asked for a certificate"
               .formatted(name(flag), name(remedy), side.text()));
@@ -322,12 +343,12 @@ public record TlsSettings(
   }
 
   private void warnOfOpenAccess(List<MemberUrl> urls, StartupLog log) {
-    if (demandsCertificate && !hasCa()) {
+    if (demandsCertificate() && !hasCa()) {
       log.warn(
           "a certificate of any CA that this machine trusts is accepted: name your CA with "
               + name(side.trustedCa));
     }
-    if (demandsCertificate && !exposed(urls).isEmpty()) {
+    if (demandsCertificate() && !exposed(urls).isEmpty()) {
       log.warn(
           "%ss without a certificate are accepted at %s: use https there, or a loopback address"
               .formatted(side.text(), MemberUrl.join(exposed(urls))));
@@ -339,13 +360,13 @@ public record TlsSettings(
                   side.text(),
                   side == TlsSide.PEER ? " and can act as members" : "",
                   name(side.certAuth)));
-    } else if (side == TlsSide.PEER && !demandsCertificate) {
+    } else if (side == TlsSide.PEER && !demandsCertificate()) {
       log.warn(
           "anyone who can reach the peer URLs can act as a member: to prevent that, use"
               + " certificates of your CA with --peer-trusted-ca-file and --peer-client-cert-auth");
     }
     if (side == TlsSide.PEER
-        && demandsCertificate
+        && demandsCertificate()
         && !outgoing.isEmpty()
         && !policy.allowedNames().restricts()) {
       log.warn(

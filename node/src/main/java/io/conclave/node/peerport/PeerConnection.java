@@ -185,7 +185,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   private void detectTlsProtocol(byte firstByte) {
     PeerPort.Secured to = port.targets().secured().orElseThrow();
     if (firstByte != TLS_HANDSHAKE) {
-      serve(to.https());
+      serveHttps(to);
       return;
     }
     if (buffered.readableBytes() < TLS_HEADER_BYTES) {
@@ -200,6 +200,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
       if (PeerTls.offersProtocol(MessageStreams.PROTOCOL, hello)) {
         tls = false;
         secured = true;
+        addAddressGate(to);
         HandshakeQueue.secure(channel, to.tls().serverHandler());
         deliverToHead();
       } else if (PeerTls.offersProtocol(PeerTls.PROTOCOL, hello)) {
@@ -207,8 +208,21 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
         channel.closeFuture().addListener(future -> to.tls().forget(hello));
         admitAsMember(() -> spliceToArtery(Optional.empty()));
       } else {
-        serve(to.https());
+        serveHttps(to);
       }
+    }
+  }
+
+  private void serveHttps(PeerPort.Secured to) {
+    addAddressGate(to);
+    serve(to.https());
+  }
+
+  /** Must be called before the TLS handler is added, which then precedes the gate. */
+  private void addAddressGate(PeerPort.Secured to) {
+    AddressCheck check = to.tls().addressCheck();
+    if (check.isOn()) {
+      channel.pipeline().addFirst(new AddressGate(check, this));
     }
   }
 

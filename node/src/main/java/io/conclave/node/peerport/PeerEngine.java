@@ -147,7 +147,9 @@ final class PeerEngine extends SSLEngine {
 
   private void verifyPeer() throws SSLException {
     if (!peerVerified) {
-      server.orElseThrow().owner().checkMember(tls.getSession());
+      PeerTls owner = server.orElseThrow().owner();
+      owner.checkMember(tls.getSession());
+      owner.addressCheck().require(tls.getSession(), connection.map(PeerTls.Incoming::address));
       peerVerified = true;
     }
   }

@@ -9,8 +9,10 @@ import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsMaterial;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
+import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.SslHandler;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -83,6 +85,7 @@ public final class PeerTls implements AutoCloseable {
 
   private final AllowedNames allowedNames;
   private final boolean demandsCertificate;
+  private final AddressCheck addressCheck;
   private final boolean acceptsPlain;
   private final Map<ByteBuffer, Incoming> incoming = new ConcurrentHashMap<>();
   private volatile Predicate<String> isPlain = address -> false;
@@ -92,6 +95,9 @@ public final class PeerTls implements AutoCloseable {
 
   /** Callbacks of a connection whose TLS terminates in Artery. Called on Artery's threads. */
   interface Incoming {
+    /** Returns the address from which the peer connects. */
+    InetAddress address();
+
     /**
      * Reports that the admitted peer has sent data.
      *
@@ -109,7 +115,9 @@ public final class PeerTls implements AutoCloseable {
       LiveTls<SSLContext> connecting,
       AllowedNames allowedNames,
       boolean demandsCertificate,
+      AddressCheck addressCheck,
       boolean acceptsPlain) {
+    this.addressCheck = addressCheck;
     this.accepting = accepting;
     this.connecting = connecting;
     this.allowedNames = allowedNames;
@@ -130,6 +138,7 @@ public final class PeerTls implements AutoCloseable {
       Optional<TlsFiles> outgoing,
       TlsPolicy policy,
       boolean demandsCertificate,
+      WrongAddress wrongAddress,
       boolean acceptsPlain)
       throws UnusableFile {
     Function<TlsMaterial, SSLContext> context = material -> material.context(policy);
@@ -138,7 +147,12 @@ public final class PeerTls implements AutoCloseable {
       LiveTls<SSLContext> connecting =
           outgoing.isPresent() ? LiveTls.open(outgoing.get(), context) : accepting;
       return new PeerTls(
-          accepting, connecting, policy.allowedNames(), demandsCertificate, acceptsPlain);
+          accepting,
+          connecting,
+          policy.allowedNames(),
+          demandsCertificate,
+          new AddressCheck(wrongAddress, CertifiedHosts.SYSTEM_DNS),
+          acceptsPlain);
     } catch (UnusableFile unusable) {
       accepting.close();
       throw unusable;
@@ -152,6 +166,10 @@ public final class PeerTls implements AutoCloseable {
    */
   public void setPlainTextPeers(Predicate<String> isPlain) {
     this.isPlain = isPlain;
+  }
+
+  AddressCheck addressCheck() {
+    return addressCheck;
   }
 
   /** Returns the provider from which Artery gets its TLS engines. */

@@ -25,7 +25,7 @@ final class FakeEtcdPeer implements AutoCloseable {
     server.start();
   }
 
-  private interface Text {
+  interface Text {
     String get();
   }
 
@@ -50,7 +50,7 @@ final class FakeEtcdPeer implements AutoCloseable {
     server.stop(0);
   }
 
-  private void serve(String path, Text body) {
+  void serve(String path, Text body) {
     server.createContext(
         path,
         exchange -> {

@@ -43,6 +43,7 @@ final class TlsSettingsTest {
     NodeSettings settings = settings(flags);
     settings.peerTls().prepare(settings.listenPeerUrls(), log.log());
     settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log.log());
+    settings.clientTls().checkRules(settings.allClientUrls(), log.log());
     return settings;
   }
 
@@ -118,7 +119,11 @@ final class TlsSettingsTest {
 
   @Test
   void aCaThatIsNotEnforcedIsWarnedOf() throws StartRefused {
-    prepared(HTTPS + " --auto-tls --trusted-ca-file=" + data.resolve("fixtures/client/cert.pem"));
+    TlsSettings.KeyPairFiles own = prepared(HTTPS + " --auto-tls").clientTls().own();
+    prepared(
+        HTTPS
+            + " --cert-file=%1$s --key-file=%2$s --trusted-ca-file=%1$s"
+                .formatted(own.certificate(), own.key()));
     assertLogged("--trusted-ca-file is set, but clients without a certificate are accepted");
   }
 

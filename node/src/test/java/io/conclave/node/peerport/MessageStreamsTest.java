@@ -16,6 +16,7 @@ import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.transport.EventLoops;
+import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -170,6 +171,23 @@ final class MessageStreamsTest {
     }
   }
 
+  @Test
+  void aStreamMustComeFromAnAddressInItsCertificate() throws Exception {
+    PeerCertificates.make(directory, "hosts", "--member", "m1");
+    PeerCertificates.makeFor(directory.resolve("hosts"), "far", "IP:127.0.0.99");
+    PeerCertificates.makeFor(directory.resolve("hosts"), "named", "DNS:localhost");
+    PeerPort strict = port(Optional.of(tls("hosts/m1", WrongAddress.REFUSE)));
+    var far = new MessageStreams(loops, Optional.of(tls("hosts/far")), "");
+    far.connect(address(strict), BOOT, traffic);
+    await(
+        () -> {
+          assertFalse(far.send(address(strict), PeerLane.BULK, message(1)));
+          return strict.refused(ResetReason.TLS) > 0;
+        });
+    assertArrive(new MessageStreams(loops, Optional.of(tls("hosts/named")), ""), strict);
+    assertArrive(far, port(Optional.of(tls("hosts/m1", WrongAddress.WARN))));
+  }
+
   private void assertArrive(MessageStreams streams, PeerPort port) throws Exception {
     String address = address(port);
     streams.connect(address, BOOT, traffic);
@@ -231,6 +249,10 @@ final class MessageStreamsTest {
   }
 
   private PeerTls tls(String certificate) throws Exception {
+    return tls(certificate, WrongAddress.ADMIT);
+  }
+
+  private PeerTls tls(String certificate, WrongAddress wrongAddress) throws Exception {
     Path own = directory.resolve(certificate);
     List<String> trusted = List.of(own.resolveSibling("ca.crt").toString());
     return keep(
@@ -239,6 +261,7 @@ final class MessageStreamsTest {
             Optional.empty(),
             TlsPolicy.DEFAULT,
             true,
+            wrongAddress,
             false));
   }
 

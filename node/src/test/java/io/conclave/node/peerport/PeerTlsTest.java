@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.net.tls.AllowedNames;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsPolicy;
+import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -85,6 +86,7 @@ final class PeerTlsTest {
             Optional.empty(),
             TlsPolicy.DEFAULT,
             true,
+            WrongAddress.ADMIT,
             !https);
     opened.add(tls);
     return tls;
@@ -125,6 +127,21 @@ final class PeerTlsTest {
   }
 
   @Test
+  void arteryAdmitsAPeerOnlyFromAnAddressInItsCertificate() throws Exception {
+    PeerCertificates.makeFor(directory.resolve("ours"), "far", "IP:127.0.0.99");
+    PeerTls strict =
+        PeerTls.open(
+            files("m1"), Optional.empty(), TlsPolicy.DEFAULT, true, WrongAddress.REFUSE, false);
+    opened.add(strict);
+    ArteryMember one = ArteryMember.with(strict, true);
+    members.add(one);
+    member("ours/far", true).ref(one, "/user/member").tell("from afar", ActorRef.noSender());
+    awaitRefused(one);
+    assertHears(member("ours/m2", true), one, "hello");
+    assertRefused(strict, tls("ours/m2", true), "not connected to a peer URL");
+  }
+
+  @Test
   void aPeerWithAnotherCommonNameIsRefused() throws Exception {
     var names = new AllowedNames(List.of("m1"), List.of());
     PeerTls member = tls(Optional.empty(), TlsPolicy.DEFAULT.checking(names, true));
@@ -143,7 +160,7 @@ final class PeerTlsTest {
   }
 
   private PeerTls tls(Optional<TlsFiles> outgoing, TlsPolicy policy) throws IOException {
-    PeerTls tls = PeerTls.open(files("m1"), outgoing, policy, true, false);
+    PeerTls tls = PeerTls.open(files("m1"), outgoing, policy, true, WrongAddress.ADMIT, false);
     opened.add(tls);
     return tls;
   }

@@ -1,0 +1,130 @@
+package io.conclave.node.bootstrap;
+
+import io.conclave.etcd.SourceFile;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.DataLayout;
+import io.conclave.node.directory.OriginNote;
+import io.conclave.node.directory.PeerUrls;
+import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.flags.ClusterOrigin;
+import io.conclave.node.flags.NodeSettings;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.node.log.StartupLog;
+import io.conclave.persistence.Backup;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Determines the {@link ClusterOrigin} of a starting member, without writing anything. */
+public final class OriginSearch {
+  private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(1);
+
+  /** The origin of a cluster from a release that kept no note, while there is no sign of etcd 3. */
+  private static final ClusterOrigin UNRECORDED = new ClusterOrigin(false, true);
+
+  private OriginSearch() {}
+
+  /**
+   * Returns the origin of a member that restores data, founds or joins a cluster, or restarts.
+   *
+   * @throws StartRefused if the origin can be neither read nor learned from the cluster to join
+   */
+  public static ClusterOrigin find(
+      NodeSettings settings,
+      Optional<Restoring> restoring,
+      Optional<Bootstrap> bootstrap,
+      StartupLog log)
+      throws StartRefused {
+    try {
+      if (restoring.isPresent()) {
+        boolean hasV3Data = restoring.get().backup().filter(Backup::keepsRevisions).isPresent();
+        return new ClusterOrigin(hasV3Data || namesDataOfEtcd3(settings), false);
+      }
+      return bootstrap.isPresent()
+          ? atFirstStart(settings, bootstrap.get(), log)
+          : atRestart(settings);
+    } catch (IOException e) {
+      throw StartRefused.because("cannot read the cluster's origin: %s", StartRefused.problemOf(e));
+    }
+  }
+
+  private static ClusterOrigin atFirstStart(
+      NodeSettings settings, Bootstrap bootstrap, StartupLog log) throws StartRefused {
+    if (bootstrap.founders().isPresent()) {
+      return ClusterOrigin.NEW;
+    }
+    var client = new RemoteCluster.Client(Joining.JOIN_TIMEOUT, settings.peerTls(), log::warn);
+    return askOthers(client, bootstrap.peerUrls(), settings)
+        .orElseThrow(
+            () ->
+                StartRefused.because(
+                    "no member has reported which TLS rules the cluster follows: start again when"
+                        + " one of them responds"));
+  }
+
+  private static ClusterOrigin atRestart(NodeSettings settings) throws IOException, StartRefused {
+    Path member = DataDirectory.layoutOf(settings).member();
+    ClusterOrigin noted = OriginNote.read(member).orElse(UNRECORDED);
+    return noted.equals(UNRECORDED)
+        ? new ClusterOrigin(namesDataOfEtcd3(settings) || othersKnowOfEtcd3(member, settings), true)
+        : noted;
+  }
+
+  /** Asking can delay the start, so it is done only if the answer could close an open port. */
+  private static boolean othersKnowOfEtcd3(Path member, NodeSettings settings) throws IOException {
+    if (!settings.clientTls().ignoresCa() && !settings.peerTls().ignoresCa()) {
+      return false;
+    }
+    var client = new RemoteCluster.Client(RESTART_TIMEOUT, settings.peerTls(), ignored -> {});
+    return askOthers(client, PeerUrls.read(member).orElse(PeerUrls.NONE), settings)
+        .filter(ClusterOrigin::fromEtcd3)
+        .isPresent();
+  }
+
+  /** Whether the data directory or {@code --restore-from} has the database of an etcd 3. */
+  private static boolean namesDataOfEtcd3(NodeSettings settings) {
+    return DataDirectory.layoutOf(settings).isBesideEtcd()
+        || settings.restoreFrom().filter(OriginSearch::hasDatabase).isPresent();
+  }
+
+  private static boolean hasDatabase(Path source) {
+    try {
+      return Files.isRegularFile(source)
+          ? SourceFile.of(source) == SourceFile.ETCD_DATABASE
+          : DataLayout.of(source, Optional.empty()).isBesideEtcd()
+              || Files.exists(source.resolve("snap/db"));
+    } catch (IOException unreadable) {
+      return false; // a member that has its data must restart without the source
+    }
+  }
+
+  /** Asks the other members until one knows the origin. Returns empty if none responds. */
+  private static Optional<ClusterOrigin> askOthers(
+      RemoteCluster.Client client, PeerUrls members, NodeSettings settings) {
+    Optional<ClusterOrigin> found = Optional.empty();
+    for (List<String> texts : members.byMember().values()) {
+      List<MemberUrl> urls = MemberUrl.parse(texts);
+      if (found.orElse(UNRECORDED).equals(UNRECORDED)
+          && !urls.equals(settings.advertisePeerUrls())) {
+        Optional<ClusterOrigin> answer = ask(client, urls);
+        found = answer.isPresent() ? answer : found;
+      }
+    }
+    return found;
+  }
+
+  /** A member of 1.0.0 serves no origin, but it shows whether it took etcd's directory over. */
+  private static Optional<ClusterOrigin> ask(RemoteCluster.Client client, List<MemberUrl> urls) {
+    Optional<String> note = client.note(urls, OriginNote.PATH);
+    if (note.filter(String::isEmpty).isEmpty()) {
+      return note.flatMap(OriginNote::decode);
+    }
+    return client
+        .note(urls, TakeoverNote.PATH)
+        .map(takeover -> new ClusterOrigin(!takeover.isEmpty(), true));
+  }
+}

@@ -1,0 +1,62 @@
+package io.conclave.node.directory;
+
+import io.conclave.base.Bytes;
+import io.conclave.node.flags.ClusterOrigin;
+import io.conclave.node.flags.StartRefused;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The stored form of a {@link ClusterOrigin}. A member also serves it at {@value #PATH} on its peer
+ * URLs. It is not in the log, because a member needs it before it opens its ports.
+ */
+public final class OriginNote {
+  public static final String PATH = "/origin";
+
+  static final String FILE = "origin";
+
+  private static final String VERSION = "conclave-origin 1";
+  private static final String FROM_ETCD_3 = "from-etcd-3 ";
+  private static final String PREDATES = "predates-address-check ";
+
+  private OriginNote() {}
+
+  /**
+   * Reads the note in a {@code member} directory. Releases up to 1.0.0 wrote none.
+   *
+   * @throws StartRefused if the note is damaged, because a guess could weaken the TLS rules
+   */
+  public static Optional<ClusterOrigin> read(Path member) throws IOException, StartRefused {
+    Path file = member.resolve(FILE);
+    Optional<String> text = CheckedLines.read(file);
+    return text.isEmpty()
+        ? Optional.empty()
+        : Optional.of(decode(text.get()).orElseThrow(() -> StartRefused.damaged(file)));
+  }
+
+  /** Saves the note, unless it is there already. It is durable when the method returns. */
+  public static void write(ClusterOrigin origin, DataDirectory directory) throws IOException {
+    String text = encode(origin);
+    if (!CheckedLines.read(directory.member().resolve(FILE)).equals(Optional.of(text))) {
+      directory.replace(FILE, Bytes.utf8(text));
+    }
+  }
+
+  public static String encode(ClusterOrigin origin) {
+    return CheckedLines.seal(
+        List.of(
+            VERSION, FROM_ETCD_3 + origin.fromEtcd3(), PREDATES + origin.predatesAddressCheck()));
+  }
+
+  /** Parses the output of {@link #encode}. Returns empty for any other text. */
+  public static Optional<ClusterOrigin> decode(String text) {
+    return CheckedLines.open(text)
+        .filter(lines -> lines.indexOf(VERSION) == 0)
+        .map(
+            lines ->
+                new ClusterOrigin(
+                    lines.contains(FROM_ETCD_3 + true), lines.contains(PREDATES + true)));
+  }
+}
