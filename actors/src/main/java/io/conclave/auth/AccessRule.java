@@ -123,14 +123,14 @@ public final class AccessRule {
    */
   public static boolean allowsLeases(AuthState auth, Caller caller) {
     return caller instanceof Caller.Guest
-        ? auth.role(Role.GUEST).filter(role -> role.scopes(true).findAny().isPresent()).isPresent()
+        ? auth.anonymousRole().filter(role -> role.scopes(true).findAny().isPresent()).isPresent()
         : user(auth, caller).isPresent();
   }
 
   /** Returns whether {@code caller} is a valid user, or a guest while guests have a role. */
   public static boolean hasRoles(AuthState auth, Caller caller) {
     return caller instanceof Caller.Guest
-        ? auth.role(Role.GUEST).isPresent()
+        ? auth.anonymousRole().isPresent()
         : user(auth, caller).isPresent();
   }
 
@@ -155,7 +155,7 @@ public final class AccessRule {
    */
   private static Optional<User> user(AuthState auth, Caller caller) {
     return switch (caller) {
-      case Caller.Guest() -> Optional.of(GUEST_USER);
+      case Caller.Guest() -> auth.anonymousRole().map(role -> GUEST_USER);
       case Caller.Known(Bytes name, Bytes hash) ->
           auth.user(name).filter(user -> endsWith(user.passwordHash(), hash));
       case Caller.InvalidCredentials() -> Optional.empty();

@@ -60,6 +60,11 @@ public sealed interface AuthChange {
   /** Enables authentication as v3 does, without granting guests any permissions. */
   record Enable() implements AuthChange {}
 
+  /**
+   * A change that was requested through v3. It follows etcd 3's rules and leaves {@link V3Marks}.
+   */
+  record ThroughV3(AuthChange change) implements AuthChange {}
+
   /** The outcome of a change. */
   sealed interface Result {
     /** The change succeeded, and has no value to return. */

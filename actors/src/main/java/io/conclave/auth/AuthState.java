@@ -21,7 +21,9 @@ import java.util.function.Consumer;
  *
  * @param hasBegun false until the first change, even a failed one; until then there is nothing to
  *     store
- * @param switches the number of times that authentication was enabled or disabled
+ * @param switches the number of times that authentication was enabled or disabled, plus the jump of
+ *     {@link EtcdTokens} after an import
+ * @param rolesByName the stored roles, which include {@code root} only if it was added through v3
  * @see "etcd 2.3.8 etcdserver/auth/auth.go"
  */
 public record AuthState(
@@ -29,10 +31,11 @@ public record AuthState(
     long switches,
     boolean isEnabled,
     NavigableMap<Bytes, User> usersByName,
-    NavigableMap<Bytes, Role> rolesByName) {
+    NavigableMap<Bytes, Role> rolesByName,
+    V3Marks marks) {
   /** The initial state, before any change. */
   public static final AuthState NONE =
-      new AuthState(false, 0, false, new TreeMap<>(), new TreeMap<>());
+      new AuthState(false, 0, false, new TreeMap<>(), new TreeMap<>(), V3Marks.NONE);
 
   /** Estimated heap cost of a name in addition to its length, in bytes. */
   static final int OVERHEAD_BYTES = 64;
@@ -45,6 +48,10 @@ public record AuthState(
   public AuthState {
     usersByName = Collections.unmodifiableNavigableMap(usersByName);
     rolesByName = Collections.unmodifiableNavigableMap(rolesByName);
+    marks =
+        usersByName.isEmpty() && rolesByName.isEmpty()
+            ? V3Marks.NONE
+            : marks.limitedTo(rolesByName.navigableKeySet());
   }
 
   /**
@@ -58,7 +65,12 @@ public record AuthState(
     users.forEach(user -> usersByName.put(user.name(), user));
     NavigableMap<Bytes, Role> rolesByName = new TreeMap<>();
     roles.forEach(role -> rolesByName.put(role.name(), role));
-    return new AuthState(true, switches, enabled, usersByName, rolesByName);
+    return new AuthState(true, switches, enabled, usersByName, rolesByName, V3Marks.NONE);
+  }
+
+  /** Returns this state with other marks. Marks of roles that do not exist are dropped. */
+  public AuthState withMarks(V3Marks other) {
+    return new AuthState(hasBegun, switches, isEnabled, usersByName, rolesByName, other);
   }
 
   /**
@@ -82,22 +94,46 @@ public record AuthState(
     return switch (change) {
       case AuthChange.PutUser put -> put(put);
       case AuthChange.DeleteUser(Bytes name) -> deleteUser(name);
-      case AuthChange.PutRole put -> put(put);
-      case AuthChange.DeleteRole(Bytes name) -> deleteRole(name);
-      case AuthChange.Switch(boolean on) -> on ? enable(true) : disable();
+      case AuthChange.PutRole put -> put(put, false);
+      case AuthChange.DeleteRole(Bytes name) -> deleteRole(name, false);
+      case AuthChange.Switch(boolean on) -> on ? enable(!marks.isUsed()) : disable();
       case AuthChange.SetPassword(Bytes name, Bytes hash, boolean isNew) -> {
         var put = new AuthChange.PutUser(name, hash, Names.NULL, List.of(), List.of());
         yield isNew ? create(put) : update(put);
       }
-      case AuthChange.Permit permit -> permit(permit);
-      case AuthChange.DropRole(Bytes name) -> {
-        Applied deleted = deleteRole(name);
-        yield deleted.result() instanceof Result.Done
-            ? changed(Step.DELETED, deleted.after().withoutGrantsOf(name), deleted.result())
-            : deleted;
-      }
+      case AuthChange.Permit permit -> permit(permit, false);
+      case AuthChange.DropRole(Bytes name) -> dropRole(name, false);
       case AuthChange.Enable() -> enable(false);
+      case AuthChange.ThroughV3(AuthChange inner) -> withMarks(marks.used()).applyV3(inner);
     };
+  }
+
+  /** Applies a change by the rules of etcd 3, where {@code root} is added like any other role. */
+  private Applied applyV3(AuthChange change) {
+    Applied applied =
+        switch (change) {
+          case AuthChange.PutRole put -> put(put, true);
+          case AuthChange.Permit permit -> permit(permit, true);
+          case AuthChange.DropRole(Bytes name) -> dropRole(name, !isEnabled);
+          default -> apply(change);
+        };
+    V3Marks after = applied.after().marks.used();
+    if (applied.result() instanceof Result.RolePut(Role role, boolean isNew)) {
+      boolean grants =
+          change instanceof AuthChange.Permit permit && (permit.read() || permit.write());
+      if (isNew || grants) {
+        after = after.withRole(role.name());
+      }
+      if (isNew && role.name().equals(Role.GUEST)) {
+        after = after.withPrivateGuest();
+      }
+    }
+    return new Applied(applied.after().withMarks(after), applied.result(), applied.steps());
+  }
+
+  /** Returns the role of clients without credentials; empty if they have none. */
+  public Optional<Role> anonymousRole() {
+    return marks.isGuestPrivate() ? Optional.empty() : role(Role.GUEST);
   }
 
   public Optional<User> user(Bytes name) {
@@ -116,15 +152,15 @@ public record AuthState(
     return usersByName.values();
   }
 
-  /** Returns the stored roles, sorted by name. The role {@code root} is not stored. */
+  /** Returns all roles except {@code root}, sorted by name. */
   public Collection<Role> roles() {
-    return rolesByName.values();
+    return rolesByName.values().stream().filter(role -> !role.name().equals(Role.ROOT)).toList();
   }
 
   /** Returns the estimated heap size of this state, in bytes. */
   public long bytes() {
     return users().stream().mapToLong(User::bytes).sum()
-        + roles().stream().mapToLong(Role::bytes).sum();
+        + rolesByName.values().stream().mapToLong(Role::bytes).sum();
   }
 
   private Applied put(AuthChange.PutUser put) {
@@ -181,12 +217,12 @@ public record AuthState(
         : failed(Step.DELETE_FAILED, 404, "auth: User " + name.utf8() + " does not exist");
   }
 
-  private Applied put(AuthChange.PutRole put) {
+  private Applied put(AuthChange.PutRole put, boolean mayBeRoot) {
     boolean merges = !put.grant().isEmpty() || !put.revoke().isEmpty();
     if (merges && !put.permissions().isEmpty()) {
       return refused(400, "Role JSON contains both permissions and grant/revoke");
     }
-    if (put.name().equals(Role.ROOT)) {
+    if (!mayBeRoot && put.name().equals(Role.ROOT)) {
       return rejectRootRoleChange();
     }
     String name = put.name().utf8();
@@ -230,8 +266,15 @@ public record AuthState(
     return new Permissions(true, Names.of(List.copyOf(read)), Names.of(List.copyOf(write)));
   }
 
-  private Applied deleteRole(Bytes name) {
-    if (name.equals(Role.ROOT)) {
+  private Applied dropRole(Bytes name, boolean mayBeRoot) {
+    Applied deleted = deleteRole(name, mayBeRoot);
+    return deleted.result() instanceof Result.Done
+        ? changed(Step.DELETED, deleted.after().withoutGrantsOf(name), deleted.result())
+        : deleted;
+  }
+
+  private Applied deleteRole(Bytes name, boolean mayBeRoot) {
+    if (!mayBeRoot && name.equals(Role.ROOT)) {
       return rejectRootRoleChange();
     }
     return rolesByName.containsKey(name)
@@ -239,8 +282,8 @@ public record AuthState(
         : failed(Step.DELETE_FAILED, 404, "auth: Role " + name.utf8() + " doesn't exist.");
   }
 
-  private Applied permit(AuthChange.Permit permit) {
-    if (permit.role().equals(Role.ROOT)) {
+  private Applied permit(AuthChange.Permit permit, boolean mayBeRoot) {
+    if (!mayBeRoot && permit.role().equals(Role.ROOT)) {
       return rejectRootRoleChange();
     }
     String name = permit.role().utf8();
@@ -279,7 +322,8 @@ public record AuthState(
       return refused(409, "auth: No root user available, please create one");
     }
     if (!forGuests || rolesByName.containsKey(Role.GUEST)) {
-      return changed(Step.UPDATED, switched(true), new Result.Done());
+      AuthState closed = marks.isUsed() ? withMarks(marks.withPrivateGuest()) : this;
+      return changed(Step.UPDATED, closed.switched(true), new Result.Done());
     }
     AuthState withGuest = with(Role.of(Role.GUEST, Permissions.EVERYTHING));
     return new Applied(
@@ -299,7 +343,7 @@ public record AuthState(
 
   /** Rejects a change that fails in etcd's store, which has been initialized for auth by then. */
   private Applied failed(Step step, int status, String message) {
-    AuthState after = new AuthState(true, switches, isEnabled, usersByName, rolesByName);
+    AuthState after = new AuthState(true, switches, isEnabled, usersByName, rolesByName, marks);
     return new Applied(after, new Result.Refused(status, message), steps(step));
   }
 
@@ -331,17 +375,17 @@ public record AuthState(
   private AuthState withUsers(Consumer<NavigableMap<Bytes, User>> change) {
     NavigableMap<Bytes, User> changed = new TreeMap<>(usersByName);
     change.accept(changed);
-    return new AuthState(true, switches, isEnabled, changed, rolesByName);
+    return new AuthState(true, switches, isEnabled, changed, rolesByName, marks);
   }
 
   private AuthState withRoles(Consumer<NavigableMap<Bytes, Role>> change) {
     NavigableMap<Bytes, Role> changed = new TreeMap<>(rolesByName);
     change.accept(changed);
-    return new AuthState(true, switches, isEnabled, usersByName, changed);
+    return new AuthState(true, switches, isEnabled, usersByName, changed, marks);
   }
 
   private AuthState switched(boolean on) {
-    return new AuthState(true, switches + 1, on, usersByName, rolesByName);
+    return new AuthState(true, switches + 1, on, usersByName, rolesByName, marks);
   }
 
   @Override

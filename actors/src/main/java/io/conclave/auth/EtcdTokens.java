@@ -16,7 +16,12 @@ public final class EtcdTokens {
   /** Returns the imported users and roles in a state that accepts no token of etcd. */
   public static AuthState revoke(AuthState auth) {
     return new AuthState(
-        true, REVISION_JUMP, auth.isEnabled(), auth.usersByName(), auth.rolesByName());
+        true,
+        REVISION_JUMP,
+        auth.isEnabled(),
+        auth.usersByName(),
+        auth.rolesByName(),
+        auth.marks());
   }
 
   /** Returns the lowest revision that a token of another issuer may have; 0 without an import. */

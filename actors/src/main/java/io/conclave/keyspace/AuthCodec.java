@@ -6,6 +6,7 @@ import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.User;
+import io.conclave.auth.V3Marks;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
@@ -13,6 +14,7 @@ import io.conclave.base.MalformedData;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.Collection;
 import java.util.List;
+import java.util.TreeSet;
 
 /**
  * Encodes and decodes users, roles and their changes, as part of commands and snapshots. Kinds are
@@ -28,6 +30,13 @@ public final class AuthCodec {
   private static final int PERMIT = 7;
   private static final int DROP_ROLE = 8;
   private static final int ENABLE = 9;
+  private static final int THROUGH_V3 = 10;
+
+  /** Flags of a stored state. */
+  private static final int ENABLED = 1;
+
+  private static final int V3_USED = 1 << 1;
+  private static final int GUEST_PRIVATE = 1 << 2;
 
   /** The command version that introduced the changes of the v2 auth API. */
   private static final int FIRST_VERSION = 2;
@@ -46,6 +55,7 @@ public final class AuthCodec {
       case AuthChange.Permit permit -> KeySpaceBatch.LEASE_VERSION;
       case AuthChange.DropRole role -> KeySpaceBatch.LEASE_VERSION;
       case AuthChange.Enable on -> KeySpaceBatch.LEASE_VERSION;
+      case AuthChange.ThroughV3 marked -> KeySpaceBatch.V3_MARKS_VERSION;
     };
   }
 
@@ -76,11 +86,18 @@ public final class AuthCodec {
               .writeBoolean(write);
       case AuthChange.DropRole(Bytes name) -> out.writeByte(DROP_ROLE).writeBytes(name);
       case AuthChange.Enable() -> out.writeByte(ENABLE);
+      case AuthChange.ThroughV3(AuthChange inner) -> write(out.writeByte(THROUGH_V3), inner);
     }
   }
 
   static AuthChange readChange(BinaryReader in) {
     int kind = in.readByte();
+    return kind == THROUGH_V3
+        ? new AuthChange.ThroughV3(readChange(in.readByte(), in))
+        : readChange(kind, in);
+  }
+
+  private static AuthChange readChange(int kind, BinaryReader in) {
     return switch (kind) {
       case PUT_USER ->
           new AuthChange.PutUser(
@@ -102,14 +119,22 @@ public final class AuthCodec {
   }
 
   public static void write(BinaryWriter out, AuthState state) {
-    out.writeBoolean(state.isEnabled()).writeVarint(state.switches());
+    V3Marks marks = state.marks();
+    out.writeByte(
+        (state.isEnabled() ? ENABLED : 0)
+            | (marks.isUsed() ? V3_USED : 0)
+            | (marks.isGuestPrivate() ? GUEST_PRIVATE : 0));
+    if (marks.isUsed()) {
+      write(out, marks.roles());
+    }
+    out.writeVarint(state.switches());
     out.writeVarint(state.users().size());
     for (User user : state.users()) {
       out.writeBytes(user.name()).writeBytes(user.passwordHash());
       write(out, user.roles());
     }
-    out.writeVarint(state.roles().size());
-    for (Role role : state.roles()) {
+    out.writeVarint(state.rolesByName().size());
+    for (Role role : state.rolesByName().values()) {
       out.writeBytes(role.name());
       write(out, role.permissions());
       write(out, role.grant());
@@ -118,7 +143,11 @@ public final class AuthCodec {
   }
 
   public static AuthState readState(BinaryReader in) {
-    boolean enabled = in.readBoolean();
+    int flags = CommandCodec.readFlags(in, ENABLED | V3_USED | GUEST_PRIVATE);
+    V3Marks marks =
+        (flags & V3_USED) == 0
+            ? V3Marks.NONE
+            : new V3Marks(true, (flags & GUEST_PRIVATE) != 0, new TreeSet<>(readList(in)));
     long switches = in.readNatural();
     List<User> users =
         in.readList(1, from -> new User(from.readBytes(), from.readBytes(), readNames(from)));
@@ -131,7 +160,7 @@ public final class AuthCodec {
                     readPermissions(from),
                     readPermissions(from),
                     readPermissions(from)));
-    return AuthState.of(enabled, switches, users, roles);
+    return AuthState.of((flags & ENABLED) != 0, switches, users, roles).withMarks(marks);
   }
 
   private static void write(BinaryWriter out, Permissions permissions) {

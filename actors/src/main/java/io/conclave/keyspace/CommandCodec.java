@@ -37,7 +37,7 @@ import java.util.Optional;
  */
 public final class CommandCodec {
   /** The latest command version that this program reads. It introduced the newest kind or flag. */
-  public static final int VERSION = 8;
+  public static final int VERSION = 9;
 
   /** The version of all kinds for which {@link #encode} names no later one. */
   private static final int FIRST_VERSION = 1;

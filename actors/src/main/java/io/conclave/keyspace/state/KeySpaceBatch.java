@@ -72,6 +72,9 @@ public final class KeySpaceBatch {
   /** From this command version on, the change history has the {@link Origin} of each revision. */
   public static final int ORIGIN_VERSION = 8;
 
+  /** From this command version on, users and roles record what was set up through v3. */
+  public static final int V3_MARKS_VERSION = 9;
+
   private final KeyWrites writes;
   private final V2Writes v2;
   private ClusterState cluster;

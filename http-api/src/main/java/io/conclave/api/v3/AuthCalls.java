@@ -8,6 +8,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.EtcdTokens;
 import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
@@ -18,6 +19,7 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
@@ -51,9 +53,12 @@ public final class AuthCalls implements Calls {
   /** Members below this command version reject every password for a hash with a secret. */
   private static final int HASHED_PASSWORD_VERSION = 6;
 
+  /** The end of a range that has no upper bound. */
+  private static final Bytes NO_END = Bytes.utf8("\0");
+
   private static final String NO_USER = "etcdserver: user name not found";
   private static final String NO_ROLE = "etcdserver: role name not found";
-  private static final String NOT_FOR_ROOT = "etcdserver: invalid auth management";
+  private static final String INVALID_MANAGEMENT = "etcdserver: invalid auth management";
 
   private final MemberGateways gateways;
   private final V3Access access;
@@ -167,17 +172,14 @@ public final class AuthCalls implements Calls {
               : Reply.now(done(context));
       case "AuthStatus" -> Reply.now(Reply.of(status(context)));
       case "UserList" -> names(context, "users", auth.users().stream().map(User::name));
-      case "RoleList" ->
-          names(
-              context,
-              "roles",
-              Stream.concat(Stream.of(Role.ROOT), auth.roles().stream().map(Role::name)).sorted());
+      case "RoleList" -> names(context, "roles", auth.rolesByName().keySet().stream());
       case "UserGet" ->
           auth.user(context.get("name"))
               .map(user -> names(context, "roles", user.roles().list().stream().sorted()))
               .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_USER));
       case "RoleGet" ->
           auth.role(context.get("role"))
+              .filter(role -> auth.isEnabled() || auth.rolesByName().containsKey(role.name()))
               .map(role -> Reply.now(Reply.of(response(context).setAll("perm", permissions(role)))))
               .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_ROLE));
       case "UserAdd" ->
@@ -192,8 +194,10 @@ public final class AuthCalls implements Calls {
               : change(
                   context, roles(context.get("user"), List.of(context.get("role")), List.of()));
       case "UserRevokeRole" ->
-          context.get("name").equals(User.ROOT) && context.get("role").equals(Role.ROOT)
-              ? failed(Code.INVALID_ARGUMENT, NOT_FOR_ROOT)
+          auth.isEnabled()
+                  && context.get("name").equals(User.ROOT)
+                  && context.get("role").equals(Role.ROOT)
+              ? failed(Code.INVALID_ARGUMENT, INVALID_MANAGEMENT)
               : change(
                   context, roles(context.get("name"), List.of(), List.of(context.get("role"))));
       case "RoleAdd" ->
@@ -222,7 +226,7 @@ public final class AuthCalls implements Calls {
   private Message status(CallContext context) {
     return response(context)
         .set("enabled", context.tree.auth().isEnabled())
-        .set("authRevision", context.tree.revision());
+        .set("authRevision", context.tree.revision() + EtcdTokens.revisionMin(context.tree.auth()));
   }
 
   private Reply done(CallContext context) {
@@ -235,7 +239,7 @@ public final class AuthCalls implements Calls {
 
   private static List<Message> permissions(Role role) {
     if (role.name().equals(Role.ROOT)) {
-      return List.of(); // root needs no permissions
+      return List.of(Message.of("Permission").set("permType", BOTH).set("range_end", NO_END));
     }
     Set<Scope> read = role.scopes(false).collect(Collectors.toSet());
     Set<Scope> write = role.scopes(true).collect(Collectors.toSet());
@@ -308,7 +312,11 @@ public final class AuthCalls implements Calls {
     if (wanted.bytes("key").isEmpty() || type < READ || type > BOTH) {
       return failed(Code.INVALID_ARGUMENT, "etcdserver: permission not given");
     }
-    Bytes pattern = new Scope(wanted.bytes("key"), wanted.bytes("range_end")).pattern();
+    Bytes end = wanted.bytes("range_end");
+    if (!end.isEmpty() && !end.equals(NO_END) && end.compareTo(wanted.bytes("key")) <= 0) {
+      return failed(Code.INVALID_ARGUMENT, INVALID_MANAGEMENT);
+    }
+    Bytes pattern = new Scope(wanted.bytes("key"), end).pattern();
     return change(
         context, new AuthChange.Permit(context.get("name"), pattern, type != WRITE, type != READ));
   }
@@ -321,11 +329,33 @@ public final class AuthCalls implements Calls {
     Command command =
         access
             .shared()
-            .withCaller(context.caller, context.from.client(), new Command.ChangeAuth(change));
+            .withCaller(
+                context.caller,
+                context.from.client(),
+                new Command.ChangeAuth(marked(context.tree, change)));
     return gateways
         .member()
         .propose(CommandCodec.encode(command), gateways.deadlineNanos())
         .thenApply(reply -> changed(context, reply));
+  }
+
+  /**
+   * Marks a change as one of v3. Older members cannot read the mark, so it is left out during an
+   * upgrade. A change that would then admit anonymous clients keeps it, and is refused until all
+   * members are upgraded.
+   */
+  private static AuthChange marked(KeySpace tree, AuthChange change) {
+    boolean needsMark =
+        switch (change) {
+          case AuthChange.PutRole put -> put.name().equals(Role.GUEST);
+          case AuthChange.Enable() -> tree.auth().anonymousRole().isPresent();
+          default -> false;
+        };
+    return needsMark
+            || tree.commandVersion() >= KeySpaceBatch.V3_MARKS_VERSION
+            || tree.isFounding(CommandCodec.VERSION)
+        ? new AuthChange.ThroughV3(change)
+        : change;
   }
 
   private Reply changed(CallContext context, MemberReply<Outcome> reply) {
@@ -347,9 +377,9 @@ public final class AuthCalls implements Calls {
     return switch (status) {
       case 403 ->
           switch (call) {
-            // root already has all permissions
+            // During an upgrade, the role root is built in and has all permissions.
             case "RoleAdd", "RoleGrantPermission" -> done(context);
-            default -> Reply.failed(Code.INVALID_ARGUMENT, NOT_FOR_ROOT);
+            default -> Reply.failed(Code.INVALID_ARGUMENT, INVALID_MANAGEMENT);
           };
       case 404 ->
           Reply.failed(Code.FAILED_PRECONDITION, call.startsWith("User") ? NO_USER : NO_ROLE);

@@ -7,7 +7,6 @@ import io.conclave.auth.AccessRule;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
-import io.conclave.auth.Role;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
@@ -68,7 +67,7 @@ public final class V3Access {
       warnIfUser(from.client().commonName(), auth);
     }
     return certified
-        .filter(known -> auth.user(known.name()).isPresent() || auth.role(Role.GUEST).isEmpty())
+        .filter(known -> auth.user(known.name()).isPresent() || auth.anonymousRole().isEmpty())
         .map(Caller.class::cast)
         .orElse(GUEST);
   }

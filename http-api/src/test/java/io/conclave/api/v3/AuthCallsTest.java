@@ -154,7 +154,7 @@ final class AuthCallsTest {
     expect(200, "header", root, "role/add", "{'name':'dev'}");
     expect(412, "role name already exists", root, "role/add", "{'name':'dev'}");
     expect(200, "header", root, "role/add", "{'name':'root'}"); // guides begin with that
-    expect(200, "}}", root, "role/get", "{'role':'root'}"); // no permissions: it needs none
+    expect(200, "READWRITE", root, "role/get", "{'role':'root'}");
     String prefix = "'key':'L2Qv','range_end':'L2Qw'"; // /d/ to /d0
     String rest = "'key':'eA==','range_end':'AA=='"; // x and all keys after it
     for (String range : new String[] {prefix, rest}) {

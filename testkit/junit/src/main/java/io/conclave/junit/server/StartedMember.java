@@ -144,9 +144,9 @@ final class StartedMember implements Server {
     auth.users()
         .forEach(
             user -> commands.add(new Command.ChangeAuth(new AuthChange.DeleteUser(user.name()))));
-    auth.roles()
-        .forEach(
-            role -> commands.add(new Command.ChangeAuth(new AuthChange.DropRole(role.name()))));
+    for (var role : auth.rolesByName().keySet()) {
+      commands.add(new Command.ChangeAuth(new AuthChange.ThroughV3(new AuthChange.DropRole(role))));
+    }
     leasesOf(tree).forEach(lease -> commands.add(new Command.Revoke(lease)));
     commands.add(new Command.Operate(new KeyOperation.DeleteRange(KeyRange.ALL, false)));
     // Directories that v2 has created are not keys of v3, and outlive that deletion.
