@@ -44,7 +44,7 @@ public final class AppliedTree {
    */
   public record Applied(List<Outcome> outcomes, List<LiveEvent> events, boolean omitsEvents) {}
 
-  /** Is notified of the work of {@link #apply}, for the metrics. */
+  /** Is notified of the work of {@link #apply}, for the metrics and the log. */
   public interface Observer {
     Observer NONE = new Observer() {};
 
@@ -53,6 +53,29 @@ public final class AppliedTree {
     default void commandApplied(Command command, Outcome outcome) {}
 
     default void batchEnds(KeySpace tree) {}
+
+    /** Returns an observer that notifies {@code first} and then {@code second}. */
+    static Observer both(Observer first, Observer second) {
+      return new Observer() {
+        @Override
+        public void batchBegins(KeySpace tree) {
+          first.batchBegins(tree);
+          second.batchBegins(tree);
+        }
+
+        @Override
+        public void commandApplied(Command command, Outcome outcome) {
+          first.commandApplied(command, outcome);
+          second.commandApplied(command, outcome);
+        }
+
+        @Override
+        public void batchEnds(KeySpace tree) {
+          first.batchEnds(tree);
+          second.batchEnds(tree);
+        }
+      };
+    }
   }
 
   /**

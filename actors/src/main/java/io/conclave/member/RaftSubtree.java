@@ -5,6 +5,7 @@ import static io.conclave.member.peer.PeerLane.SNAPSHOT_RECEIVER;
 import static io.conclave.member.peer.PeerLane.SNAPSHOT_SENDER;
 import static io.conclave.member.peer.PeerLane.VALUES;
 
+import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Published;
@@ -80,7 +81,9 @@ final class RaftSubtree {
                 setup.published().tree(),
                 feed,
                 journals.values(),
-                new ApplyMetrics(Metrics.of(context.getSystem()), setup.published())),
+                AppliedTree.Observer.both(
+                    new ApplyMetrics(Metrics.of(context.getSystem()), setup.published()),
+                    new AuthLog(setup.published()))),
             "keyspace",
             dispatcher);
     PeerStreams streams = setup.streams();

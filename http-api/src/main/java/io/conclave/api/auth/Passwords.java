@@ -75,6 +75,7 @@ public final class Passwords {
   private static final BCrypt.Verifyer VERIFIER = BCrypt.verifyer(VERSION);
 
   private final FairQueue queue;
+  private final FailedLogins failures = new FailedLogins();
   private final int cost;
   private final int adoptedCostMax;
 
@@ -207,7 +208,7 @@ public final class Passwords {
       return others;
     }
     queue
-        .add(from, () -> verify(given, auth, List.of(hash, same)), STRANGER::equals)
+        .add(from, () -> verify(given, auth, List.of(hash, same), from), STRANGER::equals)
         .whenComplete(
             (caller, refused) -> {
               underWay.remove(key);
@@ -265,7 +266,7 @@ public final class Passwords {
         .formatted(AccessSettings.BCRYPT_COST_MIN, adoptedCostMax);
   }
 
-  private Caller verify(Credentials given, AuthState auth, List<Bytes> hashes) {
+  private Caller verify(Credentials given, AuthState auth, List<Bytes> hashes, InetAddress from) {
     Optional<Remembered> meanwhile = remembered(hashes.getLast(), auth);
     if (meanwhile.isPresent()) {
       return caller(meanwhile.get().user());
@@ -275,6 +276,7 @@ public final class Passwords {
     boolean right =
         VERIFIER.verify(significantBytes(given.password()).toArray(), expected.toArray()).verified;
     if (!right || user.isEmpty()) {
+      failures.add(given.name(), from);
       return STRANGER;
     }
     hashes.forEach(hash -> remember(hash, new Remembered(user.get(), auth.switches())));

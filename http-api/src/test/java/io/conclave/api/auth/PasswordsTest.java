@@ -2,6 +2,10 @@ package io.conclave.api.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
@@ -10,9 +14,11 @@ import io.conclave.base.Bytes;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 final class PasswordsTest {
   private static final Bytes NAME = Bytes.utf8("fleet");
@@ -22,6 +28,35 @@ final class PasswordsTest {
   /**
    * All clients reconnect when a member restarts, and they outnumber the slots for password checks.
    */
+  @Test
+  void failedLoginsOfAllApisAreLoggedAtALimitedRate() {
+    var log = (Logger) LoggerFactory.getLogger(FailedLogins.class);
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    log.setLevel(Level.WARN);
+    log.addAppender(lines);
+    var quick = new Passwords(new FairQueue(), 4);
+    InetAddress from = InetAddress.getLoopbackAddress();
+    try {
+      quick.check("Basic ZXZlOnB3", AuthState.NONE, from).toCompletableFuture().join();
+      for (int i = 0; i < 12; i++) {
+        quick
+            .check(Bytes.utf8("eve"), Bytes.utf8("pw"), AuthState.NONE, from)
+            .toCompletableFuture()
+            .join();
+      }
+    } finally {
+      log.detachAppender(lines);
+      log.setLevel(null);
+    }
+    assertEquals(
+        Collections.nCopies(10, "[user=\"eve\", address=\"" + from.getHostAddress() + "\"]"),
+        lines.list.stream()
+            .map(line -> line.getKeyValuePairs().toString())
+            .filter(fields -> fields.contains("eve"))
+            .toList());
+  }
+
   @Test
   void newHashesHaveTheConfiguredCost() {
     var hash =

@@ -1,0 +1,165 @@
+package io.conclave.member;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AnonymousAccess;
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthChange.Result;
+import io.conclave.auth.AuthState;
+import io.conclave.auth.Role.Permissions;
+import io.conclave.auth.Scope;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.AppliedTree;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.KeySpace;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/**
+ * Logs the changes of users, roles and the authentication switch, and warns of what anonymous
+ * clients may do. It observes applied commands, so it covers all APIs, and also a change whose
+ * request has timed out. Replayed commands are not logged again.
+ */
+final class AuthLog implements AppliedTree.Observer {
+  private static final Logger LOG = LoggerFactory.getLogger(AuthState.class.getPackageName());
+  private static final int TEXT_CHARS_MAX = 1000;
+
+  private final Publications published;
+  private boolean isReplaying;
+
+  /** The state that {@link #warning} describes. Both are guarded by {@code this}. */
+  private AuthState examined = AuthState.NONE;
+
+  private Optional<String> warning = Optional.empty();
+
+  AuthLog(Publications published) {
+    this.published = published;
+    published.caughtUp().thenRun(() -> warnOfAnonymousAccess(published.tree().get().auth()));
+  }
+
+  @Override
+  public void batchBegins(KeySpace tree) {
+    isReplaying =
+        !published.caughtUp().isDone()
+            || Long.compareUnsigned(tree.index(), published.tree().get().index()) < 0;
+  }
+
+  @Override
+  public void commandApplied(Command command, Outcome outcome) {
+    if (!isReplaying
+        && outcome instanceof Outcome.AuthChanged(Result result)
+        && !(result instanceof Result.Refused)) {
+      log(command, new Caller.Guest(), Bytes.EMPTY);
+    }
+  }
+
+  @Override
+  public void batchEnds(KeySpace tree) {
+    if (!isReplaying) {
+      warnOfAnonymousAccess(tree.auth());
+    }
+  }
+
+  private synchronized void warnOfAnonymousAccess(AuthState auth) {
+    if (auth == examined) {
+      return;
+    }
+    examined = auth;
+    Optional<String> current = AnonymousAccess.warning(auth);
+    if (!current.equals(warning)) {
+      warning = current;
+      current.ifPresent(LOG::warn);
+    }
+  }
+
+  private static void log(Command command, Caller caller, Bytes certificate) {
+    if (command instanceof Command.WithCaller outer) {
+      log(outer.command(), outer.caller(), outer.certificate());
+    } else if (command instanceof Command.ChangeAuth(AuthChange change)) {
+      describe(change).with("by", name(caller)).with("certificate", certificate.utf8()).event.log();
+    }
+  }
+
+  private static String name(Caller caller) {
+    return switch (caller) {
+      case Caller.Known known -> known.name().utf8();
+      case Caller.Owner() -> "(a client of a member with conclave.http.auth=off)";
+      default -> "(anonymous)";
+    };
+  }
+
+  private static Line describe(AuthChange change) {
+    return switch (change) {
+      case AuthChange.ThroughV3(AuthChange inner) -> describe(inner);
+      case AuthChange.Enable() -> describe(new AuthChange.Switch(true));
+      case AuthChange.Switch(boolean on) ->
+          new Line(
+              on
+                  ? LOG.atInfo().setMessage("enabled authentication")
+                  : LOG.atWarn().setMessage("disabled authentication"));
+      case AuthChange.SetPassword set ->
+          Line.of(set.isNew() ? "added a user" : "changed a password", "user", set.name());
+      case AuthChange.PutUser put ->
+          Line.of(
+                  put.passwordHash().isEmpty() ? "changed a user" : "set a user and its password",
+                  "user",
+                  put.name())
+              .with("roles", names(put.roles().list()))
+              .with("granted", names(put.grant()))
+              .with("revoked", names(put.revoke()));
+      case AuthChange.DeleteUser(Bytes name) -> Line.of("deleted a user", "user", name);
+      case AuthChange.PutRole put ->
+          Line.of(
+                  put.grant().isEmpty() && put.revoke().isEmpty()
+                      ? "added a role"
+                      : "changed a role",
+                  "role",
+                  put.name())
+              .withPatterns("", put.permissions())
+              .withPatterns("granted-", put.grant())
+              .withPatterns("revoked-", put.revoke());
+      case AuthChange.Permit(Bytes role, Bytes pattern, boolean read, boolean write) ->
+          Line.of(read || write ? "granted a permission" : "revoked a permission", "role", role)
+              .with("keys", keys(pattern))
+              .with("permission", (read ? "read" : "") + (write ? "write" : ""));
+      case AuthChange.DeleteRole(Bytes name) -> Line.of("deleted a role", "role", name);
+      case AuthChange.DropRole(Bytes name) -> describe(new AuthChange.DeleteRole(name));
+    };
+  }
+
+  private static String names(List<Bytes> names) {
+    return names.stream().map(Bytes::utf8).collect(Collectors.joining(","));
+  }
+
+  private static String keys(Bytes pattern) {
+    if (!Scope.isRange(pattern)) {
+      return pattern.utf8();
+    }
+    Scope range = Scope.of(pattern);
+    return range.end().isEmpty()
+        ? range.key().utf8()
+        : "[" + range.key().utf8() + ", " + range.end().utf8() + ")";
+  }
+
+  /** A log line that omits empty fields and shortens long ones. */
+  private record Line(LoggingEventBuilder event) {
+    static Line of(String message, String field, Bytes name) {
+      return new Line(LOG.atInfo().setMessage(message)).with(field, name.utf8());
+    }
+
+    Line with(String field, String text) {
+      String shown =
+          text.length() > TEXT_CHARS_MAX ? text.substring(0, TEXT_CHARS_MAX) + "..." : text;
+      return text.isEmpty() ? this : new Line(event.addKeyValue(field, shown));
+    }
+
+    Line withPatterns(String prefix, Permissions permissions) {
+      return with(prefix + "read", names(permissions.read().list()))
+          .with(prefix + "write", names(permissions.write().list()));
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.conclave.member;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.Role;
+import io.conclave.auth.Role.Names;
+import io.conclave.auth.Role.Permissions;
+import io.conclave.auth.User;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Stamp;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+final class AuthLogTest {
+  private static final Bytes ANN = Bytes.utf8("ann");
+  private static final Bytes HASH = Bytes.utf8("secret");
+
+  private final Logger log = (Logger) LoggerFactory.getLogger("io.conclave.auth");
+  private final ListAppender<ILoggingEvent> captured = new ListAppender<>();
+  private final Publications published =
+      Publications.ofStarting(new MemberId(1), 7, KeySpace.initial(10));
+  private final AuthLog observer = new AuthLog(published);
+
+  @BeforeEach
+  void replayASetUpOfV2() {
+    captured.start();
+    log.setLevel(Level.INFO);
+    log.addAppender(captured);
+    apply(new AuthChange.PutUser(User.ROOT, HASH, Names.NULL, List.of(), List.of()));
+    apply(new AuthChange.Switch(true));
+    published.caughtUp().complete(null);
+  }
+
+  @AfterEach
+  void detach() {
+    log.detachAppender(captured);
+    log.setLevel(null);
+  }
+
+  private void apply(AuthChange change) {
+    var command =
+        new Command.WithCaller(
+            new Caller.Known(User.ROOT, HASH), false, false, new Command.ChangeAuth(change));
+    observer.batchBegins(published.tree().get());
+    KeySpace.Result result = published.tree().get().apply(command, Stamp.ZERO);
+    observer.commandApplied(command, result.outcome());
+    KeySpace after = result.after();
+    observer.batchEnds(after);
+    published.tree().set(after);
+  }
+
+  private List<String> lines() {
+    return captured.list.stream()
+        .map(line -> line + " " + line.getKeyValuePairs())
+        .map(line -> line.replace("\"", ""))
+        .toList();
+  }
+
+  @Test
+  void anonymousAccessIsReportedAtTheStartAndWhenItChanges() {
+    assertEquals(1, lines().size());
+    assertTrue(lines().getFirst().contains("read /* and write /*."), lines().toString());
+    var writing = new Permissions(true, Names.NULL, Names.of(List.of(Bytes.utf8("/*"))));
+    apply(new AuthChange.PutRole(Role.GUEST, Permissions.ABSENT, Permissions.ABSENT, writing));
+    assertTrue(lines().getLast().contains("read /*."), lines().toString());
+  }
+
+  @Test
+  void successfulChangesAreLoggedWithTheirAuthor() {
+    captured.list.clear();
+    apply(new AuthChange.DeleteUser(ANN));
+    apply(new AuthChange.SetPassword(ANN, HASH, true));
+    apply(new AuthChange.PutUser(ANN, Bytes.EMPTY, Names.NULL, List.of(Role.ROOT), List.of()));
+    apply(new AuthChange.Switch(false));
+    assertEquals(
+        List.of(
+            "[INFO] added a user [user=ann, by=root]",
+            "[INFO] changed a user [user=ann, granted=root, by=root]",
+            "[WARN] disabled authentication [by=root]"),
+        lines());
+  }
+}
