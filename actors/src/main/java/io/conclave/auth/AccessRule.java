@@ -3,6 +3,7 @@ package io.conclave.auth;
 import io.conclave.base.Bytes;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -94,9 +95,33 @@ public final class AccessRule {
    */
   public static boolean allowsKey(
       AuthState auth, Caller caller, Bytes key, boolean write, boolean recursive) {
+    return allowsKey(auth, caller, key, write, recursive, Set.of());
+  }
+
+  /** Like {@link #allowsKey}, but ignores the roles that were set up through v3. */
+  static boolean allowsKeyByV2Role(
+      AuthState auth, Caller caller, Bytes key, boolean write, boolean recursive) {
+    return allowsKey(auth, caller, key, write, recursive, auth.marks().roles());
+  }
+
+  private static boolean allowsKey(
+      AuthState auth,
+      Caller caller,
+      Bytes key,
+      boolean write,
+      boolean recursive,
+      Set<Bytes> ignored) {
     boolean below = recursive && !(caller instanceof Caller.Guest);
-    return allows(
-        auth, caller, roles -> roles.stream().anyMatch(role -> role.allows(key, write, below)));
+    Predicate<Role> grants =
+        role -> !ignored.contains(role.name()) && role.allows(key, write, below);
+    return allows(auth, caller, roles -> roles.stream().anyMatch(grants));
+  }
+
+  /** Returns what a v1 or v2 read or watch may reveal, if {@link #allows} has admitted it. */
+  public static PathRights readRights(
+      AuthState auth, Caller caller, Bytes path, boolean recursive) {
+    return PathRights.of(
+        auth, caller, keyIn(path), false, recursive || isAtOrBelow(path, V1_WATCH));
   }
 
   /** Returns whether {@code caller} may read, or write, a v3 key or key range. */

@@ -103,8 +103,7 @@ public final class WatchCursor {
 
   /** Returns whether the event matches the query and is not before the watch's first index. */
   boolean isConcernedBy(LiveEvent live) {
-    return Long.compareUnsigned(firstIndex, live.event().index()) <= 0
-        && live.concerns(query.key(), query.recursive(), query.hidden());
+    return Long.compareUnsigned(firstIndex, live.event().index()) <= 0 && query.matches(live);
   }
 
   /** Counts the event at {@code eventPosition}, which concerns this watch, as pending. */

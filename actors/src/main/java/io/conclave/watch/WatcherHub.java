@@ -148,7 +148,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
       }
       replay =
           past.get()
-              .filter(live -> live.concerns(query.key(), query.recursive(), query.hidden()))
+              .filter(query::matches)
               .limit(query.stream() ? Long.MAX_VALUE : 1)
               .map(LiveEvent::event)
               .iterator();

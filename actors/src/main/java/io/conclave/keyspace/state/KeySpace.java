@@ -4,6 +4,7 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.PathRights;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyBrowser;
@@ -514,6 +515,15 @@ public final class KeySpace {
     return rights().allow(new Command.WithCaller(caller, false, false, command));
   }
 
+  /** Whether {@code rights} cover what a v1 or v2 read of {@code key} returns. */
+  public boolean allowsGet(PathRights rights, KeyPath key) {
+    if (rights.readsKey() && rights.readsBelow()) {
+      return true;
+    }
+    Node node = root.descendantOrNull(key.names());
+    return node == null || (node.isDirectory() ? rights.readsBelow() : rights.readsKey());
+  }
+
   /** Whether {@code caller} may read all keys of a lease; true if there is no such lease. */
   public boolean allowsKeysOf(Caller caller, long lease) {
     return !auth.isEnabled() || rights().allowKeysOfLease(caller, lease, false);
@@ -521,7 +531,7 @@ public final class KeySpace {
 
   /** Requests are checked by the latest rules, also while other members are not upgraded yet. */
   private Rights rights() {
-    return new Rights(auth, leases, Rights.STRICT_VERSION);
+    return new Rights(auth, leases, root, Rights.STRICT_VERSION);
   }
 
   /** Returns all nodes but the root for a snapshot, depth first, with children ordered by name. */

@@ -149,19 +149,19 @@ public final class KeySpaceBatch {
         command instanceof Command.WithCaller from ? from.author() : Bytes.EMPTY, cause(command));
     return applied(
         command instanceof Command.WithCaller withCaller
-            ? allows(withCaller) ? outcome(withCaller.command()) : new Outcome.Forbidden()
-            : allowsWithoutCaller(command) ? outcome(command) : new Outcome.Forbidden());
+            ? authorized(withCaller)
+            : withoutCaller(command));
   }
 
   /**
-   * Whether a command without a caller may be applied. A client's command has no caller if it was
-   * proposed before auth was enabled, or before all members could read {@link Command.WithCaller}.
-   * Once both are the case, it gets the permissions of a guest.
+   * Applies a command without a caller. A client's command has no caller if it was proposed before
+   * auth was enabled, or before all members could read {@link Command.WithCaller}. Once both are
+   * the case, it gets the permissions of a guest.
    */
-  private boolean allowsWithoutCaller(Command command) {
-    return !auth.isEnabled()
-        || cluster.commandVersion() < WITH_CALLER_VERSION
-        || allows(new Command.WithCaller(new Caller.Guest(), false, false, command));
+  private Outcome withoutCaller(Command command) {
+    return !auth.isEnabled() || cluster.commandVersion() < WITH_CALLER_VERSION
+        ? outcome(command)
+        : authorized(new Command.WithCaller(new Caller.Guest(), false, false, command));
   }
 
   private static Origin.Cause cause(Command command) {
@@ -178,8 +178,11 @@ public final class KeySpaceBatch {
     };
   }
 
-  private boolean allows(Command.WithCaller withCaller) {
-    return new Rights(auth, writes.leases(), cluster.commandVersion()).allow(withCaller);
+  private Outcome authorized(Command.WithCaller withCaller) {
+    Rights rights = new Rights(auth, writes.leases(), writes.root(), cluster.commandVersion());
+    return rights.allow(withCaller)
+        ? rights.visiblePart(withCaller, outcome(withCaller.command()))
+        : new Outcome.Forbidden();
   }
 
   private Outcome outcome(Command command) {

@@ -3,22 +3,28 @@ package io.conclave.keyspace.state;
 import io.conclave.auth.AccessRule;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.PathRights;
 import io.conclave.auth.Scope;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.Leases;
+import io.conclave.keyspace.tree.Node;
 
 /**
- * Decides whether a caller may execute a command, given the users, roles and leases of one version
- * of the key space. v3 commands follow the rules of etcd 3.4.
+ * Decides whether a caller may execute a command, given the users, roles, leases and keys of one
+ * version of the key space. v3 commands follow the rules of etcd 3.4.
  *
  * @param commandVersion selects the rules, because an old log entry must keep its outcome
  */
-record Rights(AuthState auth, Leases leases, int commandVersion) {
+record Rights(AuthState auth, Leases leases, Directory root, int commandVersion) {
   /** From this command version on, a compaction needs root, and a revocation needs a user. */
   static final int STRICT_VERSION = 6;
 
@@ -58,8 +64,53 @@ record Rights(AuthState auth, Leases leases, int commandVersion) {
   }
 
   private boolean allow(Command.WithCaller withCaller, KeyPath key) {
-    Bytes sent = withCaller.slash() && !key.isRoot() ? key.bytes().concat(SLASH) : key.bytes();
-    return AccessRule.allowsKey(auth, withCaller.caller(), sent, true, withCaller.recursive());
+    if (!AccessRule.allowsKey(
+        auth, withCaller.caller(), sent(withCaller, key), true, withCaller.recursive())) {
+      return false;
+    }
+    PathRights rights = rightsAt(withCaller, key);
+    return rights.equals(PathRights.ALL) || cover(rights, withCaller.command(), key);
+  }
+
+  /** Whether {@code rights} cover all keys that a v2 command can compare, change or let expire. */
+  private boolean cover(PathRights rights, Command command, KeyPath key) {
+    Node node = root.descendantOrNull(key.names());
+    boolean mayReplace = rights.writesKey() || node == null || node.fileOrNull() == null;
+    boolean writesTree = rights.writesKey() && rights.writesBelow();
+    return switch (command) {
+      case Command.Set set when set.dir() ->
+          set.ttl().equals(Ttl.PERMANENT) ? mayReplace : writesTree;
+      case Command.Create create when create.dir() ->
+          create.ttl().equals(Ttl.PERMANENT) || writesTree;
+      case Command.Update update when node instanceof Directory -> writesTree;
+      case Command.CreateInOrder create -> rights.writesBelow();
+      case Command.Delete delete ->
+          mayReplace && (rights.writesBelow() || !(node instanceof Directory));
+      case Command.CompareAndSwap swap -> rights.writesKey() && rights.readsKey();
+      case Command.CompareAndDelete delete -> rights.writesKey() && rights.readsKey();
+      default -> rights.writesKey();
+    };
+  }
+
+  /** Returns the outcome of a command without the stored value, if its caller may only write. */
+  Outcome visiblePart(Command.WithCaller withCaller, Outcome outcome) {
+    if (auth.isEnabled()
+        && outcome instanceof Outcome.Changed(KeyEvent event)
+        && event.prevNode().filter(previous -> !previous.dir()).isPresent()
+        && !rightsAt(withCaller, event.key()).readsKey()) {
+      return new Outcome.Changed(
+          event.refresh() ? event.withoutValues() : event.with(event.node(), null));
+    }
+    return outcome;
+  }
+
+  private PathRights rightsAt(Command.WithCaller withCaller, KeyPath key) {
+    return PathRights.of(
+        auth, withCaller.caller(), sent(withCaller, key), true, withCaller.recursive());
+  }
+
+  private static Bytes sent(Command.WithCaller withCaller, KeyPath key) {
+    return withCaller.slash() && !key.isRoot() ? key.bytes().concat(SLASH) : key.bytes();
   }
 
   /**

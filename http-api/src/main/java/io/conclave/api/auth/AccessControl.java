@@ -4,10 +4,12 @@ import io.conclave.api.MemberGateways;
 import io.conclave.auth.AccessRule;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.PathRights;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.log.Causes;
@@ -18,6 +20,7 @@ import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.watch.WatchQuery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -110,6 +113,13 @@ public final class AccessControl {
       AuthState auth, Caller caller, String method, Bytes path, boolean recursive) {
     private boolean isAllowed(AuthState by) {
       return AccessRule.allows(by, caller, method, path, recursive);
+    }
+
+    /** Returns what this request may reveal, if it is a v1 or v2 read or watch. */
+    public PathRights readRights() {
+      return auth.isEnabled()
+          ? AccessRule.readRights(auth, caller, path, recursive)
+          : PathRights.ALL;
     }
 
     private Access in(AuthState other) {
@@ -326,12 +336,20 @@ public final class AccessControl {
     return access.auth() == tree.auth() || !applies || access.isAllowed(tree.auth());
   }
 
+  /** Whether a v1 or v2 read may return what {@code tree} holds at {@code key}. */
+  public boolean allowsGet(Access access, KeySpace tree, KeyPath key) {
+    return holds(access, tree) && tree.allowsGet(access.in(tree.auth()).readRights(), key);
+  }
+
   /**
    * Returns a check of whether a watch is still allowed, which is cheap unless users or roles have
    * changed. A watch that was opened with valid credentials while authentication was off belongs to
    * that user, and can continue when authentication is switched on.
    */
-  public BooleanSupplier stillAllowed(HttpRequest request, Access access) {
+  public BooleanSupplier stillAllowed(HttpRequest request, Access access, WatchQuery query) {
+    if (!query.isCoveredBy(access.readRights())) {
+      return () -> false;
+    }
     AtomicReference<Access> last = new AtomicReference<>(access);
     if (applies && !access.auth().isEnabled() && !access.auth().users().isEmpty()) {
       caller(request, access.auth())
@@ -348,6 +366,9 @@ public final class AccessControl {
         return false;
       }
       if (last.get().auth() != tree.auth()) {
+        if (!query.isCoveredBy(last.get().in(tree.auth()).readRights())) {
+          return false;
+        }
         last.updateAndGet(before -> before.in(tree.auth()));
       }
       return true;

@@ -205,7 +205,7 @@ public final class V1Route implements RequestHandler {
    */
   private CompletionStage<HttpResponse> read(KeyPath key, boolean lists, Access allowed) {
     KeySpace tree = keys.newest();
-    if (!access.holds(allowed, tree)) {
+    if (!access.allowsGet(allowed, tree, key)) {
       return Responses.now(responses.error(AccessControl.REFUSED));
     }
     if (key.isRoot() && !lists) {
@@ -323,8 +323,9 @@ public final class V1Route implements RequestHandler {
   }
 
   private CompletionStage<HttpResponse> watch(
-      WatchQuery query, Access allowed, HttpRequest request) {
-    BooleanSupplier stillAllowed = access.stillAllowed(request, allowed);
+      WatchQuery requested, Access allowed, HttpRequest request) {
+    WatchQuery query = requested.limitedTo(allowed.readRights());
+    BooleanSupplier stillAllowed = access.stillAllowed(request, allowed, query);
     return watches
         .open(query, V1Responses.EVENTS, stillAllowed, system.scheduler())
         .thenCompose(

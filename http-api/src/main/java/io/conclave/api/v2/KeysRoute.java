@@ -155,10 +155,12 @@ public final class KeysRoute implements RequestHandler {
       Method method, HttpRequest httpRequest, KeyRequest request, Access allowed) {
     return switch (request) {
       case KeyRequest.Invalid(V2Error error) -> Responses.now(responses.error(error));
-      case KeyRequest.Watch(var query) ->
-          watches
-              .open(query, V2Json.LINES, access.stillAllowed(httpRequest, allowed), scheduler)
-              .thenApply(this::opened);
+      case KeyRequest.Watch(var requested) -> {
+        var query = requested.limitedTo(allowed.readRights());
+        yield watches
+            .open(query, V2Json.LINES, access.stillAllowed(httpRequest, allowed, query), scheduler)
+            .thenApply(this::opened);
+      }
       case KeyRequest.Get get when get.quorum() ->
           metrics.metered(
               QUORUM_GET,
@@ -201,7 +203,7 @@ public final class KeysRoute implements RequestHandler {
    */
   private CompletionStage<HttpResponse> read(
       KeySpace tree, KeyRequest.Get get, Access allowed, LogPosition raft) {
-    if (!access.holds(allowed, tree)) {
+    if (!access.allowsGet(allowed, tree, get.key())) {
       return Responses.now(responses.error(AccessControl.REFUSED));
     }
     return keys.read(
