@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
+import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.User;
@@ -284,6 +285,27 @@ final class CodecGoldenTest {
     commands.put("owner", new Command.WithCaller(new Caller.Owner(), false, true, name, delete));
     commands.put("user", new Command.WithCaller(user, false, false, name, put("a", VALUE, -1)));
     requireGolden("command-codec-v8.txt", commands);
+  }
+
+  @Test
+  void theCommandsAndMarksOfVersion9HaveTheBytesOfTheGoldenFile() {
+    Permissions none = Permissions.ABSENT;
+    Map<String, AuthChange> changes = new LinkedHashMap<>();
+    changes.put("add-user", new AuthChange.SetPassword(Bytes.utf8("ann"), VALUE, true));
+    changes.put("add-root-role", new AuthChange.PutRole(Role.ROOT, none, none, none));
+    changes.put("permit", new AuthChange.Permit(Role.GUEST, KEY.bytes(), true, false));
+    changes.put("enable", new AuthChange.Enable());
+    Map<String, Command> commands = new LinkedHashMap<>();
+    commands.put("raise-version", new Command.RaiseVersion(9));
+    changes.forEach(
+        (name, change) ->
+            commands.put(name, new Command.ChangeAuth(new AuthChange.ThroughV3(change))));
+    KeySpaceBatch batch = treeWithUsers().batch();
+    commands.values().forEach(command -> batch.apply(command, Stamp.ZERO));
+    KeySpace tree = batch.seal();
+    assertTrue(tree.auth().marks().isGuestPrivate());
+    assertEquals(List.of(Role.GUEST, Role.ROOT), List.copyOf(tree.auth().marks().roles()));
+    requireGolden("command-codec-v9.txt", commands, tree);
   }
 
   private static Command put(String key, Bytes value, long lease) {
