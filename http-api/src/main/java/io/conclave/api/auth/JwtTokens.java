@@ -87,7 +87,7 @@ public final class JwtTokens implements Tokens {
    */
   @Override
   public CompletionStage<Optional<String>> issue(
-      Caller.Known user, long revision, long clusterTime) {
+      Caller.Known user, AuthState auth, long revision, long clusterTime) {
     ObjectNode header = json.createObjectNode().put("alg", key.method()).put("typ", "JWT");
     ObjectNode claims =
         json.createObjectNode()

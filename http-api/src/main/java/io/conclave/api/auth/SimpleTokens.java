@@ -22,7 +22,7 @@ import javax.crypto.spec.SecretKeySpec;
  * The tokens of {@code --auth-token simple}, which expire when they are not used. A token consists
  * of an expiry time, a signature and the user's name. The signing key is the user's salted password
  * hash, so any member can verify a token, and a password change invalidates all tokens of that
- * user.
+ * user. Disabling authentication invalidates the tokens of all users.
  */
 public final class SimpleTokens implements Tokens {
   /**
@@ -48,16 +48,16 @@ public final class SimpleTokens implements Tokens {
 
   @Override
   public CompletionStage<Optional<String>> issue(
-      Caller.Known user, long revision, long clusterTime) {
-    return CompletableFuture.completedFuture(Optional.of(issue(user, clusterTime)));
+      Caller.Known user, AuthState auth, long revision, long clusterTime) {
+    return CompletableFuture.completedFuture(Optional.of(issue(user, auth, clusterTime)));
   }
 
-  public String issue(Caller.Known user, long clusterTime) {
+  public String issue(Caller.Known user, AuthState auth, long clusterTime) {
     long end = clusterTime + ttlMillis;
     ByteBuffer token =
         ByteBuffer.allocate(Long.BYTES + SIGNATURE_BYTES + user.name().length())
             .putLong(end)
-            .put(signature(end, user.name(), user.passwordHash()))
+            .put(signature(auth, end, user.name(), user.passwordHash()))
             .put(user.name().asBuffer());
     return Base64.getUrlEncoder().withoutPadding().encodeToString(token.array());
   }
@@ -80,7 +80,7 @@ public final class SimpleTokens implements Tokens {
     if (user.isEmpty()
         || user.get().passwordHash().isEmpty()
         || !MessageDigest.isEqual(
-            given, signature(end, user.get().name(), user.get().passwordHash()))
+            given, signature(auth, end, user.get().name(), user.get().passwordHash()))
         || !isInUse(Bytes.adopt(given), end, clusterTime)) {
       return STRANGER;
     }
@@ -103,10 +103,21 @@ public final class SimpleTokens implements Tokens {
     return true;
   }
 
-  private static byte[] signature(long end, Bytes name, Bytes key) {
+  /**
+   * Whether signatures cover the number of switches. Those of version 1.0.0 do not, so this begins
+   * only when there can be tokens to invalidate, and the marks show that no such member remains.
+   */
+  private static boolean signsSwitches(AuthState auth) {
+    return auth.switches() > 1 && auth.marks().isUsed();
+  }
+
+  private static byte[] signature(AuthState auth, long end, Bytes name, Bytes key) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
       mac.init(new SecretKeySpec(key.toArray(), ALGORITHM));
+      if (signsSwitches(auth)) {
+        mac.update(ByteBuffer.allocate(Long.BYTES).putLong(0, auth.switches()));
+      }
       mac.update(ByteBuffer.allocate(Long.BYTES).putLong(0, end));
       return mac.doFinal(name.toArray());
     } catch (GeneralSecurityException impossible) {

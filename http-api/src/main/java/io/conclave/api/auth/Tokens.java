@@ -16,7 +16,8 @@ public sealed interface Tokens permits SimpleTokens, JwtTokens {
    *
    * @param revision the revision of the tree in which the password was checked
    */
-  CompletionStage<Optional<String>> issue(Caller.Known user, long revision, long clusterTime);
+  CompletionStage<Optional<String>> issue(
+      Caller.Known user, AuthState auth, long revision, long clusterTime);
 
   /**
    * Returns the token's user, or invalid credentials if the token is invalid or has expired.

@@ -90,7 +90,7 @@ public final class V3Access {
    * member has no key to sign it.
    */
   public CompletionStage<Optional<String>> token(Caller.Known user, KeySpace tree) {
-    return tokens.issue(user, tree.revision(), clusterTime());
+    return tokens.issue(user, tree.auth(), tree.revision(), clusterTime());
   }
 
   /**

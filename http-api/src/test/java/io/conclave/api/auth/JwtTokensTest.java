@@ -64,7 +64,7 @@ final class JwtTokensTest {
   }
 
   private static Optional<String> issue(JwtTokens tokens) {
-    return tokens.issue(ANN, 7, 0).toCompletableFuture().join();
+    return tokens.issue(ANN, AuthState.NONE, 7, 0).toCompletableFuture().join();
   }
 
   private static AuthState annWith(String hash) {

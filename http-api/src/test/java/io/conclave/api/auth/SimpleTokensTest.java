@@ -3,6 +3,7 @@ package io.conclave.api.auth;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
@@ -37,7 +38,7 @@ final class SimpleTokensTest {
 
   @Test
   void anEarlyUseExtendsATokenByTheWholeTtl() {
-    String token = tokens.issue(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), users("ann=h1"), NOW);
     AuthState auth = users("ann=h1");
     long used = NOW + TTL_MILLIS / 10;
     assertEquals(user("ann", "h1"), tokens.check(token, HERE, auth, used));
@@ -46,7 +47,7 @@ final class SimpleTokensTest {
 
   @Test
   void provesItsUserUntilItEnds() {
-    String token = tokens.issue(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), users("ann=h1"), NOW);
     AuthState auth = users("ann=h1", "bob=h2");
     assertEquals(user("ann", "h1"), tokens.check(token, HERE, auth, NOW));
     assertEquals(STRANGER, tokens.check(token, HERE, auth, NOW + TTL_MILLIS));
@@ -54,7 +55,7 @@ final class SimpleTokensTest {
 
   @Test
   void doesNotEndWhileItIsUsed() {
-    String token = tokens.issue(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), users("ann=h1"), NOW);
     AuthState auth = users("ann=h1");
     long time = NOW;
     for (int uses = 0; uses < 10; uses++) {
@@ -67,14 +68,35 @@ final class SimpleTokensTest {
 
   @Test
   void endsWithThePasswordAndWithTheUser() {
-    String token = tokens.issue(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), users("ann=h1"), NOW);
     assertEquals(STRANGER, tokens.check(token, HERE, users("ann=h3"), NOW));
     assertEquals(STRANGER, tokens.check(token, HERE, users("bob=h1"), NOW));
   }
 
   @Test
+  void endsWhenAuthenticationIsDisabled() {
+    Caller.Known root = user("root", "h1");
+    AuthState auth = users("root=h1");
+    for (int round = 0; round < 3; round++) {
+      String token = tokens.issue(root, auth, NOW);
+      assertEquals(root, tokens.check(token, HERE, auth, NOW));
+      auth = auth.apply(new AuthChange.ThroughV3(new AuthChange.Switch(false))).after();
+      auth = auth.apply(new AuthChange.ThroughV3(new AuthChange.Enable())).after();
+      assertEquals(STRANGER, tokens.check(token, HERE, auth, NOW));
+    }
+  }
+
+  @Test
+  void keepsTheReleasedFormatDuringAnUpgrade() {
+    String released = "AAAAAAAQLKDUVm2YpiuKXN6MO38Zdu-P0LUL2w0IlH4Mb97oBWK7YmFubg";
+    AuthState auth = AuthState.of(true, 3, users("ann=h1").users(), List.of());
+    assertEquals(released, tokens.issue(user("ann", "h1"), auth, NOW));
+    assertEquals(user("ann", "h1"), tokens.check(released, HERE, auth, NOW));
+  }
+
+  @Test
   void whatIsNoneProvesNothing() {
-    String token = tokens.issue(user("ann", "h1"), NOW);
+    String token = tokens.issue(user("ann", "h1"), users("ann=h1"), NOW);
     AuthState auth = users("ann=h1");
     for (int i = 0; i < token.length(); i++) {
       char other = token.charAt(i) == 'A' ? 'Q' : 'A';
