@@ -8,6 +8,7 @@ import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdWriter.Version;
+import io.conclave.etcd.v3.V3Auth;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.state.ClusterMember;
@@ -95,7 +96,7 @@ final class EtcdStoreJson {
     keys();
     close();
     if (tree.auth().hasBegun()) {
-      users(tree.auth());
+      users(V3Auth.withoutPrivateGuest(tree.auth(), warning -> {}));
     }
     close();
     events();

@@ -336,8 +336,9 @@ public final class KeySpaceImport {
     Directory root = tree.frozenRoot();
     StorageState storage =
         StorageState.NONE.withInheritedBytes(root.dataBytes() + leases.heapBytes());
-    ClusterState cluster =
-        ClusterState.NONE.withCommandVersion(KeySpaceBatch.ORIGIN_VERSION).withStorage(storage);
+    int version =
+        users.marks().isUsed() ? KeySpaceBatch.V3_MARKS_VERSION : KeySpaceBatch.ORIGIN_VERSION;
+    ClusterState cluster = ClusterState.NONE.withCommandVersion(version).withStorage(storage);
     return new KeySpace(
         revision, new Stamp(0, wallTime), root, leases, history, changes, stats, cluster, users);
   }

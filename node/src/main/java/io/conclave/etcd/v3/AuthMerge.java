@@ -4,6 +4,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
+import io.conclave.auth.V3Marks;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.v3.ImportOptions.Store;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
@@ -54,13 +56,18 @@ public final class AuthMerge {
     return new Merged(auth, List.copyOf(merge.conflicts), List.copyOf(merge.warnings));
   }
 
-  private AuthState merge(AuthState givenV2, AuthState givenV3) {
+  private AuthState merge(AuthState givenV2, AuthState storedV3) {
+    AuthState givenV3 =
+        givenV2.hasBegun() ? V3Auth.withoutPrivateGuest(storedV3, warnings::add) : storedV3;
     AuthState v2 = withGuestDecided(Store.V2, givenV2, givenV3);
     AuthState v3 = withGuestDecided(Store.V3, givenV3, givenV2);
     var users = union("user", v2.usersByName(), v3.usersByName(), AuthMerge::isSame);
     var roles = union("role", v2.rolesByName(), v3.rolesByName(), AuthMerge::isSame);
+    var marked = new TreeSet<>(v3.marks().roles());
+    marked.removeIf(name -> !roles.get(name).equals(v3.rolesByName().get(name)));
     AuthState merged =
-        AuthState.of(v2.isEnabled() || v3.isEnabled(), 0, users.values(), roles.values());
+        AuthState.of(v2.isEnabled() || v3.isEnabled(), 0, users.values(), roles.values())
+            .withMarks(new V3Marks(v3.marks().isUsed(), v3.marks().isGuestPrivate(), marked));
     warnAboutAccess(Store.V2, v2, v3, merged);
     warnAboutAccess(Store.V3, v3, v2, merged);
     return merged;
@@ -72,7 +79,7 @@ public final class AuthMerge {
    * for the users that have it.
    */
   private AuthState withGuestDecided(Store store, AuthState own, AuthState other) {
-    if (!other.isEnabled() || !admitsGuests(own) || other.role(Role.GUEST).isPresent()) {
+    if (!other.isEnabled() || !admitsGuests(own) || other.anonymousRole().isPresent()) {
       return own;
     }
     String conflict =
@@ -94,7 +101,7 @@ public final class AuthMerge {
   }
 
   private static boolean admitsGuests(AuthState auth) {
-    return auth.role(Role.GUEST).filter(guest -> guest.patterns() > 0).isPresent();
+    return auth.anonymousRole().filter(guest -> guest.patterns() > 0).isPresent();
   }
 
   private <T> NavigableMap<Bytes, T> union(

@@ -36,6 +36,9 @@ final class AuthRecords {
   /** Counts the changes. etcd rejects a request that was authenticated at an older revision. */
   long revision = 1;
 
+  /** Whether the database began as a snapshot file of Conclave. */
+  boolean isFromConclave;
+
   /**
    * A user.
    *
@@ -75,8 +78,19 @@ final class AuthRecords {
     }
   }
 
+  /** Returns the revision that an export of these records has. */
+  long exportRevision() {
+    return 1L + users.size() + roles.size();
+  }
+
+  /** Whether Conclave saved these records, and etcd has granted or revoked nothing since. */
+  boolean isAsSaved() {
+    return isFromConclave && revision == exportRevision();
+  }
+
   static AuthRecords read(BoltFile database) throws IOException {
     var records = new AuthRecords();
+    records.isFromConclave = database.hasBucket(ConclaveBucket.NAME);
     records.isEnabled = database.get(AUTH, ENABLED).filter(TRUE::equals).isPresent();
     Bytes revision = database.get(AUTH, REVISION).orElse(number(1));
     if (revision.length() != Long.BYTES) {

@@ -6,6 +6,7 @@ import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.Scope;
 import io.conclave.auth.User;
+import io.conclave.auth.V3Marks;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -28,13 +31,17 @@ import java.util.stream.Stream;
  * Converts the users and roles of etcd's v3 store to ours and back, so that no client gains rights.
  *
  * <p>etcd's records can't express some of what we store: the secret after a hash, the order of v2
- * patterns, and that the role {@code guest} applies to anonymous clients. An exported record
- * therefore carries our original in a field that etcd ignores. The import uses the original only if
- * it still converts to the rest of the record, that is, if etcd has not changed the record.
+ * patterns, and the {@link V3Marks}. An exported record therefore carries our original in a field
+ * that etcd ignores. The import uses the original only if it still converts to the rest of the
+ * record, that is, if etcd has not changed the record. Any other record was set up through v3.
  */
 public final class V3Auth {
   private static final Pattern BCRYPT =
       Pattern.compile("\\$2[abxy]\\$(0[4-9]|[12]\\d|3[01])\\$[./A-Za-z0-9]{53}");
+
+  /** The role {@code root} where only etcd needs it to be stored. Its original has no role. */
+  private static final RoleRecord IMPLIED_ROOT =
+      new RoleRecord(List.of(), encode(List.of(), List.of(), V3Marks.NONE));
 
   private V3Auth() {}
 
@@ -48,7 +55,7 @@ public final class V3Auth {
 
   /** Returns a sentence for each right that clients lose when etcd serves these users by v3. */
   public static List<String> exportWarnings(AuthState auth) {
-    return auth.isEnabled() && auth.role(Role.GUEST).filter(role -> role.patterns() > 0).isPresent()
+    return auth.isEnabled() && auth.anonymousRole().filter(role -> role.patterns() > 0).isPresent()
         ? List.of(
             "etcd does not apply the role guest to v3 clients without credentials: these clients"
                 + " need a user with that role")
@@ -59,24 +66,17 @@ public final class V3Auth {
     var records = new AuthRecords();
     records.isEnabled = auth.isEnabled();
     for (User user : auth.users()) {
-      UserRecord plain = record(user, Bytes.EMPTY);
-      records.users.put(
-          user.name(),
-          user(user.name(), plain).equals(user)
-              ? plain
-              : record(user, encode(List.of(user), List.of())));
-      if (plain.roles().contains(Role.ROOT)) {
-        records.roles.put(Role.ROOT, new RoleRecord(List.of(), Bytes.EMPTY));
+      UserRecord record = record(user, encode(List.of(user), List.of(), auth.marks()));
+      records.users.put(user.name(), record);
+      if (record.roles().contains(Role.ROOT)) {
+        records.roles.put(Role.ROOT, IMPLIED_ROOT);
       }
     }
-    for (Role role : auth.roles()) {
-      List<Permission> permissions = permissions(role);
-      boolean isPlain =
-          !role.name().equals(Role.GUEST) && role(role.name(), permissions).equals(role);
-      Bytes original = isPlain ? Bytes.EMPTY : encode(List.of(), List.of(role));
-      records.roles.put(role.name(), new RoleRecord(permissions, original));
+    for (Role role : auth.rolesByName().values()) {
+      Bytes original = encode(List.of(), List.of(role), auth.marks());
+      records.roles.put(role.name(), new RoleRecord(permissions(role), original));
     }
-    records.revision = 1L + records.users.size() + records.roles.size();
+    records.revision = records.exportRevision();
     return records;
   }
 
@@ -98,16 +98,60 @@ public final class V3Auth {
     List<Role> roles = new ArrayList<>();
     records.roles.forEach(
         (name, record) -> {
-          if (!name.equals(Role.ROOT)) { // Its users may do everything, whatever it lists.
+          if (!isImpliedRoot(records, name)) {
             roles.add(original(name, record).orElseGet(() -> role(name, record.permissions())));
             warnAbout(name, record, warnings);
           }
         });
-    AuthState auth = AuthState.of(records.isEnabled, 0, users, roles);
+    AuthState auth = AuthState.of(records.isEnabled, 0, users, roles).withMarks(marks(records));
     RoleRecord guest = records.roles.get(Role.GUEST);
     if (guest == null || original(Role.GUEST, guest).isPresent()) {
       return auth;
     }
+    return withGuestRenamed(auth, warnings);
+  }
+
+  private static boolean isImpliedRoot(AuthRecords records, Bytes name) {
+    RoleRecord record = records.roles.get(name);
+    return name.equals(Role.ROOT)
+        && (record.equals(IMPLIED_ROOT) || record.original().isEmpty() && records.isAsSaved());
+  }
+
+  /** Combines the marks of all records. Version 1.0.0 saved most records without an original. */
+  private static V3Marks marks(AuthRecords records) {
+    List<V3Marks> parts = new ArrayList<>();
+    records.users.forEach(
+        (name, record) -> {
+          if (original(name, record).isPresent()) {
+            parts.add(decode(record.original()).orElseThrow().marks());
+          } else if (!records.isAsSaved()) {
+            parts.add(new V3Marks(true, false, new TreeSet<>()));
+          }
+        });
+    records.roles.forEach(
+        (name, record) -> {
+          if (original(name, record).isPresent()) {
+            parts.add(decode(record.original()).orElseThrow().marks());
+          } else if (!records.isAsSaved() && !isImpliedRoot(records, name)) {
+            parts.add(V3Marks.NONE.withRole(name));
+          }
+        });
+    SortedSet<Bytes> roles = new TreeSet<>();
+    parts.forEach(part -> roles.addAll(part.roles()));
+    return new V3Marks(
+        parts.stream().anyMatch(V3Marks::isUsed),
+        parts.stream().anyMatch(V3Marks::isGuestPrivate),
+        roles);
+  }
+
+  /**
+   * Renames a private role {@code guest}, which etcd's v2 store would give to anonymous clients.
+   */
+  public static AuthState withoutPrivateGuest(AuthState auth, Consumer<String> warnings) {
+    return auth.marks().isGuestPrivate() ? withGuestRenamed(auth, warnings) : auth;
+  }
+
+  private static AuthState withGuestRenamed(AuthState auth, Consumer<String> warnings) {
     Bytes name = unusedRoleName("guest-v3", auth);
     warnings.accept(
         "the v3 role guest is renamed to %s, because the role guest would apply to all clients"
@@ -163,11 +207,13 @@ public final class V3Auth {
           user.hasRole(from) ? new User(user.name(), user.passwordHash(), Names.of(roles)) : user);
     }
     List<Role> roles = new ArrayList<>();
-    for (Role role : auth.roles()) {
+    for (Role role : auth.rolesByName().values()) {
       Bytes name = role.name().equals(from) ? to : role.name();
       roles.add(new Role(name, role.permissions(), role.grant(), role.revoke()));
     }
-    return AuthState.of(auth.isEnabled(), auth.switches(), users, roles);
+    V3Marks marks = auth.marks();
+    return AuthState.of(auth.isEnabled(), auth.switches(), users, roles)
+        .withMarks(marks.roles().contains(from) ? marks.withRole(to) : marks);
   }
 
   /** Converts a user. One without a password gets an empty hash, which no password matches. */
@@ -243,9 +289,15 @@ public final class V3Auth {
                         < range.length() - Integer.BYTES);
   }
 
-  private static Bytes encode(List<User> users, List<Role> roles) {
+  private static Bytes encode(List<User> users, List<Role> roles, V3Marks all) {
+    SortedSet<Bytes> marked =
+        roles.stream()
+            .map(Role::name)
+            .filter(all.roles()::contains)
+            .collect(Collectors.toCollection(TreeSet::new));
+    var marks = new V3Marks(all.isUsed(), all.isGuestPrivate(), marked);
     var out = new BinaryWriter(256);
-    AuthCodec.write(out, AuthState.of(false, 0, users, roles));
+    AuthCodec.write(out, AuthState.of(false, 0, users, roles).withMarks(marks));
     return out.finish();
   }
 

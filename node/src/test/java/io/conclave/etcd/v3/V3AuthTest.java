@@ -12,6 +12,7 @@ import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.Scope;
 import io.conclave.auth.User;
+import io.conclave.auth.V3Marks;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
@@ -28,7 +29,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -152,6 +155,81 @@ final class V3AuthTest {
     AuthState v2 = on(List.of(ROOT, user("ann", HASH, "one")));
     AuthState v3 = on(List.of(ROOT), role("one", "/b"));
     assertWarns(AuthMerge.merge(v2, v3, Optional.empty()), "now get its permissions: ann");
+  }
+
+  @Test
+  void anExportKeepsTheMarksAndWhetherRootIsStored() {
+    AuthState plain =
+        on(List.of(ROOT), role("guest", "/g"), role("two", "/a"), role("three", "/b"));
+    for (AuthState auth :
+        List.of(
+            plain,
+            plain.withMarks(marks(false)),
+            plain.withMarks(marks(true)),
+            plain.withMarks(marks(false, "guest")),
+            plain.withMarks(marks(true, "guest", "three")),
+            on(List.of(ROOT)).withMarks(marks(false)),
+            on(List.of(ROOT), role("root")).withMarks(marks(false, "root")))) {
+      assertEquals(auth, V3Auth.state(V3Auth.records(auth), warnings::add), auth.marks()::toString);
+    }
+    assertEquals(List.of(), warnings);
+    assertEquals(List.of(), V3Auth.exportWarnings(plain.withMarks(marks(true))));
+  }
+
+  @Test
+  void rolesOfEtcdAreMarkedAndIncludeRoot() {
+    AuthState auth = V3Auth.state(withoutOriginals("root", "guest", "one"), warnings::add);
+    assertEquals(marks(false, "root", "guest-v3", "one"), auth.marks());
+  }
+
+  @Test
+  void rolesThatTheFirstVersionSavedAreMarkedOnlyAfterAChangeByEtcd() {
+    AuthRecords records = withoutOriginals("root", "one");
+    records.isFromConclave = true;
+    assertEquals(on(List.of(ROOT), role("one")), V3Auth.state(records, warnings::add));
+    records.revision++;
+    assertEquals(marks(false, "root", "one"), V3Auth.state(records, warnings::add).marks());
+  }
+
+  @Test
+  void aMergeMarksTheRolesThatItTakesFromV3() {
+    AuthState v2 = on(List.of(ROOT), role("two"), role("same"), role("other", "/a"));
+    AuthState v3 =
+        on(List.of(ROOT), role("same"), role("other", "/b"))
+            .withMarks(marks(false, "same", "other"));
+    assertEquals(v3.marks(), AuthMerge.merge(v2, v3, Optional.of(Store.V3)).auth().marks());
+    assertEquals(
+        marks(false, "same"), AuthMerge.merge(v2, v3, Optional.of(Store.V2)).auth().marks());
+  }
+
+  @Test
+  void aPrivateGuestStaysPrivateThroughBothStores() {
+    AuthState v3 =
+        on(List.of(ROOT, user("ann", HASH, "guest")), role("guest", "/a"))
+            .withMarks(marks(true, "guest"));
+    AuthState v2 = V3Auth.withoutPrivateGuest(v3, warnings::add).withMarks(V3Marks.NONE);
+    assertEquals(Set.of(Bytes.utf8("guest-v3")), v2.rolesByName().keySet());
+    for (AuthState other : List.of(v2, AuthState.NONE)) {
+      Merged merged = AuthMerge.merge(other, v3, Optional.empty());
+      assertEquals(List.of(), merged.conflicts());
+      assertFalse(reads(merged.auth(), ANONYMOUS, "/a"));
+      assertTrue(reads(merged.auth(), known("ann"), "/a"));
+    }
+  }
+
+  private static AuthRecords withoutOriginals(String... roles) {
+    var records = new AuthRecords();
+    records.isEnabled = true;
+    records.users.put(User.ROOT, V3Auth.record(ROOT, Bytes.EMPTY));
+    names(roles)
+        .list()
+        .forEach(name -> records.roles.put(name, new RoleRecord(List.of(), Bytes.EMPTY)));
+    records.revision = records.exportRevision();
+    return records;
+  }
+
+  private static V3Marks marks(boolean isGuestPrivate, String... roles) {
+    return new V3Marks(true, isGuestPrivate, new TreeSet<>(names(roles).list()));
   }
 
   private static void assertWarns(Merged merged, String text) {
