@@ -14,6 +14,7 @@ import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.keyspace.tree.StoredNodes;
 import io.conclave.keyspace.tree.TreeEdit;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -334,6 +335,29 @@ public final class RevisionChanges {
         }
       }
     }
+  }
+
+  /**
+   * Returns two bits for each change, in order: whether its key had a v2 TTL after it, and before
+   * it.
+   */
+  public BitSet ttlBits() {
+    BitSet bits = new BitSet();
+    int next = 0;
+    for (Part part : parts) {
+      switch (part) {
+        case Changed one -> {
+          bits.set(next++, one.after != null && one.afterOrNull().expires());
+          bits.set(next++, one.before != null && one.beforeOrNull().expires());
+        }
+        case Removed(Directory root) -> {
+          for (FlatWalk walk = new FlatWalk(root, KeyRange.ALL); walk.next(); next += 2) {
+            bits.set(next + 1, walk.file().expires());
+          }
+        }
+      }
+    }
+    return bits;
   }
 
   void writeTo(StoredChanges to) {

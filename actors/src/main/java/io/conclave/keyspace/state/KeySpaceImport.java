@@ -33,6 +33,7 @@ import io.conclave.keyspace.tree.TreeEdit;
 import io.conclave.keyspace.tree.TreeOverlay;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -59,9 +60,11 @@ public final class KeySpaceImport {
 
   private final ValueKeeper values;
   private final LongFunction<Origin> origins;
+  private final LongFunction<BitSet> ttls;
   private final TreeEdit tree = new TreeEdit(Directory.EMPTY_ROOT);
   private final List<RevisionChanges.Part> parts = new ArrayList<>();
   private long partsBytes;
+  private int nextTtlBit;
   private Optional<TreeEdit> removal = Optional.empty();
   private Bytes lastRemoved = Bytes.EMPTY;
   private PagedHistory changes;
@@ -75,8 +78,11 @@ public final class KeySpaceImport {
    * @param compacted the revision of the last compaction, or 0; earlier changes leave no history
    * @param values takes over the pages of the history, and large values that arrive as bytes
    * @param origins gives the origin of a revision, and is called in ascending order
+   * @param ttls gives the {@link RevisionChanges#ttlBits} of a revision in the same way
    */
-  public KeySpaceImport(long compacted, ValueKeeper values, LongFunction<Origin> origins) {
+  public KeySpaceImport(
+      long compacted, ValueKeeper values, LongFunction<Origin> origins, LongFunction<BitSet> ttls) {
+    this.ttls = ttls;
     this.origins = origins;
     this.values = values;
     this.changes = ChangeHistory.restored(compacted, compacted, LIMITS).paged(values);
@@ -84,7 +90,7 @@ public final class KeySpaceImport {
 
   /** Begins an import of revisions whose origins are unknown. */
   public KeySpaceImport(long compacted, ValueKeeper values) {
-    this(compacted, values, revision -> Origin.UNKNOWN);
+    this(compacted, values, revision -> Origin.UNKNOWN, revision -> new BitSet());
   }
 
   /** Returns the newest revision. */
@@ -102,6 +108,7 @@ public final class KeySpaceImport {
     if (next > revision) {
       endRevision();
       revision = next;
+      nextTtlBit = 0;
     }
   }
 
@@ -120,14 +127,23 @@ public final class KeySpaceImport {
             revisions,
             lease);
     tree.putKey(key, file, revision);
-    record(new RevisionChanges.Changed(key, file, before));
+    record(new RevisionChanges.Changed(key, forHistory(file), forHistory(before)));
+  }
+
+  /** Applies the next TTL bit. The history shows only whether there was a TTL, not its length. */
+  private FileNode forHistory(FileNode fileOrNull) {
+    boolean hadTtl = ttls.apply(revision).get(nextTtlBit++);
+    return hadTtl && fileOrNull != null
+        ? StoredNode.of(1, fileOrNull).expired().file()
+        : fileOrNull;
   }
 
   /** Deletes a key at the revision {@code at}. The key need not exist. */
   public void delete(Bytes key, long at) {
     require(at >= revision, "revision %d is out of order", at);
     advanceTo(at);
-    FileNode before = tree.root().keyOrNull(key);
+    nextTtlBit++; // A deleted key has no state after the change.
+    FileNode before = forHistory(tree.root().keyOrNull(key));
     if (before == null) {
       if (at == changes.compacted()) {
         // The compaction has removed the deleted value, so this revision can't be watched.

@@ -154,6 +154,11 @@ public record StoredNode(
     return with(Bytes.EMPTY, expires, deadline);
   }
 
+  /** Returns this node with a TTL that has run out. */
+  public StoredNode expired() {
+    return with(content, true, 0);
+  }
+
   private StoredNode with(Value value, boolean hasTtl, long expiry) {
     return new StoredNode(
         depth, name, kind, value, createdIndex, modifiedIndex, hasTtl, expiry, revisions, lease);

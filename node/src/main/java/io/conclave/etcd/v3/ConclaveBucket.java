@@ -18,7 +18,8 @@ import java.util.function.BiConsumer;
  *
  * <p>This is a stored format. The entry {@code outline/N}, with N as eight big-endian bytes, is the
  * next part of a {@link TreeOutline}, and {@code origins/N} one of the {@link StoredOrigins}. The
- * entry {@code revision} is the revision of the file.
+ * entry {@code revision} is the revision of the file, and {@code ttls/N} is a part of the {@link
+ * StoredTtls}.
  *
  * @param revision the revision of the file when the bucket was written
  */
@@ -28,6 +29,7 @@ public record ConclaveBucket(KeySpace outline, long revision) {
 
   private static final Bytes OUTLINE = Bytes.utf8("outline/");
   private static final Bytes ORIGINS = Bytes.utf8("origins/");
+  private static final Bytes TTLS = Bytes.utf8("ttls/");
   private static final String REVISION = "revision";
 
   /** Passes the entries of the bucket on, in the order of their keys. */
@@ -37,23 +39,25 @@ public record ConclaveBucket(KeySpace outline, long revision) {
         tree.changes(), part -> entries.accept(ORIGINS.concat(number(parts[0]++)), part));
     TreeOutline.write(tree, part -> entries.accept(OUTLINE.concat(number(parts[0]++)), part));
     entries.accept(Bytes.utf8(REVISION), number(tree.revision()));
+    StoredTtls.write(tree.changes(), part -> entries.accept(TTLS.concat(number(parts[0]++)), part));
   }
 
   private static Bytes number(long number) {
     return new BinaryWriter(Long.BYTES).writeLong(number).finish();
   }
 
-  /** Returns the origins in the bucket of a database; none if it has no such bucket. */
-  static StoredOrigins readOrigins(BoltFile database) throws IOException {
-    StoredOrigins origins = new StoredOrigins();
+  /** Adds what the bucket of a database records about the history, if there is such a bucket. */
+  static void readHistory(BoltFile database, StoredOrigins origins, StoredTtls ttls)
+      throws IOException {
     database.forEach(
         NAME,
         (key, value) -> {
           if (key.startsWith(ORIGINS)) {
             origins.add(value);
+          } else if (key.startsWith(TTLS)) {
+            ttls.add(value);
           }
         });
-    return origins;
   }
 
   /** Returns the bucket of a database; empty if Conclave did not write the database. */

@@ -62,9 +62,12 @@ final class EtcdDatabase {
     long compacted =
         Math.max(
             revision(database, "scheduledCompactRev"), revision(database, "finishedCompactRev"));
-    StoredOrigins origins = ConclaveBucket.readOrigins(database);
+    StoredOrigins origins = new StoredOrigins();
+    StoredTtls ttls = new StoredTtls();
+    ConclaveBucket.readHistory(database, origins, ttls);
     var reader =
-        new EtcdDatabase(database, new KeySpaceImport(compacted, values, origins::at), progress);
+        new EtcdDatabase(
+            database, new KeySpaceImport(compacted, values, origins::at, ttls::at), progress);
     database.forEachPlaced("key", reader::readRecord);
     reader.store.advanceTo(Math.max(1, compacted));
     return reader.store;

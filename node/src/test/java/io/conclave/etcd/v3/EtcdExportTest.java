@@ -53,6 +53,13 @@ class EtcdExportTest {
     KeySpace back = roundTrip(tree);
     assertSameV3(tree, back);
     assertEquals(v2Nodes(tree), v2Nodes(back));
+    long first = Math.max(tree.changes().first(), back.changes().first());
+    for (long revision = first; revision <= tree.revision(); revision++) {
+      assertEquals(
+          tree.changes().from(revision).map(RevisionChanges::ttlBits),
+          back.changes().from(revision).map(RevisionChanges::ttlBits),
+          "the TTLs at revision " + revision);
+    }
     assertSameV3(back, roundTrip(back));
   }
 
