@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.EtcdTokens;
+import io.conclave.auth.Role;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
@@ -43,6 +45,20 @@ class EtcdWriterTest {
   private static final LogPosition POSITION = new LogPosition(2, 9);
 
   @TempDir Path scratch;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TWO", "THREE"})
+  void aPrivateGuestIsRenamedInTheV2Store(Version version) throws Exception {
+    var none = Role.Permissions.ABSENT;
+    var add = new AuthChange.ThroughV3(new AuthChange.PutRole(Role.GUEST, none, none, none));
+    KeySpace tree =
+        KeySpace.initial(EtcdStore.HISTORY).apply(new Command.ChangeAuth(add), Stamp.ZERO).after();
+    Path directory = scratch.resolve("written");
+    write(tree.continuedFor(Membership.of(List.of(SELF))), version, POSITION, directory);
+    KeySpace back = read(directory).tree();
+    assertEquals(List.of(Bytes.utf8("guest-v3")), List.copyOf(back.auth().rolesByName().keySet()));
+    assertEquals(version == Version.THREE, back.commandVersion() >= KeySpaceBatch.V3_MARKS_VERSION);
+  }
 
   @ParameterizedTest
   @ValueSource(strings = {"v2.3-snapshots", "v2.3-history", "v2.3-auth", "v3.4-snapshots"})
