@@ -15,6 +15,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * An assessment of a cluster's health for operators: a one-sentence summary, and advice for each
@@ -27,6 +28,9 @@ import java.util.stream.Collectors;
  *     checked fully, and settings that protect less than they seem to
  */
 public record Diagnosis(State state, String headline, List<String> findings, List<String> notes) {
+  /** The path at which a member serves its diagnosis, also with v2 off. */
+  public static final String PATH = "/v2/stats/cluster";
+
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(30);
   private static final long SYNC_MICROS_MAX = 50_000;
@@ -70,10 +74,14 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
           "%d members tolerate %s, as %d would: an odd number is better."
               .formatted(voters.size(), failures((voters.size() - 1) / 2), fewer));
     }
+    Optional<String> anonymousAccess =
+        members.stream().flatMap(member -> member.anonymousAccess().stream()).findFirst();
     List<String> notes =
-        started.stream()
-            .filter(MemberReport::runs)
-            .flatMap(member -> notes(member).stream())
+        Stream.concat(
+                anonymousAccess.stream(),
+                started.stream()
+                    .filter(MemberReport::runs)
+                    .flatMap(member -> notes(member).stream()))
             .distinct()
             .toList();
     String count = "%d of %d members reachable".formatted(running, voters.size());
@@ -89,10 +97,11 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
       String text = "At risk: %s. No further member may fail.".formatted(count);
       return new Diagnosis(State.AT_RISK, text, findings, notes);
     }
+    String verdict = anonymousAccess.isPresent() ? "Open to anonymous clients" : "Healthy";
     String text =
         voters.size() == 1
-            ? "Healthy: a single member, which may not fail."
-            : "Healthy: %s, %d may fail.".formatted(count, mayFail);
+            ? verdict + ": a single member, which may not fail."
+            : verdict + ": %s, %d may fail.".formatted(count, mayFail);
     return new Diagnosis(State.HEALTHY, text, findings, notes);
   }
 

@@ -17,6 +17,7 @@ import java.util.OptionalLong;
  * @param runs whether the member responded, or another member is in contact with it
  * @param status the newest known status, which may be old
  * @param gap the reason if the status is missing, incomplete or out of date
+ * @param anonymousAccess the member's {@link AccessWarning}, if it was asked and has one
  */
 public record MemberReport(
     String id,
@@ -25,7 +26,8 @@ public record MemberReport(
     boolean runs,
     Optional<KnownStatus> status,
     Optional<StatusGap> gap,
-    Contact contact) {
+    Contact contact,
+    Optional<String> anonymousAccess) {
 
   /**
    * The result of a request to the member's client URLs.

@@ -67,7 +67,14 @@ final class DiagnosisTest {
 
   private static MemberReport learner(boolean runs) {
     return new MemberReport(
-        "f", "spare", true, runs, Optional.empty(), Optional.empty(), Contact.NONE);
+        "f",
+        "spare",
+        true,
+        runs,
+        Optional.empty(),
+        Optional.empty(),
+        Contact.NONE,
+        Optional.empty());
   }
 
   @Test
@@ -155,12 +162,26 @@ final class DiagnosisTest {
   private static MemberReport running(int id, MemberStatus status, int ageSeconds) {
     var known = new KnownStatus(status, Duration.ofSeconds(ageSeconds));
     return new MemberReport(
-        "" + id, "infra" + id, false, true, Optional.of(known), Optional.empty(), Contact.NONE);
+        "" + id,
+        "infra" + id,
+        false,
+        true,
+        Optional.of(known),
+        Optional.empty(),
+        Contact.NONE,
+        Optional.empty());
   }
 
   private static MemberReport withoutStatus(String id, String name, boolean runs, Contact contact) {
     return new MemberReport(
-        id, name, false, runs, Optional.empty(), Optional.of(StatusGap.OLDER_VERSION), contact);
+        id,
+        name,
+        false,
+        runs,
+        Optional.empty(),
+        Optional.of(StatusGap.OLDER_VERSION),
+        contact,
+        Optional.empty());
   }
 
   private static List<MemberReport> well(int count) {

@@ -1,11 +1,14 @@
 package io.conclave.ctl;
 
 import io.conclave.base.Bytes;
+import io.conclave.client.AccessWarning;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.client.Diagnosis;
 import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
@@ -172,8 +175,19 @@ final class AuthCommands {
 
   void enable() throws Failure {
     arguments.require(0, "No arguments accepted");
-    change(connect(), new Request("PUT", ENABLE, Map.of(), Bytes.EMPTY));
+    Cluster cluster = connect();
+    change(cluster, new Request("PUT", ENABLE, Map.of(), Bytes.EMPTY));
     out.println("Authentication Enabled");
+    out.flush();
+    cluster.restartDeadline();
+    try {
+      AccessWarning.line(cluster.withoutDebug().send(Request.get(Diagnosis.PATH), true))
+          .ifPresent(console.err()::println);
+    } catch (Failure | IOException unknown) {
+      console
+          .err()
+          .println("Warning: anonymous clients may still have access: run 'conclavectl doctor'.");
+    }
   }
 
   void disable() throws Failure {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.api.EtcdVersion;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
 import io.conclave.ctl.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Console;
@@ -34,7 +35,7 @@ final class BugReport {
           "/v2/stats/self",
           "/v2/stats/leader",
           "/v2/stats/store",
-          Reports.PATH,
+          Diagnosis.PATH,
           "/metrics");
 
   private final Arguments arguments;

@@ -9,6 +9,7 @@ import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.ClusterClient.Settings;
+import io.conclave.client.Diagnosis;
 import io.conclave.client.Exchange;
 import io.conclave.client.Failover;
 import io.conclave.client.Failover.Failed;
@@ -47,7 +48,7 @@ final class Cluster {
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
   private static final Pattern WITHOUT_CLUSTER_ID =
-      Pattern.compile("/version|/v3/.*|" + Reports.PATH);
+      Pattern.compile("/version|/v3/.*|" + Diagnosis.PATH);
 
   private static final String V2_OFF =
       "this command line needs the v2 API, which is switched off (--enable-v2=false):"

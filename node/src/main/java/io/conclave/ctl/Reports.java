@@ -1,7 +1,9 @@
 package io.conclave.ctl;
 
+import io.conclave.client.AccessWarning;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
 import io.conclave.client.MemberReport.Contact;
 import io.conclave.cluster.KnownStatus;
@@ -33,8 +35,6 @@ import java.util.stream.Stream;
  * client URLs and its clock, and covers both sides of a network partition.
  */
 final class Reports {
-  static final String PATH = "/v2/stats/cluster";
-
   private static final Set<String> RUNNING_ROLES = Set.of("leader", "follower", "learner");
 
   /**
@@ -77,7 +77,7 @@ final class Reports {
     List<String> problems = new ArrayList<>();
     for (String url : member.at("clientURLs").texts()) {
       try {
-        Response response = cluster.sendTo(url, Request.get(PATH));
+        Response response = cluster.sendTo(url, Request.get(Diagnosis.PATH));
         int status = response.status();
         if (status == 200 || status == 404) {
           Json body = status == 200 ? Json.parse(response.body()) : Json.NONE;
@@ -119,7 +119,10 @@ final class Reports {
     // A voter never becomes a learner again, so a response that shows the promotion is the newest.
     boolean isLearner =
         !entries.isEmpty() && entries.stream().allMatch(one -> one.at("isLearner").isTrue());
-    return new MemberReport(own.id(), own.name(), isLearner, runs, status, gap, own.contact());
+    Optional<String> anonymousAccess =
+        Optional.of(own.cluster().at(AccessWarning.FIELD).text()).filter(text -> !text.isEmpty());
+    return new MemberReport(
+        own.id(), own.name(), isLearner, runs, status, gap, own.contact(), anonymousAccess);
   }
 
   private static boolean hasStatus(Json entry) {

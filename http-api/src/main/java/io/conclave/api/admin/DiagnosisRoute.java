@@ -2,6 +2,9 @@ package io.conclave.api.admin;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.api.MemberGateways;
+import io.conclave.auth.AnonymousAccess;
+import io.conclave.auth.AuthState;
+import io.conclave.client.AccessWarning;
 import io.conclave.client.Diagnosis;
 import io.conclave.client.MemberReport;
 import io.conclave.cluster.KnownStatus;
@@ -38,6 +41,7 @@ public final class DiagnosisRoute {
   private final StatusBoard statuses;
 
   private CompletableFuture<ByteString> newest = new CompletableFuture<>();
+  private AuthState authOfNewest = AuthState.NONE;
   private long validUntil = System.nanoTime();
 
   public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses) {
@@ -49,9 +53,14 @@ public final class DiagnosisRoute {
     return diagnosis().thenApply(json -> Responses.of(200, Responses.JSON, json));
   }
 
-  /** Returns the diagnosis as JSON. Requests in quick succession share one result. */
+  /**
+   * Returns the diagnosis as JSON. Requests in quick succession share one result, unless the users
+   * have changed: {@code auth enable} asks for its own effect.
+   */
   private synchronized CompletionStage<ByteString> diagnosis() {
-    if (System.nanoTime() - validUntil >= 0) {
+    AuthState auth = gateways.published().tree().get().auth();
+    if (System.nanoTime() - validUntil >= 0 || auth != authOfNewest) {
+      authOfNewest = auth;
       // Measuring the local status makes system calls, which must not block an event loop.
       newest =
           CompletableFuture.supplyAsync(
@@ -66,6 +75,7 @@ public final class DiagnosisRoute {
     KeySpace tree = gateways.published().tree().get();
     Set<MemberId> reachable = gateways.published().reachable().get();
     List<ClusterMember> members = tree.members();
+    Optional<String> anonymousAccess = AnonymousAccess.warning(tree.auth());
     List<MemberReport> reports =
         members.stream()
             .map(
@@ -74,13 +84,17 @@ public final class DiagnosisRoute {
                         one,
                         tree.membership().isLearner(one.id()),
                         one.id().equals(view.self()),
-                        reachable.contains(one.id())))
+                        reachable.contains(one.id()),
+                        anonymousAccess))
             .toList();
     Diagnosis diagnosis = Diagnosis.of(reports);
     json.writeStringField("state", diagnosis.stateName());
     json.writeStringField("headline", diagnosis.headline());
     JsonDocument.writeStrings(json, "findings", diagnosis.findings());
     JsonDocument.writeStrings(json, "notes", diagnosis.notes());
+    if (anonymousAccess.isPresent()) {
+      json.writeStringField(AccessWarning.FIELD, anonymousAccess.get());
+    }
     json.writeStringField("self", view.self().toString());
     json.writeNumberField("term", view.term());
     // Earlier releases report this field, so scripts may read it.
@@ -97,7 +111,11 @@ public final class DiagnosisRoute {
   }
 
   private MemberReport report(
-      ClusterMember member, boolean isLearner, boolean isSelf, boolean isReachable) {
+      ClusterMember member,
+      boolean isLearner,
+      boolean isSelf,
+      boolean isReachable,
+      Optional<String> anonymousAccess) {
     Optional<KnownStatus> status = statuses.of(member.id());
     return new MemberReport(
         member.id().toString(),
@@ -108,7 +126,8 @@ public final class DiagnosisRoute {
         status.filter(KnownStatus::isCurrent).isPresent()
             ? Optional.empty()
             : Optional.of(statuses.gap(member.id())),
-        MemberReport.Contact.NONE);
+        MemberReport.Contact.NONE,
+        anonymousAccess);
   }
 
   private static void writeMember(

@@ -1,5 +1,6 @@
 package io.conclave.ctl.grpc;
 
+import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
@@ -8,6 +9,7 @@ import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdApi.Call;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -32,6 +34,7 @@ public final class Client implements AutoCloseable {
   private static final String NO_SECRETS_WITHOUT_TLS =
       "credentials are not sent without TLS, because another endpoint uses it";
 
+  private static final int HTTP_BYTES_MAX = 16 << 20;
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** The calls other than reads that have the same effect if they are sent twice. */
@@ -91,6 +94,24 @@ public final class Client implements AutoCloseable {
 
   public Settings settings() {
     return settings;
+  }
+
+  /** Returns an anonymous HTTP client for the endpoint in use; empty for a Unix socket. */
+  public Optional<ClusterClient> http() {
+    Address address = addresses.get(current);
+    if (address.port() == Address.UNIX) {
+      return Optional.empty();
+    }
+    String url = (address.usesTls() ? "https://" : "http://") + address.authority();
+    return Optional.of(
+        new ClusterClient(
+            MemberUrl.parse(List.of(url)),
+            new ClusterClient.Settings(
+                settings.dialTimeout(),
+                settings.commandTimeout(),
+                HTTP_BYTES_MAX,
+                settings.tls(),
+                Optional.empty())));
   }
 
   /** Returns a new client with the same settings for one endpoint. The caller closes it. */

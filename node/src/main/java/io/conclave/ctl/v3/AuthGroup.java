@@ -1,10 +1,16 @@
 package io.conclave.ctl.v3;
 
+import io.conclave.client.AccessWarning;
+import io.conclave.client.ClusterClient;
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.Diagnosis;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.Message;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -39,6 +45,21 @@ final class AuthGroup {
         send("AuthEnable");
       }
       printLines("Authentication Enabled");
+      console().out().flush();
+      warnOfAnonymousAccess();
+    }
+
+    /** A role guest that was created through v2 keeps its effect. */
+    private void warnOfAnonymousAccess() throws Failure {
+      Optional<ClusterClient> http = client().http();
+      try {
+        if (http.isPresent()) {
+          AccessWarning.line(http.get().send(Request.get(Diagnosis.PATH)))
+              .ifPresent(console().err()::println);
+        }
+      } catch (IOException onlyGrpc) {
+        // The member's log has the warning too.
+      }
     }
 
     private void grantRootRole() throws Failure {

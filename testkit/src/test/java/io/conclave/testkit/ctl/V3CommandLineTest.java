@@ -122,6 +122,29 @@ class V3CommandLineTest {
   }
 
   @Test
+  void anonymousAccessIsReportedUntilItEnds() throws Exception {
+    try (var open = new InProcessServer("m4")) {
+      open.start(List.of("--bcrypt-cost=4"));
+      open.awaitReady();
+      String at = "ETCDCTL_ENDPOINTS=" + open.clientUrl();
+      run("user add root:pw", at);
+      Outcome enabled = run("auth enable", at);
+      assertEquals(new Outcome(0, "Authentication Enabled\n", enabled.err()), enabled);
+      assertTrue(enabled.err().matches("Warning: .*guest.*\n"), enabled::err);
+      String diagnosis = run("doctor", at).out();
+      assertTrue(diagnosis.startsWith("Open to anonymous clients: "), diagnosis);
+      assertTrue(diagnosis.contains(enabled.err().replace("Warning: ", "note: ")), diagnosis);
+      run("auth disable -u root:pw", at);
+      assertEquals(enabled, run("auth enable", at, "ETCDCTL_API=3"));
+      run("role remove guest -u root:pw", at);
+      assertTrue(run("doctor", at).out().startsWith("Healthy: "));
+      run("put plain v -u root:pw", at);
+      assertEquals(4, run("get plain", at).status());
+      assertEquals(4, run("watch plain", at).status());
+    }
+  }
+
+  @Test
   void variablesConflictWithFlagsAndUnknownOnesAreNamedWithoutTheirValues() throws Exception {
     Outcome conflict = run("put a b -w json", "ETCDCTL_WRITE_OUT=fields");
     assertEquals(1, conflict.status());

@@ -24,7 +24,8 @@ export async function showVerdict() {
   const findings = [...cluster.findings, ...cluster.notes.map(text => 'Note: ' + text)];
   const chips = byName(cluster).map(member => h('a', {class: `chip dim ${isMissing(member) ? 'down' : 'healthy'}`, href: address({view: 'cluster'})},
     member.name || member.id, member.role !== 'follower' && ` (${member.role})`));
-  $('health').className = cluster.state === 'at risk' ? 'risk' : cluster.state;
+  const isRisky = cluster.state === 'at risk' || cluster.state === 'healthy' && cluster.anonymousAccess;
+  $('health').className = isRisky ? 'risk' : cluster.state;
   update($('health'), h('h2', {id: 'headline'}, cluster.headline), h('div', {class: 'chips'}, chips),
     findings.length > 0 && h('ul', {id: 'findings'}, findings.map(text => h('li', {}, text))));
   update($('self'), `${cluster.members.find(member => member.id === cluster.self)?.name ?? ''} · term ${cluster.term}`);
