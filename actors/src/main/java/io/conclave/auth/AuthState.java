@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -23,7 +24,7 @@ import java.util.function.Consumer;
  *     store
  * @param switches the number of times that authentication was enabled or disabled, plus the jump of
  *     {@link EtcdTokens} after an import
- * @param rolesByName the stored roles, which include {@code root} only if it was added through v3
+ * @param rolesByName the stored roles, which include {@code root} only in a set-up that used v3
  * @see "etcd 2.3.8 etcdserver/auth/auth.go"
  */
 public record AuthState(
@@ -140,6 +141,23 @@ public record AuthState(
     return Optional.ofNullable(usersByName.get(name)).map(User::withRootRole);
   }
 
+  /**
+   * Looks up a user in order to show or change its roles. In a set-up that used v3, the user {@code
+   * root} can lose the role {@code root} while authentication is off.
+   */
+  public Optional<User> userAsGranted(Bytes name) {
+    return marks.isUsed() && !isEnabled ? Optional.ofNullable(usersByName.get(name)) : user(name);
+  }
+
+  /** Returns the roles that v3 lists. They include {@code root} while authentication is on. */
+  public SortedSet<Bytes> v3RoleNames() {
+    SortedSet<Bytes> names = new TreeSet<>(rolesByName.keySet());
+    if (isEnabled) {
+      names.add(Role.ROOT);
+    }
+    return names;
+  }
+
   /** Looks up a role. The role {@code root} always exists. */
   public Optional<Role> role(Bytes name) {
     return name.equals(Role.ROOT)
@@ -186,7 +204,7 @@ public record AuthState(
 
   private Applied update(AuthChange.PutUser put) {
     String name = put.name().utf8();
-    Optional<User> before = user(put.name());
+    Optional<User> before = userAsGranted(put.name());
     if (before.isEmpty()) {
       return refused(404, "auth: User " + name + " does not exist.");
     }
@@ -322,12 +340,20 @@ public record AuthState(
       return refused(409, "auth: No root user available, please create one");
     }
     if (!forGuests || rolesByName.containsKey(Role.GUEST)) {
-      AuthState closed = marks.isUsed() ? withMarks(marks.withPrivateGuest()) : this;
+      AuthState closed =
+          marks.isUsed() ? withMarks(marks.withPrivateGuest()).withRootGranted() : this;
       return changed(Step.UPDATED, closed.switched(true), new Result.Done());
     }
     AuthState withGuest = with(Role.of(Role.GUEST, Permissions.EVERYTHING));
     return new Applied(
         withGuest.switched(true), new Result.Done(), List.of(Step.CREATED, Step.UPDATED));
+  }
+
+  /** Adds and grants the role {@code root}, as etcdctl 3 does before it enables authentication. */
+  private AuthState withRootGranted() {
+    Role empty = Role.of(Role.ROOT, permissions(new TreeSet<>(), new TreeSet<>()));
+    return withRoles(roles -> roles.putIfAbsent(Role.ROOT, empty))
+        .with(user(User.ROOT).orElseThrow());
   }
 
   private Applied disable() {

@@ -1,6 +1,7 @@
 package io.conclave.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AuthChange.Result;
@@ -41,8 +42,88 @@ final class AuthStateTest {
     assertEquals(Bytes.utf8("2"), auth.user(ANN).orElseThrow().passwordHash());
   }
 
+  @Test
+  void onlyASetUpWithoutV3AdmitsAnonymousClients() {
+    addRootUser();
+    change(new AuthChange.Switch(true));
+    assertTrue(auth.anonymousRole().isPresent());
+    assertEquals(List.of(Role.GUEST, Role.ROOT), List.copyOf(auth.v3RoleNames()));
+    change(new AuthChange.Switch(false));
+    change(v3(new AuthChange.Enable()));
+    assertTrue(auth.anonymousRole().isEmpty());
+    change(new AuthChange.Switch(false));
+    change(new AuthChange.Switch(true));
+    assertTrue(auth.anonymousRole().isEmpty());
+  }
+
+  @Test
+  void aRedundantGrantThroughV3MakesTheSwitchOfV2CloseTheStore() {
+    addRootUser();
+    auth = auth.apply(rolesOfRoot(List.of(Role.ROOT), List.of())).after();
+    change(new AuthChange.Switch(true));
+    assertTrue(auth.role(Role.GUEST).isEmpty());
+  }
+
+  @Test
+  void aGuestRoleOfV3IsPrivateAndItsMarksEndWithIt() {
+    addRootUser();
+    change(v3(new AuthChange.Enable()));
+    change(v3(newRole(Role.GUEST)));
+    change(v3(new AuthChange.Permit(Role.GUEST, KEYS, true, true)));
+    assertTrue(auth.anonymousRole().isEmpty());
+    change(new AuthChange.DeleteRole(Role.GUEST));
+    change(newRole(Role.GUEST));
+    assertTrue(auth.anonymousRole().isPresent());
+    assertFalse(auth.marks().roles().contains(Role.GUEST));
+  }
+
+  @Test
+  void enablingAddsTheRoleRootWhichIsDeletedOnlyWhileAuthenticationIsOff() {
+    addRootUser();
+    AuthChange delete = v3(new AuthChange.DropRole(Role.ROOT));
+    assertEquals(404, refusal(delete));
+    change(v3(new AuthChange.Enable()));
+    assertEquals(409, refusal(v3(newRole(Role.ROOT))));
+    assertEquals(403, refusal(delete));
+    change(new AuthChange.Switch(false));
+    change(delete);
+    assertTrue(auth.v3RoleNames().isEmpty());
+    change(new AuthChange.DeleteUser(User.ROOT));
+    assertEquals(V3Marks.NONE, auth.marks());
+  }
+
+  @Test
+  void rootLosesItsRoleUntilItIsGrantedOrAuthenticationIsEnabled() {
+    addRootUser();
+    AuthChange revoke = rolesOfRoot(List.of(), List.of(Role.ROOT));
+    change(revoke);
+    assertFalse(auth.userAsGranted(User.ROOT).orElseThrow().hasRole(Role.ROOT));
+    assertEquals(409, refusal(revoke));
+    change(rolesOfRoot(List.of(Role.ROOT), List.of()));
+    change(revoke);
+    change(v3(new AuthChange.Enable()));
+    change(new AuthChange.Switch(false));
+    assertTrue(auth.userAsGranted(User.ROOT).orElseThrow().hasRole(Role.ROOT));
+  }
+
+  private void addRootUser() {
+    change(new AuthChange.SetPassword(User.ROOT, Bytes.utf8("1"), true));
+  }
+
+  private static AuthChange v3(AuthChange change) {
+    return new AuthChange.ThroughV3(change);
+  }
+
+  private static AuthChange rolesOfRoot(List<Bytes> grant, List<Bytes> revoke) {
+    return v3(new AuthChange.PutUser(User.ROOT, Bytes.EMPTY, Names.NULL, grant, revoke));
+  }
+
+  private static AuthChange newRole(Bytes name) {
+    return new AuthChange.PutRole(name, none(), Role.Permissions.ABSENT, Role.Permissions.ABSENT);
+  }
+
   private void addRole() {
-    change(new AuthChange.PutRole(APP, none(), Role.Permissions.ABSENT, Role.Permissions.ABSENT));
+    change(newRole(APP));
   }
 
   private static Role.Permissions none() {

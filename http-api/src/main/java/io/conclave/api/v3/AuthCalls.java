@@ -172,14 +172,14 @@ public final class AuthCalls implements Calls {
               : Reply.now(done(context));
       case "AuthStatus" -> Reply.now(Reply.of(status(context)));
       case "UserList" -> names(context, "users", auth.users().stream().map(User::name));
-      case "RoleList" -> names(context, "roles", auth.rolesByName().keySet().stream());
+      case "RoleList" -> names(context, "roles", auth.v3RoleNames().stream());
       case "UserGet" ->
-          auth.user(context.get("name"))
+          auth.userAsGranted(context.get("name"))
               .map(user -> names(context, "roles", user.roles().list().stream().sorted()))
               .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_USER));
       case "RoleGet" ->
           auth.role(context.get("role"))
-              .filter(role -> auth.isEnabled() || auth.rolesByName().containsKey(role.name()))
+              .filter(role -> isListedOrGranted(auth, role.name()))
               .map(role -> Reply.now(Reply.of(response(context).setAll("perm", permissions(role)))))
               .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_ROLE));
       case "UserAdd" ->
@@ -212,6 +212,14 @@ public final class AuthCalls implements Calls {
             context, new AuthChange.Permit(context.get("role"), keys.pattern(), false, false));
       }
     };
+  }
+
+  /**
+   * The role {@code root} can be granted without being added, and clients look up a user's roles.
+   */
+  private static boolean isListedOrGranted(AuthState auth, Bytes role) {
+    return auth.v3RoleNames().contains(role)
+        || auth.users().stream().anyMatch(user -> user.hasRole(role));
   }
 
   private Message response(CallContext context) {

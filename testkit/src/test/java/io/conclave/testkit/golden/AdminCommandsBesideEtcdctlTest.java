@@ -120,6 +120,10 @@ class AdminCommandsBesideEtcdctlTest {
       endpoint health --user ann:new -w json
       user get root --user root:first
       auth disable --user root --password first
+      role list
+      role get root -w json
+      user revoke-role root root
+      user get root
       role revoke-permission app
       role revoke-permission app one
       role revoke-permission app one
