@@ -79,13 +79,21 @@ final class ApiChoice {
       return true;
     }
     boolean isAboutKeys = arguments.command().orElseThrow().group().isEmpty();
-    return Cluster.given(
+    Cluster cluster =
+        Cluster.given(
             arguments.without(Option.USERNAME).without(Option.DEBUG),
             console,
-            isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT)
-        .lacksV2()
-        .orElseGet(
-            () -> V3_TLS_VARIABLES.stream().anyMatch(name -> !console.variable(name).isEmpty()));
+            isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT);
+    Optional<Boolean> lacksV2 = cluster.lacksV2();
+    // etcd 3's guides add the role root, which v2 always refuses.
+    boolean addsRoot =
+        arguments.command().orElseThrow() == Command.ROLE_ADD
+            && arguments.positional().equals(List.of("root"));
+    if (addsRoot && lacksV2.isPresent() && cluster.reportsV3()) {
+      return true;
+    }
+    return lacksV2.orElseGet(
+        () -> V3_TLS_VARIABLES.stream().anyMatch(name -> !console.variable(name).isEmpty()));
   }
 
   static boolean isV3(List<String> words, Console console) throws Failure {
