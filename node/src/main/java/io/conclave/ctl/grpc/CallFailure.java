@@ -75,9 +75,10 @@ public final class CallFailure extends Failure {
     return code == Code.UNAVAILABLE || code == Code.DEADLINE_EXCEEDED;
   }
 
-  /** Returns whether a new token is needed. */
+  /** Returns whether a new token is needed, or a first one after authentication was enabled. */
   public boolean isAboutToken() {
     return description.endsWith("etcdserver: invalid auth token")
+        || description.endsWith("etcdserver: user name is empty")
         || description.endsWith("etcdserver: revision of auth store is old");
   }
 }

@@ -43,7 +43,7 @@ public final class ResumingWatch implements AutoCloseable {
                 .orElseThrow(() -> new CallFailure(Code.UNAVAILABLE, "the member ended the watch"));
         var canceled =
             new CallFailure(Code.UNAUTHENTICATED, response.bytes("cancel_reason").utf8());
-        if (canceled.isAboutToken()) {
+        if (canceled.isAboutToken() && client.settings().credentials().isPresent()) {
           throw canceled;
         }
         advance(response);
