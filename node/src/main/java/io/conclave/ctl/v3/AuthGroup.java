@@ -49,7 +49,7 @@ final class AuthGroup {
       warnOfAnonymousAccess();
     }
 
-    /** A role guest that was created through v2 keeps its effect. */
+    /** If v2 has already enabled authentication, its role guest keeps its effect. */
     private void warnOfAnonymousAccess() throws Failure {
       Optional<ClusterClient> http = client().http();
       try {

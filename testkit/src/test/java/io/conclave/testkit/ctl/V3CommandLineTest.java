@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.grpc.Client;
+import io.conclave.net.grpc.Message;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.ctl.Etcdctl.Running;
 import io.conclave.testkit.golden.InProcessServer;
@@ -16,10 +19,12 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -122,6 +127,37 @@ class V3CommandLineTest {
   }
 
   @Test
+  void theStepsOfEtcd3CloseTheStoreAndARunningCommandLogsIn() throws Exception {
+    try (var closed = new InProcessServer("m5")) {
+      closed.start(List.of("--bcrypt-cost=4"));
+      closed.awaitReady();
+      String at = "ETCDCTL_ENDPOINTS=" + closed.clientUrl();
+      Duration wait = ProcessCluster.PATIENCE;
+      var settings =
+          new Client.Settings(
+              Optional.empty(),
+              false,
+              Optional.of(new Credentials("root", "pw")),
+              wait,
+              wait,
+              wait,
+              wait,
+              Optional.empty());
+      try (var early = new Client(List.of(closed.clientUrl().toString()), settings)) {
+        Message list = Message.of("MemberListRequest");
+        early.call("Cluster/MemberList", list);
+        assertEquals(printed("Role root created\n"), run("role add root", at));
+        run("user add root:pw", at);
+        run("user grant-role root root", at);
+        assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
+        assertEquals(
+            new Outcome(1, "", "Error: etcdserver: user name is empty\n"), run("put /a 1", at));
+        assertEquals(1, early.call("Cluster/MemberList", list).messages("members").size());
+      }
+    }
+  }
+
+  @Test
   void anonymousAccessIsReportedUntilItEnds() throws Exception {
     try (var open = new InProcessServer("m4")) {
       open.start(List.of("--bcrypt-cost=4"));
@@ -134,9 +170,13 @@ class V3CommandLineTest {
       String diagnosis = run("doctor", at).out();
       assertTrue(diagnosis.startsWith("Open to anonymous clients: "), diagnosis);
       assertTrue(diagnosis.contains(enabled.err().replace("Warning: ", "note: ")), diagnosis);
-      run("auth disable -u root:pw", at);
-      assertEquals(enabled, run("auth enable", at, "ETCDCTL_API=3"));
-      run("role remove guest -u root:pw", at);
+      assertEquals(enabled, run("auth enable --user root:pw", at, "ETCDCTL_API=3"));
+      String remedy = enabled.err().strip().split("ETCDCTL_API=3 conclavectl ")[1];
+      assertEquals(
+          printed("Role guest deleted\n"), run(remedy + " --password pw", at, "ETCDCTL_API=3"));
+      assertTrue(run("doctor", at).out().startsWith("Healthy: "));
+      assertEquals(0, run("auth disable -u root:pw", at).status());
+      assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
       assertTrue(run("doctor", at).out().startsWith("Healthy: "));
       run("put plain v -u root:pw", at);
       assertEquals(4, run("get plain", at).status());

@@ -194,8 +194,13 @@ final class BrowserTest {
     send("PUT", "/v2/auth/roles/app", APP_ROLE);
     send("PUT", "/v2/auth/users/app", APP_USER);
     send("PUT", "/v2/auth/enable", "");
-    send("DELETE", "/v2/auth/roles/guest", "", ROOT);
     try {
+      open("cluster");
+      awaitText("headline", "Open to anonymous clients");
+      awaitText("findings", "read /* and write /*", "role delete guest");
+      browser.await("document.getElementById('health').className === 'risk'");
+      send("DELETE", "/v2/auth/roles/guest", "", ROOT);
+      awaitText("headline", "Healthy");
       open("keys?prefix=/");
       awaitText("problem", "Log in to read this.");
       browser.await("!document.getElementById('login').hidden");
