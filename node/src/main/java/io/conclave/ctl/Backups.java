@@ -10,9 +10,11 @@ import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.node.bootstrap.OriginSearch;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
 import io.conclave.persistence.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -140,10 +142,22 @@ final class Backups {
             .ofEtcd(path(data), journal(), path(copy), options, arguments.is(Option.BUMP_REVISION));
       } else {
         DataLayout layout = layout(data);
-        Backup.ofDirectory(layout.home(), layout.separateJournal(), path(copy));
+        Backup.ofDirectory(layout.home(), layout.separateJournal(), origin(layout), path(copy));
       }
     } catch (IOException failed) {
       throw refused(failed);
+    }
+  }
+
+  /** A damaged note must neither prevent the rescue of the keys nor open the restored cluster. */
+  private ClusterOrigin origin(DataLayout layout) throws IOException {
+    try {
+      return OriginSearch.stored(layout, Optional.empty());
+    } catch (StartRefused damaged) {
+      console
+          .err()
+          .println("The member's file 'origin' is damaged, so the backup gets etcd 3's TLS rules.");
+      return new ClusterOrigin(true, true);
     }
   }
 

@@ -14,7 +14,9 @@ import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.V3Auth;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
+import io.conclave.node.bootstrap.DatabaseOrigin;
 import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -49,12 +51,13 @@ final class EtcdBackups {
    */
   void ofEtcd(Path source, Optional<Path> log, Path copy, ImportOptions options, boolean bump)
       throws IOException {
+    ClusterOrigin origin = DatabaseOrigin.of(source).orElse(ClusterOrigin.NEW);
     if (Files.isRegularFile(source)) {
       if (SourceFile.of(source) == SourceFile.BACKUP) {
         throw new IOException(source + " is a backup already: --restore-from takes it as it is");
       }
       EtcdImport imported = EtcdImport.ofFile(source, options);
-      save(imported, imported.continuing(0), copy, bump, Optional.empty());
+      save(imported, imported.continuing(0).withOrigin(origin), copy, bump, Optional.empty());
       return;
     }
     EtcdDirectory etcd = EtcdDirectory.at(source, log).orElseThrow();
@@ -65,7 +68,7 @@ final class EtcdBackups {
         runs || use.isUsed()
             ? Optional.of("etcd")
             : EtcdShutdownCheck.findRunningMember(imported.data().members(), url -> true);
-    save(imported, imported.backup(survivor.isEmpty()), copy, bump, survivor);
+    save(imported, imported.backup(survivor.isEmpty()).withOrigin(origin), copy, bump, survivor);
   }
 
   /** Writes a backup of etcd, and prints its contents and how a new cluster continues from it. */

@@ -3,6 +3,7 @@ package io.conclave.etcd;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +91,8 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
    * @param clusterId the id of the new cluster, or 0 for a new id
    */
   public Backup continuing(long clusterId) {
-    return new Backup(data.tree(), START, data.fingerprint(), Optional.of(clusterId), true);
+    return new Backup(
+        data.tree(), START, data.fingerprint(), Optional.of(clusterId), true, ClusterOrigin.ETCD_3);
   }
 
   /** Returns the end of etcd's log as {@code up to TERM/INDEX: }, or "" for a snapshot file. */

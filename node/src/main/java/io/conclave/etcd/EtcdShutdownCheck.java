@@ -3,6 +3,7 @@ package io.conclave.etcd;
 import io.conclave.etcd.EtcdData.Member;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -95,6 +96,7 @@ public final class EtcdShutdownCheck {
         data.position(),
         mark,
         ended ? Optional.of(data.clusterId()) : Optional.empty(),
-        false);
+        false,
+        ClusterOrigin.NEW);
   }
 }

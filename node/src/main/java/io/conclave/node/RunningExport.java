@@ -3,6 +3,7 @@ package io.conclave.node;
 import io.conclave.api.SnapshotFile;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.ClusterOrigin;
 import io.conclave.persistence.PersistenceSettings;
 import io.conclave.persistence.RunningBackup;
 import io.conclave.raft.core.LogPosition;
@@ -21,12 +22,13 @@ final class RunningExport implements SnapshotFile {
     this.releaseValues = releaseValues;
   }
 
-  static SnapshotFile open(KeySpace tree, LogPosition position, ClassicActorSystemProvider member)
+  static SnapshotFile open(
+      KeySpace tree, LogPosition position, ClusterOrigin origin, ClassicActorSystemProvider member)
       throws IOException {
     Path scratch = PersistenceSettings.of(member).directory();
     Runnable releaseValues = RunningBackup.holdValues(member);
     try {
-      return new RunningExport(EtcdExport.of(tree, position, scratch), releaseValues);
+      return new RunningExport(EtcdExport.of(tree, position, origin, scratch), releaseValues);
     } catch (IOException | RuntimeException | Error failure) {
       releaseValues.run();
       throw failure;

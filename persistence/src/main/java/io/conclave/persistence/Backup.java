@@ -44,13 +44,15 @@ import java.util.function.Consumer;
  *     that may have issued later indexes
  * @param keepsRevisions whether a new cluster continues from it whatever its age, because it has
  *     etcd's v3 data. {@code endedCluster} is then present
+ * @param origin the origin of the source cluster, which a restored cluster inherits
  */
 public record Backup(
     KeySpace tree,
     LogPosition position,
     String mark,
     Optional<Long> endedCluster,
-    boolean keepsRevisions) {
+    boolean keepsRevisions,
+    ClusterOrigin origin) {
   /** File name of a backup that is stored as a data directory, relative to {@code member}. */
   public static final String FILE = "backup.snapshot";
 
@@ -83,8 +85,11 @@ public record Backup(
           isOfMember || end.equals(HardState.INITIAL)
               ? Optional.empty()
               : Optional.of(end.vote().value());
-      return new Backup(
-          loaded.tree(), position, mark, ended, ended.isPresent() && end.commit() == 0);
+      boolean keepsRevisions = ended.isPresent() && end.commit() == 0;
+      ClusterOrigin origin =
+          ClusterOrigin.ofCode(read.meta().bootstrapHash())
+              .orElse(new ClusterOrigin(keepsRevisions, true));
+      return new Backup(loaded.tree(), position, mark, ended, keepsRevisions, origin);
     } catch (HeapTooSmall tooLarge) {
       throw new IOException(tooLarge.getMessage(), tooLarge);
     } catch (DamagedData damage) {
@@ -112,11 +117,12 @@ public record Backup(
    *
    * @param state the hard state to store with the tree. In a backup, {@link HardState#INITIAL}
    *     marks a copy; versions that know no other value treat every backup as a copy
+   * @param bootstrapHash in a backup, the {@link ClusterOrigin#code}. No release reads a hash
+   *     there, because a restored cluster has a new one
    */
-  static SnapshotHandle handle(KeySpace tree, LogPosition position, HardState state) {
-    var meta =
-        new SnapshotMeta(
-            position, tree.membership(), BootstrapEntry.hash(tree.membership()), tree.stamp());
+  static SnapshotHandle handle(
+      KeySpace tree, LogPosition position, HardState state, long bootstrapHash) {
+    var meta = new SnapshotMeta(position, tree.membership(), bootstrapHash, tree.stamp());
     var owner = new SnapshotOwner(0, state, true);
     return new SnapshotHandle(meta, owner, SnapshotHandle.Tree.of(tree));
   }
@@ -176,14 +182,17 @@ public record Backup(
    * @param copy the new data directory; it must not contain a {@code member} directory yet
    * @throws IOException with a one-sentence message for the user
    */
-  public static void ofDirectory(Path dataDirectory, Optional<Path> journal, Path copy)
+  public static void ofDirectory(
+      Path dataDirectory, Optional<Path> journal, ClusterOrigin origin, Path copy)
       throws IOException {
     Path member = dataDirectory.resolve("member");
     if (Files.notExists(member)) {
       throw new IOException(dataDirectory + " is not the data directory of a member");
     }
     refuseExisting(copy);
-    ofMember(member, journal.orElse(member.resolve("journal"))).writeTo(copy, file -> {});
+    ofMember(member, journal.orElse(member.resolve("journal")))
+        .withOrigin(origin)
+        .writeTo(copy, file -> {});
   }
 
   private static void refuseExisting(Path copy) throws IOException {
@@ -264,12 +273,17 @@ public record Backup(
     if (applied.position().equals(LogPosition.ORIGIN)) {
       throw new IOException(member + " holds no data");
     }
-    return new Backup(applied.tree(), applied.position(), "", Optional.empty(), false);
+    return new Backup(
+        applied.tree(), applied.position(), "", Optional.empty(), false, ClusterOrigin.UNRECORDED);
   }
 
   /** Returns this backup marked as a copy, whose source cluster may have kept running. */
   public Backup asCopy() {
-    return new Backup(tree, position, mark, Optional.empty(), false);
+    return new Backup(tree, position, mark, Optional.empty(), false, origin);
+  }
+
+  public Backup withOrigin(ClusterOrigin other) {
+    return new Backup(tree, position, mark, endedCluster, keepsRevisions, other);
   }
 
   /** Describes the backup: {@code 43 keys (index 57, last change 2026-01-31T12:00:00Z)}. */
@@ -297,7 +311,7 @@ public record Backup(
         endedCluster
             .map(id -> new HardState(position.term(), new MemberId(id), commit))
             .orElse(HardState.INITIAL);
-    write(handle(tree, position, end), target, progress);
+    write(handle(tree, position, end, origin.code()), target, progress);
   }
 
   /**
@@ -318,7 +332,11 @@ public record Backup(
     KeySpace restored =
         endedCluster.isPresent() ? tree.continuedFor(founders) : tree.restoredFor(founders);
     SnapshotHandle handle =
-        handle(restored, position, new HardState(position.term(), MemberId.NONE, position.index()));
+        handle(
+            restored,
+            position,
+            new HardState(position.term(), MemberId.NONE, position.index()),
+            BootstrapEntry.hash(restored.membership()));
     if (TreeCodec.separatesValues(restored)) {
       RestoredSnapshot.write(restored, handle, snapshots, progress);
     } else {

@@ -26,14 +26,15 @@ public final class RunningBackup {
    * @return the file, open for reading; it is already unlinked, and disappears when it is closed
    */
   public static FileChannel write(
-      KeySpace tree, LogPosition position, ClassicActorSystemProvider member) throws IOException {
+      KeySpace tree, LogPosition position, ClusterOrigin origin, ClassicActorSystemProvider member)
+      throws IOException {
     PersistenceSettings settings = PersistenceSettings.of(member);
     Path directory = settings.directory();
     Path file = directory.resolve(UNSENT);
     DiskReserve reserve = DiskReserve.of(directory, settings.diskReserveBytes());
     Runnable hold = holdValues(member);
     try {
-      SnapshotHandle handle = Backup.handle(tree, position, HardState.INITIAL);
+      SnapshotHandle handle = Backup.handle(tree, position, HardState.INITIAL, origin.code());
       SnapshotWriter.write(file, handle, Backup.spaceCheck(directory, reserve), false);
       SnapshotReader.verify(file);
       return FileChannel.open(file, READ, DELETE_ON_CLOSE);

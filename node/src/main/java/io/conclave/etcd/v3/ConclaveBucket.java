@@ -7,6 +7,7 @@ import io.conclave.etcd.format.BoltFile;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.TreeOutline;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.ClusterOrigin;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -19,7 +20,7 @@ import java.util.function.BiConsumer;
  * <p>This is a stored format. The entry {@code outline/N}, with N as eight big-endian bytes, is the
  * next part of a {@link TreeOutline}, and {@code origins/N} one of the {@link StoredOrigins}. The
  * entry {@code revision} is the revision of the file, and {@code ttls/N} is a part of the {@link
- * StoredTtls}.
+ * StoredTtls}. The entry {@code cluster} is the {@link ClusterOrigin#code}.
  *
  * @param revision the revision of the file when the bucket was written
  */
@@ -29,11 +30,13 @@ public record ConclaveBucket(KeySpace outline, long revision) {
 
   private static final Bytes OUTLINE = Bytes.utf8("outline/");
   private static final Bytes ORIGINS = Bytes.utf8("origins/");
+  private static final String CLUSTER = "cluster";
   private static final Bytes TTLS = Bytes.utf8("ttls/");
   private static final String REVISION = "revision";
 
   /** Passes the entries of the bucket on, in the order of their keys. */
-  public static void write(KeySpace tree, BiConsumer<Bytes, Bytes> entries) {
+  public static void write(KeySpace tree, ClusterOrigin origin, BiConsumer<Bytes, Bytes> entries) {
+    entries.accept(Bytes.utf8(CLUSTER), number(origin.code()));
     long[] parts = {0};
     StoredOrigins.write(
         tree.changes(), part -> entries.accept(ORIGINS.concat(number(parts[0]++)), part));
@@ -44,6 +47,21 @@ public record ConclaveBucket(KeySpace outline, long revision) {
 
   private static Bytes number(long number) {
     return new BinaryWriter(Long.BYTES).writeLong(number).finish();
+  }
+
+  /**
+   * Returns the origin of the cluster that last ran on a database. Only an etcd that runs stores a
+   * cluster version in a snapshot file of Conclave; a restore does not.
+   */
+  public static ClusterOrigin clusterOrigin(BoltFile database) throws IOException {
+    if (!database.hasBucket(NAME) || database.get("cluster", "clusterVersion").isPresent()) {
+      return ClusterOrigin.ETCD_3;
+    }
+    return database
+        .get(NAME, CLUSTER)
+        .filter(code -> code.length() == Long.BYTES)
+        .flatMap(code -> ClusterOrigin.ofCode(new BinaryReader(code).readLong()))
+        .orElse(ClusterOrigin.UNRECORDED);
   }
 
   /** Adds what the bucket of a database records about the history, if there is such a bucket. */

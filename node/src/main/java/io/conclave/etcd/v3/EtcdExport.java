@@ -6,6 +6,7 @@ import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import java.io.Closeable;
 import java.io.IOException;
@@ -48,9 +49,10 @@ public final class EtcdExport implements Closeable {
    * @param position the position of the last entry applied to {@code tree}
    * @param scratch an existing directory for unlinked temporary files
    */
-  public static EtcdExport of(KeySpace tree, LogPosition position, Path scratch)
-      throws IOException {
-    Map<String, Bucket> own = Map.of(ConclaveBucket.NAME, entries -> writeV2(tree, entries));
+  public static EtcdExport of(
+      KeySpace tree, LogPosition position, ClusterOrigin origin, Path scratch) throws IOException {
+    Map<String, Bucket> own =
+        Map.of(ConclaveBucket.NAME, entries -> writeOwn(tree, origin, entries));
     return plan(tree, tree.revision(), position, Map.of(), own, scratch);
   }
 
@@ -108,10 +110,12 @@ public final class EtcdExport implements Closeable {
     }
   }
 
-  private static void writeV2(KeySpace tree, BoltWriter.Entries entries) throws IOException {
+  private static void writeOwn(KeySpace tree, ClusterOrigin origin, BoltWriter.Entries entries)
+      throws IOException {
     try {
       ConclaveBucket.write(
           tree,
+          origin,
           (key, value) -> {
             try {
               entries.put(key, value);

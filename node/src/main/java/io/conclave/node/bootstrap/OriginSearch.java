@@ -1,19 +1,18 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.etcd.SourceFile;
+import static io.conclave.persistence.ClusterOrigin.UNRECORDED;
+
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.TakeoverNote;
-import io.conclave.node.flags.ClusterOrigin;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,9 +21,6 @@ import java.util.Optional;
 /** Determines the {@link ClusterOrigin} of a starting member, without writing anything. */
 public final class OriginSearch {
   private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(1);
-
-  /** The origin of a cluster from a release that kept no note, while there is no sign of etcd 3. */
-  private static final ClusterOrigin UNRECORDED = new ClusterOrigin(false, true);
 
   private OriginSearch() {}
 
@@ -41,8 +37,8 @@ public final class OriginSearch {
       throws StartRefused {
     try {
       if (restoring.isPresent()) {
-        boolean hasV3Data = restoring.get().backup().filter(Backup::keepsRevisions).isPresent();
-        return new ClusterOrigin(hasV3Data || namesDataOfEtcd3(settings), false);
+        return DatabaseOrigin.of(restoring.get().file())
+            .orElseGet(() -> restoring.get().backup().orElseThrow().origin());
       }
       return bootstrap.isPresent()
           ? atFirstStart(settings, bootstrap.get(), log)
@@ -67,11 +63,28 @@ public final class OriginSearch {
   }
 
   private static ClusterOrigin atRestart(NodeSettings settings) throws IOException, StartRefused {
-    Path member = DataDirectory.layoutOf(settings).member();
-    ClusterOrigin noted = OriginNote.read(member).orElse(UNRECORDED);
-    return noted.equals(UNRECORDED)
-        ? new ClusterOrigin(namesDataOfEtcd3(settings) || othersKnowOfEtcd3(member, settings), true)
-        : noted;
+    DataLayout layout = DataDirectory.layoutOf(settings);
+    ClusterOrigin stored = stored(layout, settings.restoreFrom());
+    return stored.equals(UNRECORDED)
+        ? new ClusterOrigin(othersKnowOfEtcd3(layout.member(), settings), true)
+        : stored;
+  }
+
+  /**
+   * Returns the origin that a member's files show. Without a note, the data that it began with
+   * decides.
+   *
+   * @throws StartRefused if the note is damaged
+   */
+  public static ClusterOrigin stored(DataLayout layout, Optional<Path> restoredFrom)
+      throws IOException, StartRefused {
+    return OriginNote.read(layout.member())
+        .orElseGet(
+            () ->
+                new ClusterOrigin(
+                    DatabaseOrigin.isEtcd3(layout.root())
+                        || restoredFrom.filter(DatabaseOrigin::isEtcd3).isPresent(),
+                    true));
   }
 
   /** Asking can delay the start, so it is done only if the answer could close an open port. */
@@ -83,23 +96,6 @@ public final class OriginSearch {
     return askOthers(client, PeerUrls.read(member).orElse(PeerUrls.NONE), settings)
         .filter(ClusterOrigin::fromEtcd3)
         .isPresent();
-  }
-
-  /** Whether the data directory or {@code --restore-from} has the database of an etcd 3. */
-  private static boolean namesDataOfEtcd3(NodeSettings settings) {
-    return DataDirectory.layoutOf(settings).isBesideEtcd()
-        || settings.restoreFrom().filter(OriginSearch::hasDatabase).isPresent();
-  }
-
-  private static boolean hasDatabase(Path source) {
-    try {
-      return Files.isRegularFile(source)
-          ? SourceFile.of(source) == SourceFile.ETCD_DATABASE
-          : DataLayout.of(source, Optional.empty()).isBesideEtcd()
-              || Files.exists(source.resolve("snap/db"));
-    } catch (IOException unreadable) {
-      return false; // a member that has its data must restart without the source
-    }
   }
 
   /** Asks the other members until one knows the origin. Returns empty if none responds. */

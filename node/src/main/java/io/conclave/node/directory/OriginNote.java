@@ -1,8 +1,8 @@
 package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
-import io.conclave.node.flags.ClusterOrigin;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.persistence.ClusterOrigin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

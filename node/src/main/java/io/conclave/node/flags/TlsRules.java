@@ -1,5 +1,6 @@
 package io.conclave.node.flags;
 
+import io.conclave.persistence.ClusterOrigin;
 import java.util.Optional;
 
 /**

@@ -14,6 +14,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.persistence.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
 import java.io.IOException;
@@ -178,7 +179,8 @@ class EtcdExportTest {
   }
 
   private KeySpace roundTrip(KeySpace source) throws IOException {
-    try (EtcdExport export = EtcdExport.of(source, new LogPosition(2, 9), scratch)) {
+    try (EtcdExport export =
+        EtcdExport.of(source, new LogPosition(2, 9), ClusterOrigin.NEW, scratch)) {
       return imported(export);
     }
   }

@@ -3,28 +3,42 @@ package io.conclave.node.bootstrap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.conclave.base.Bytes;
 import io.conclave.etcd.Samples;
+import io.conclave.etcd.format.BoltWriter.Bucket;
+import io.conclave.etcd.v3.ConclaveBucket;
+import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.TakeoverNote;
-import io.conclave.node.flags.ClusterOrigin;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.node.log.StartupLog;
+import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
+import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class OriginSearchTest {
+  private static final KeySpace TREE = KeySpace.initial(10);
+  private static final LogPosition POSITION = new LogPosition(1, 1);
+
   private final StartupLog log = new CapturedLog().log();
   @TempDir private Path home;
 
@@ -41,6 +55,32 @@ final class OriginSearchTest {
     Path note = home.resolve("new/member/origin");
     Files.writeString(note, Files.readString(note).replace("true", "false"));
     assertThrows(StartRefused.class, this::restart);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false, 1", "true, false, 2", "false, true, 3", "true, true, 4"})
+  void aRestoredClusterHasTheOriginOfItsSource(boolean fromEtcd3, boolean old, long code)
+      throws Exception {
+    var origin = new ClusterOrigin(fromEtcd3, old);
+    assertEquals(code, origin.code());
+    Path backup = home.resolve("backup");
+    new Backup(TREE, POSITION, "", Optional.empty(), false, origin).write(backup);
+    assertEquals(origin, restore(backup));
+    assertEquals(origin, restore(saved(EtcdExport.of(TREE, POSITION, origin, home))));
+  }
+
+  @Test
+  void aSnapshotOfAnEarlierReleaseIsNotOfEtcdUntilEtcdHasRunOnIt() throws Exception {
+    Map<String, Bucket> buckets = new HashMap<>(Map.of(ConclaveBucket.NAME, Bucket.EMPTY));
+    Path file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home));
+    NodeSettings settings = settings("--restore-from=" + file);
+    assertEquals(
+        ClusterOrigin.UNRECORDED,
+        OriginSearch.find(settings, Optional.empty(), Optional.empty(), log));
+
+    buckets.put("cluster", Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8("3.5.0"))));
+    file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home));
+    assertEquals(Optional.of(ClusterOrigin.ETCD_3), DatabaseOrigin.of(file));
   }
 
   @Test
@@ -78,6 +118,21 @@ final class OriginSearchTest {
       urlsOf(peer).write(directory);
       assertEquals(new ClusterOrigin(true, true), restart());
     }
+  }
+
+  private Path saved(EtcdExport export) throws IOException {
+    Path file = home.resolve("saved.db");
+    try (export;
+        var out = Files.newOutputStream(file)) {
+      export.writeTo(out);
+    }
+    return file;
+  }
+
+  private ClusterOrigin restore(Path source) throws StartRefused {
+    NodeSettings settings = settings("--restore-from=" + source);
+    var restoring = Restoring.begin(settings, DataDirectory.Content.NOTHING, log);
+    return OriginSearch.find(settings, restoring, Optional.empty(), log);
   }
 
   private static PeerUrls urlsOf(FakeEtcdPeer peer) {

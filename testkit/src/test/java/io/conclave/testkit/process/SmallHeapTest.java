@@ -10,6 +10,7 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
 import java.io.IOException;
@@ -86,7 +87,8 @@ class SmallHeapTest {
     }
     tree = tree.apply(new Command.Compact(tree.revision()), stamp).after();
     Path file = home.resolve("keys.backup");
-    new Backup(tree, new LogPosition(1, 1), "", Optional.empty(), false).write(file);
+    new Backup(tree, new LogPosition(1, 1), "", Optional.empty(), false, ClusterOrigin.NEW)
+        .write(file);
     return file;
   }
 
