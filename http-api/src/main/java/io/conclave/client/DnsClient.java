@@ -2,6 +2,7 @@ package io.conclave.client;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
 import java.net.SocketTimeoutException;
@@ -12,8 +13,10 @@ import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
+import org.xbill.DNS.PTRRecord;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
+import org.xbill.DNS.ReverseMap;
 import org.xbill.DNS.SRVRecord;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.SimpleResolver;
@@ -22,10 +25,10 @@ import org.xbill.DNS.Type;
 import org.xbill.DNS.WireParseException;
 
 /**
- * Looks up DNS SRV records (RFC 2782). dnsjava sends each query, and repeats it over TCP if the
- * response is truncated; this class chooses the names and the servers. A lookup returns all records
- * or fails, because a founder that mistook part of its cluster for all of it would found a
- * different cluster. Not thread-safe.
+ * Looks up DNS SRV records (RFC 2782) and PTR records. dnsjava sends each query, and repeats it
+ * over TCP if the response is truncated; this class chooses the names and the servers. A lookup
+ * returns all records or fails, because a founder that mistook part of its cluster for all of it
+ * would found a different cluster. Not thread-safe.
  */
 final class DnsClient {
   /** The datagram size that queries announce with EDNS (RFC 6891). It avoids IP fragmentation. */
@@ -74,7 +77,7 @@ final class DnsClient {
         List<List<Target>> found = new ArrayList<>();
         for (List<String> candidates : names) {
           try {
-            found.add(lookUp(candidates.get(domain)));
+            found.add(targets(lookUp(candidates.get(domain), Type.SRV)));
           } catch (Refused unknown) {
             failed = unknown;
             found.add(List.of());
@@ -93,17 +96,25 @@ final class DnsClient {
     return services.stream().map(service -> List.<Target>of()).toList();
   }
 
-  private List<Target> lookUp(String name) throws IOException {
-    Record question = question(name);
+  /** Returns the names in all PTR records of an address. */
+  List<String> namesOf(InetAddress address) throws IOException {
+    return lookUp(ReverseMap.fromAddress(address).toString(), Type.PTR).stream()
+        .filter(PTRRecord.class::isInstance)
+        .map(pointer -> ((PTRRecord) pointer).getTarget().toString(true))
+        .toList();
+  }
+
+  private List<Record> lookUp(String name, int type) throws IOException {
+    Record question = question(name, type);
     List<String> problems = new ArrayList<>();
     boolean allRefused = true;
     for (int attempt = 0; attempt < settings.attempts(); attempt++) {
       for (InetSocketAddress server : List.copyOf(servers)) {
         try {
-          List<Target> targets = targets(exchange(server, question));
+          List<Record> answers = answers(exchange(server, question));
           servers.remove(server);
           servers.addFirst(server);
-          return targets;
+          return answers;
         } catch (IOException failed) {
           allRefused &= failed instanceof Refused;
           problems.add("name server " + server.getHostString() + ": " + describe(failed));
@@ -116,10 +127,10 @@ final class DnsClient {
     throw allRefused ? new Refused(problem) : new IOException(problem);
   }
 
-  private static Record question(String name) throws IOException {
+  private static Record question(String name, int type) throws IOException {
     try {
       Name absolute = Name.fromString(name.replaceFirst("\\.*$", "."));
-      return Record.newRecord(absolute, Type.SRV, DClass.IN);
+      return Record.newRecord(absolute, type, DClass.IN);
     } catch (TextParseException invalid) {
       throw new IOException(name + " is not a valid DNS name", invalid);
     }
@@ -151,7 +162,7 @@ final class DnsClient {
     return resolver.send(Message.newQuery(question));
   }
 
-  private static List<Target> targets(Message response) throws IOException {
+  private static List<Record> answers(Message response) throws IOException {
     switch (response.getRcode()) {
       case Rcode.NOERROR, Rcode.NXDOMAIN -> {}
       case Rcode.REFUSED -> throw new Refused("refused");
@@ -161,8 +172,12 @@ final class DnsClient {
     if (response.getHeader().getFlag(Flags.TC)) {
       throw new IOException("the response is truncated even over TCP");
     }
+    return response.getSection(Section.ANSWER);
+  }
+
+  private static List<Target> targets(List<Record> answers) {
     List<Target> targets = new ArrayList<>();
-    for (Record each : response.getSection(Section.ANSWER)) {
+    for (Record each : answers) {
       // A CNAME may come first. The root as a target means "no such service".
       if (each instanceof SRVRecord service && !service.getTarget().equals(Name.root)) {
         targets.add(new Target(service.getTarget().toString(true), service.getPort()));

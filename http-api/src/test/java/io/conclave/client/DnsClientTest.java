@@ -20,9 +20,16 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.PTRRecord;
+import org.xbill.DNS.Section;
 
 /** Against name servers that say what a test wants. */
 final class DnsClientTest {
@@ -40,6 +47,29 @@ final class DnsClientTest {
   void close() throws Exception {
     for (AutoCloseable one : open) {
       one.close();
+    }
+  }
+
+  @Test
+  void allNamesOfAnAddressAreFound() throws Exception {
+    try (var server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+      server.setSoTimeout(60_000);
+      DnsClient client = client(List.of(server.getLocalSocketAddress()), List.of());
+      var names = new FutureTask<>(() -> client.namesOf(InetAddress.getByName("192.0.2.1")));
+      Thread.startVirtualThread(names);
+      var query = new DatagramPacket(new byte[999], 999);
+      server.receive(query);
+      var message = new Message(query.getData());
+      Name asked = message.getQuestion().getName();
+      assertEquals("1.2.0.192.in-addr.arpa.", asked.toString());
+      message.getHeader().setFlag(Flags.QR);
+      for (String name : List.of("a.test.", "b.test.")) {
+        message.addRecord(
+            new PTRRecord(asked, DClass.IN, 1, Name.fromString(name)), Section.ANSWER);
+      }
+      query.setData(message.toWire());
+      server.send(query);
+      assertEquals(List.of("a.test", "b.test"), names.get());
     }
   }
 

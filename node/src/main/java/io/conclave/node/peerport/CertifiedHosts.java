@@ -1,5 +1,6 @@
 package io.conclave.node.peerport;
 
+import io.conclave.client.ReverseNames;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -27,7 +28,7 @@ record CertifiedHosts(List<String> addresses, List<String> names) {
   interface Dns {
     List<InetAddress> addressesOf(String name);
 
-    Optional<String> nameOf(InetAddress address);
+    List<String> namesOf(InetAddress address);
   }
 
   static final Dns SYSTEM_DNS =
@@ -42,9 +43,8 @@ record CertifiedHosts(List<String> addresses, List<String> names) {
         }
 
         @Override
-        public Optional<String> nameOf(InetAddress address) {
-          return Optional.of(address.getCanonicalHostName())
-              .filter(name -> !name.equals(address.getHostAddress()));
+        public List<String> namesOf(InetAddress address) {
+          return ReverseNames.of(address);
         }
       };
 
@@ -73,7 +73,7 @@ record CertifiedHosts(List<String> addresses, List<String> names) {
   boolean matchInDns(InetAddress address, Dns dns) {
     return names.stream()
             .anyMatch(name -> !isWildcard(name) && dns.addressesOf(name).contains(address))
-        || dns.nameOf(address).filter(this::cover).isPresent();
+        || dns.namesOf(address).stream().anyMatch(this::cover);
   }
 
   /** Unlike in the check of a server's name, a wildcard stands for any number of labels. */

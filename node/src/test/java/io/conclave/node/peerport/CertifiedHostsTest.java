@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,8 +20,8 @@ final class CertifiedHostsTest {
         }
 
         @Override
-        public Optional<String> nameOf(InetAddress address) {
-          return Optional.of("A.etcd.svc.test.");
+        public List<String> namesOf(InetAddress address) {
+          return List.of("10-0-0-1.clients.test", "A.etcd.svc.test.");
         }
       };
 
