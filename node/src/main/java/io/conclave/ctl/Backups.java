@@ -10,7 +10,7 @@ import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.v3.ImportOptions;
-import io.conclave.node.bootstrap.OriginSearch;
+import io.conclave.node.bootstrap.DatabaseOrigin;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
@@ -152,7 +152,7 @@ final class Backups {
   /** A damaged note must neither prevent the rescue of the keys nor open the restored cluster. */
   private ClusterOrigin origin(DataLayout layout) throws IOException {
     try {
-      return OriginSearch.stored(layout, Optional.empty());
+      return DatabaseOrigin.stored(layout, Optional.empty());
     } catch (StartRefused damaged) {
       console
           .err()

@@ -230,7 +230,7 @@ public final class RunningMember implements AutoCloseable {
         directory.refuseMember();
       }
       // The note comes first, because an identity without one counts as that of an old release.
-      OriginNote.write(origin, directory);
+      OriginNote.write(origin, directory.member());
       if (restoring.isPresent()) {
         restoring.get().initialize(directory, new SecureRandom(), log);
       }

@@ -3,6 +3,8 @@ package io.conclave.node.bootstrap;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.ConclaveBucket;
 import io.conclave.node.directory.DataLayout;
+import io.conclave.node.directory.OriginNote;
+import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.ClusterOrigin;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,6 +36,23 @@ public final class DatabaseOrigin {
   /** Returns whether the data in {@code source} goes back to an etcd 3. */
   public static boolean isEtcd3(Path source) {
     return of(source).filter(ClusterOrigin::fromEtcd3).isPresent();
+  }
+
+  /**
+   * Returns the origin that a member's files show. Without a note, the data that it began with
+   * decides.
+   *
+   * @throws StartRefused if the note is damaged
+   */
+  public static ClusterOrigin stored(DataLayout layout, Optional<Path> restoredFrom)
+      throws IOException, StartRefused {
+    return OriginNote.read(layout.member())
+        .orElseGet(
+            () ->
+                new ClusterOrigin(
+                    isEtcd3(layout.root())
+                        || restoredFrom.filter(DatabaseOrigin::isEtcd3).isPresent(),
+                    true));
   }
 
   private static ClusterOrigin read(Path file) {

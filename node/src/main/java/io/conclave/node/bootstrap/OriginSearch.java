@@ -64,27 +64,10 @@ public final class OriginSearch {
 
   private static ClusterOrigin atRestart(NodeSettings settings) throws IOException, StartRefused {
     DataLayout layout = DataDirectory.layoutOf(settings);
-    ClusterOrigin stored = stored(layout, settings.restoreFrom());
+    ClusterOrigin stored = DatabaseOrigin.stored(layout, settings.restoreFrom());
     return stored.equals(UNRECORDED)
         ? new ClusterOrigin(othersKnowOfEtcd3(layout.member(), settings), true)
         : stored;
-  }
-
-  /**
-   * Returns the origin that a member's files show. Without a note, the data that it began with
-   * decides.
-   *
-   * @throws StartRefused if the note is damaged
-   */
-  public static ClusterOrigin stored(DataLayout layout, Optional<Path> restoredFrom)
-      throws IOException, StartRefused {
-    return OriginNote.read(layout.member())
-        .orElseGet(
-            () ->
-                new ClusterOrigin(
-                    DatabaseOrigin.isEtcd3(layout.root())
-                        || restoredFrom.filter(DatabaseOrigin::isEtcd3).isPresent(),
-                    true));
   }
 
   /** Asking can delay the start, so it is done only if the answer could close an open port. */

@@ -3,6 +3,7 @@ package io.conclave.node.directory;
 import io.conclave.base.Bytes;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,10 +38,10 @@ public final class OriginNote {
   }
 
   /** Saves the note, unless it is there already. It is durable when the method returns. */
-  public static void write(ClusterOrigin origin, DataDirectory directory) throws IOException {
+  public static void write(ClusterOrigin origin, Path member) throws IOException {
     String text = encode(origin);
-    if (!CheckedLines.read(directory.member().resolve(FILE)).equals(Optional.of(text))) {
-      directory.replace(FILE, Bytes.utf8(text));
+    if (!CheckedLines.read(member.resolve(FILE)).equals(Optional.of(text))) {
+      DurableFiles.write(member.resolve(FILE), Bytes.utf8(text));
     }
   }
 

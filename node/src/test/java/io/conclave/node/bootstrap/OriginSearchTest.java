@@ -48,7 +48,8 @@ final class OriginSearchTest {
     NodeSettings first = settings("--restore-from=" + home.resolve("snapshot.db"));
     var restoring = Restoring.begin(first, DataDirectory.Content.NOTHING, log);
     try (DataDirectory directory = DataDirectory.open(first)) {
-      OriginNote.write(OriginSearch.find(first, restoring, Optional.empty(), log), directory);
+      OriginNote.write(
+          OriginSearch.find(first, restoring, Optional.empty(), log), directory.member());
     }
     assertEquals(ClusterOrigin.ETCD_3, restart());
 
