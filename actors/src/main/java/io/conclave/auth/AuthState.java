@@ -125,7 +125,9 @@ public record AuthState(
       if (isNew || grants) {
         after = after.withRole(role.name());
       }
-      if (isNew && role.name().equals(Role.GUEST)) {
+      if (role.name().equals(Role.GUEST)
+          && anonymousRole().filter(guest -> guest.patterns() > 0).isEmpty()) {
+        // A change through v3 never opens a closed store.
         after = after.withPrivateGuest();
       }
     }

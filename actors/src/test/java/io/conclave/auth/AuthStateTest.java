@@ -78,6 +78,22 @@ final class AuthStateTest {
   }
 
   @Test
+  void aGrantThroughV3KeepsAClosedStoreClosedAndAnOpenOneOpen() {
+    addRootUser();
+    change(v3(new AuthChange.Enable()));
+    change(newRole(Role.GUEST));
+    AuthState closed = auth;
+    AuthChange grant = v3(new AuthChange.Permit(Role.GUEST, Bytes.utf8("/s"), true, false));
+    change(grant);
+    assertTrue(auth.anonymousRole().isEmpty());
+    auth = closed;
+    var reading = new Role.Permissions(true, Names.of(List.of(KEYS)), Names.NULL);
+    change(new AuthChange.PutRole(Role.GUEST, none(), reading, none()));
+    change(grant);
+    assertTrue(auth.anonymousRole().isPresent());
+  }
+
+  @Test
   void enablingAddsTheRoleRootWhichIsDeletedOnlyWhileAuthenticationIsOff() {
     addRootUser();
     AuthChange delete = v3(new AuthChange.DropRole(Role.ROOT));
