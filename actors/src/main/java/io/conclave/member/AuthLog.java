@@ -7,6 +7,7 @@ import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.Scope;
+import io.conclave.auth.WiderRoles;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.command.Command;
@@ -27,18 +28,23 @@ import org.slf4j.spi.LoggingEventBuilder;
 final class AuthLog implements AppliedTree.Observer {
   private static final Logger LOG = LoggerFactory.getLogger(AuthState.class.getPackageName());
   private static final int TEXT_CHARS_MAX = 1000;
+  private static final String WIDER_ROLES =
+      "These roles follow the rules of etcd 2, so they give more in v1 and v2 than in v3. To limit"
+          + " a role, grant it one of its permissions again with 'conclavectl role"
+          + " grant-permission'";
 
   private final Publications published;
   private boolean isReplaying;
 
-  /** The state that {@link #warning} describes. Both are guarded by {@code this}. */
+  /** The state that the next two fields describe. All three are guarded by {@code this}. */
   private AuthState examined = AuthState.NONE;
 
   private Optional<String> warning = Optional.empty();
+  private List<Bytes> widerRoles = List.of();
 
   AuthLog(Publications published) {
     this.published = published;
-    published.caughtUp().thenRun(() -> warnOfAnonymousAccess(published.tree().get().auth()));
+    published.caughtUp().thenRun(() -> reportAccess(published.tree().get().auth()));
   }
 
   @Override
@@ -60,11 +66,11 @@ final class AuthLog implements AppliedTree.Observer {
   @Override
   public void batchEnds(KeySpace tree) {
     if (!isReplaying) {
-      warnOfAnonymousAccess(tree.auth());
+      reportAccess(tree.auth());
     }
   }
 
-  private synchronized void warnOfAnonymousAccess(AuthState auth) {
+  private synchronized void reportAccess(AuthState auth) {
     if (auth == examined) {
       return;
     }
@@ -74,6 +80,11 @@ final class AuthLog implements AppliedTree.Observer {
       warning = current;
       current.ifPresent(LOG::warn);
     }
+    List<Bytes> wider = WiderRoles.of(auth);
+    if (!wider.isEmpty() && !wider.equals(widerRoles)) {
+      new Line(LOG.atInfo().setMessage(WIDER_ROLES)).with("roles", names(wider)).event.log();
+    }
+    widerRoles = wider;
   }
 
   private static void log(Command command, Caller caller, Bytes certificate) {

@@ -12,6 +12,7 @@ import io.conclave.auth.AuthChange;
 import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
+import io.conclave.auth.Scope;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
@@ -76,6 +77,31 @@ final class AuthLogTest {
     var writing = new Permissions(true, Names.NULL, Names.of(List.of(Bytes.utf8("/*"))));
     apply(new AuthChange.PutRole(Role.GUEST, Permissions.ABSENT, Permissions.ABSENT, writing));
     assertTrue(lines().getLast().contains("read /*."), lines().toString());
+  }
+
+  @Test
+  void rolesThatGiveMoreThanInV3AreNamedWhenTheyChange() {
+    apply(new AuthChange.Switch(false));
+    addRole("key", ANN, true);
+    addRole("range", new Scope(ANN, Bytes.utf8("z")).pattern(), true);
+    addRole("writer", Bytes.utf8("/a/*"), false);
+    apply(new AuthChange.Switch(true));
+    addRole("prefix", Bytes.utf8("/a/*"), true);
+    apply(new AuthChange.ThroughV3(new AuthChange.Permit(Bytes.utf8("key"), ANN, true, true)));
+    assertEquals(
+        List.of("[roles=key,range,writer]", "[roles=range,writer]"),
+        lines().stream()
+            .filter(line -> line.contains("rules of etcd 2"))
+            .map(line -> line.substring(line.lastIndexOf('[')))
+            .toList());
+  }
+
+  private void addRole(String name, Bytes pattern, boolean reads) {
+    Names keys = Names.of(List.of(pattern));
+    var permissions = new Permissions(true, reads ? keys : Names.NULL, keys);
+    apply(
+        new AuthChange.PutRole(
+            Bytes.utf8(name), permissions, Permissions.ABSENT, Permissions.ABSENT));
   }
 
   @Test
