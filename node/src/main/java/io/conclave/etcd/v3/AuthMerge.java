@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Merges the users and roles of etcd's v2 store with those of its v3 store. In etcd each set
@@ -58,7 +59,7 @@ public final class AuthMerge {
 
   private AuthState merge(AuthState givenV2, AuthState storedV3) {
     AuthState givenV3 =
-        givenV2.hasBegun() ? V3Auth.withoutPrivateGuest(storedV3, warnings::add) : storedV3;
+        usesGuest(givenV2) ? V3Auth.withoutPrivateGuest(storedV3, warnings::add) : storedV3;
     AuthState v2 = withGuestDecided(Store.V2, givenV2, givenV3);
     AuthState v3 = withGuestDecided(Store.V3, givenV3, givenV2);
     var users = union("user", v2.usersByName(), v3.usersByName(), AuthMerge::isSame);
@@ -98,6 +99,12 @@ public final class AuthMerge {
         "%s: the role is renamed to %s, and all clients need credentials"
             .formatted(conflict, name.utf8()));
     return V3Auth.withRoleRenamed(own, Role.GUEST, name);
+  }
+
+  /** Whether a store has or grants {@code guest}, or the name that an export gives that role. */
+  private static boolean usesGuest(AuthState v2) {
+    return Stream.of(Role.GUEST.utf8(), V3Auth.RENAMED_GUEST)
+        .anyMatch(name -> !V3Auth.unusedRoleName(name, v2).utf8().equals(name));
   }
 
   private static boolean admitsGuests(AuthState auth) {

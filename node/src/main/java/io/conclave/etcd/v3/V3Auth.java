@@ -36,6 +36,8 @@ import java.util.stream.Stream;
  * record, that is, if etcd has not changed the record. Any other record was set up through v3.
  */
 public final class V3Auth {
+  static final String RENAMED_GUEST = "guest-v3";
+
   private static final Pattern BCRYPT =
       Pattern.compile("\\$2[abxy]\\$(0[4-9]|[12]\\d|3[01])\\$[./A-Za-z0-9]{53}");
 
@@ -103,12 +105,7 @@ public final class V3Auth {
             warnAbout(name, record, warnings);
           }
         });
-    AuthState auth = AuthState.of(records.isEnabled, 0, users, roles).withMarks(marks(records));
-    RoleRecord guest = records.roles.get(Role.GUEST);
-    if (guest == null || original(Role.GUEST, guest).isPresent()) {
-      return auth;
-    }
-    return withGuestRenamed(auth, warnings);
+    return AuthState.of(records.isEnabled, 0, users, roles).withMarks(marks(records));
   }
 
   private static boolean isImpliedRoot(AuthRecords records, Bytes name) {
@@ -138,9 +135,11 @@ public final class V3Auth {
         });
     SortedSet<Bytes> roles = new TreeSet<>();
     parts.forEach(part -> roles.addAll(part.roles()));
+    RoleRecord guest = records.roles.get(Role.GUEST);
+    boolean hasGuestOfEtcd = guest != null && original(Role.GUEST, guest).isEmpty();
     return new V3Marks(
-        parts.stream().anyMatch(V3Marks::isUsed),
-        parts.stream().anyMatch(V3Marks::isGuestPrivate),
+        hasGuestOfEtcd || parts.stream().anyMatch(V3Marks::isUsed),
+        hasGuestOfEtcd || parts.stream().anyMatch(V3Marks::isGuestPrivate),
         roles);
   }
 
@@ -152,7 +151,7 @@ public final class V3Auth {
   }
 
   private static AuthState withGuestRenamed(AuthState auth, Consumer<String> warnings) {
-    Bytes name = unusedRoleName("guest-v3", auth);
+    Bytes name = unusedRoleName(RENAMED_GUEST, auth);
     warnings.accept(
         "the v3 role guest is renamed to %s, because the role guest would apply to all clients"
                 .formatted(name.utf8())

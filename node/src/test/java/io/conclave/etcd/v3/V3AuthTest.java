@@ -86,7 +86,15 @@ final class V3AuthTest {
     assertFalse(reads(auth, ANONYMOUS, "/b"));
     assertTrue(reads(auth, known("ann"), "/b"));
     assertFalse(reads(auth, known("ann"), "/a"));
-    assertTrue(warnings.getFirst().contains("renamed to guest-v3"), warnings::toString);
+    assertEquals(
+        Set.of(Role.GUEST),
+        AuthMerge.merge(on(List.of(ROOT)), auth, Optional.empty()).auth().rolesByName().keySet());
+    for (AuthState v2 :
+        List.of(on(List.of(ROOT), role("guest")), on(List.of(ROOT, user("bob", HASH, "guest"))))) {
+      Merged merged = AuthMerge.merge(v2, auth, Optional.empty());
+      assertWarns(merged, "renamed to guest-v3");
+      assertFalse(reads(merged.auth(), ANONYMOUS, "/b"));
+    }
   }
 
   @Test
@@ -179,7 +187,7 @@ final class V3AuthTest {
   @Test
   void rolesOfEtcdAreMarkedAndIncludeRoot() {
     AuthState auth = V3Auth.state(withoutOriginals("root", "guest", "one"), warnings::add);
-    assertEquals(marks(false, "root", "guest-v3", "one"), auth.marks());
+    assertEquals(marks(true, "root", "guest", "one"), auth.marks());
   }
 
   @Test
