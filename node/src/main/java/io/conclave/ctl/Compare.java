@@ -256,7 +256,9 @@ final class Compare {
     }
     ofFirst.forEach(
         (name, account) -> {
-          if (!ofSecond.containsKey(name) || account.contradicts(ofSecond.remove(name))) {
+          if (!ofSecond.containsKey(name)) {
+            differ(0, title(kind, name) + onlyIn(true));
+          } else if (account.contradicts(ofSecond.remove(name))) {
             differ(0, title(kind, name) + "differs in the second cluster");
           }
         });

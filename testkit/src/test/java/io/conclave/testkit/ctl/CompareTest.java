@@ -1,6 +1,7 @@
 package io.conclave.testkit.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.golden.InProcessServer;
@@ -39,10 +40,21 @@ class CompareTest {
           first,
           "put key1 --lease " + run(first, "lease grant 900", "").out().split(" ")[1],
           "same");
+      run(first, "role add one", "");
       Outcome different = run(first, compare, "");
+      assertTrue(different.out().contains("role one: only in the first cluster"), different::out);
       assertEquals(5, different.status(), different::err);
       assertEquals(
-          List.of("/_hidden", "/binary", "/listed", "key1", "key9", "only-a", "only-b", "role app"),
+          List.of(
+              "/_hidden",
+              "/binary",
+              "/listed",
+              "key1",
+              "key9",
+              "only-a",
+              "only-b",
+              "role app",
+              "role one"),
           different
               .out()
               .lines()
