@@ -110,13 +110,20 @@ final class AuthCommands {
 
   void getRole() throws Failure {
     String name = role();
-    Json role = get(connect(), at(ROLES, name));
+    Cluster cluster = connect();
+    Json role = get(cluster, at(ROLES, name));
+    RoleRanges ranges =
+        ApiChoice.isAutomatic(console)
+            ? RoleRanges.of(name, cluster.withoutDebug())
+            : RoleRanges.NONE;
     Json keys = role.at("permissions").at("kv");
     out.println("Role: " + role.at("role").text());
     out.println("KV Read:");
     keys.at("read").texts().forEach(pattern -> out.println("\t" + pattern));
+    ranges.read().forEach(range -> out.println("\t" + range));
     out.println("KV Write:");
     keys.at("write").texts().forEach(pattern -> out.println("\t" + pattern));
+    ranges.write().forEach(range -> out.println("\t" + range));
   }
 
   void addRole() throws Failure {

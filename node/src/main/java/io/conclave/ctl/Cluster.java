@@ -254,6 +254,11 @@ final class Cluster {
     return VERSION_3.matcher(send(Request.get("/version"), true).body().utf8()).find();
   }
 
+  /** Returns whether v2 and v3 share keys, users and roles, unlike in etcd 3. */
+  boolean hasOneStore() throws Failure {
+    return reportsV3() && send(Request.get(Diagnosis.PATH), true).status() == 200;
+  }
+
   /** Returns a v3 client with these endpoints, certificates and timeouts. The caller closes it. */
   Client v3Client() throws Failure {
     return new Client(

@@ -3,7 +3,6 @@ package io.conclave.ctl;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
-import io.conclave.client.Diagnosis;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
@@ -54,7 +53,7 @@ final class ComparedCluster implements AutoCloseable {
     cluster.removeDeadline();
     hasV3 = cluster.reportsV3();
     hasV2 = !cluster.lacksV2().orElse(false);
-    hasOneStore = hasV3 && cluster.send(Request.get(Diagnosis.PATH), true).status() == 200;
+    hasOneStore = cluster.hasOneStore();
     client = cluster.v3Client();
     if (hasV3 && !client.reachesMember()) {
       throw cluster.failure(

@@ -158,6 +158,39 @@ class V3CommandLineTest {
   }
 
   @Test
+  void sharedCommandsKnowThePermissionForARange() throws Exception {
+    try (var closed = new InProcessServer("m6")) {
+      closed.start(List.of("--bcrypt-cost=4"));
+      closed.awaitReady();
+      String at = "ETCDCTL_ENDPOINTS=" + closed.clientUrl();
+      for (String step :
+          List.of(
+              "user add root:r",
+              "user add a:a",
+              "role add app",
+              "role grant-permission app readwrite key1 key5",
+              "role grant-permission app read /a/ --prefix",
+              "role grant-permission app write x --from-key",
+              "user grant-role a app",
+              "auth enable")) {
+        assertEquals(0, run(step, at).status(), step);
+      }
+      assertEquals(
+          printed(
+              "Role: app\nKV Read:\n\t/a/*\n\t[key1, key5)\n"
+                  + "KV Write:\n\t[key1, key5)\n\t[x, <open ended>\n"),
+          run("-u root:r role get app", at));
+      assertEquals(
+          printed("Role: app\nKV Read:\n\t/a/*\nKV Write:\n"),
+          run("-u root:r role get app", at, "ETCDCTL_API=2"));
+      assertTrue(run("-u a:a get key1", at).err().contains("100: Key not found (key1)"));
+      assertTrue(run("-u a:a get key5", at).err().contains("110:"));
+      assertTrue(run("-u a:a get key1", at, "ETCDCTL_API=2").err().contains("110:"));
+      assertEquals(printed(""), run("--user a:a get key1", at));
+    }
+  }
+
+  @Test
   void anonymousAccessIsReportedUntilItEnds() throws Exception {
     try (var open = new InProcessServer("m4")) {
       open.start(List.of("--bcrypt-cost=4"));
