@@ -243,9 +243,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     if (refusal.why() == IdentityRefusal.REMOVED) {
       leave();
     } else {
-      exitOnce(
-          ExitCode.IDENTITY_REFUSED,
-          "Member %s refuses this member: %s.".formatted(refusal.by(), refusal.text()));
+      exitOnce(ExitCode.IDENTITY_REFUSED, refusal.text());
     }
   }
 

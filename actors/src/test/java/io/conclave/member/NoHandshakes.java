@@ -35,7 +35,12 @@ record NoHandshakes(Consumer<Boolean> onPinsSaved) implements PeerHandshakes.Eff
   }
 
   @Override
-  public void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean mustExit) {
+  public void refusedBy(MemberId peer, IdentityRefusal why, String text) {
     throw new AssertionError(text);
+  }
+
+  @Override
+  public void exit(IdentityRefusal why, String message) {
+    throw new AssertionError(message);
   }
 }

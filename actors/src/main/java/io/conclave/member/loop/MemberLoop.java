@@ -279,7 +279,9 @@ public final class MemberLoop {
       if (!raft.knownPeers().isEmpty()) {
         handshakes.mergeKnownPeers(raft.knownPeers());
       }
-      step(new Input.PeerMessage(envelope.origin().member(), raft.message()));
+      if (handshakes.admits(raft.message())) {
+        step(new Input.PeerMessage(envelope.origin().member(), raft.message()));
+      }
     }
   }
 

@@ -15,7 +15,7 @@ public enum IdentityRefusal {
   OTHER_DATA_DIR(true),
   /** The data dir is a copy made before a start that a peer has already seen. */
   OLD_COPY(true),
-  /** Two processes run on copies of one data dir. */
+  /** Another copy of the data dir has made the same start, and may still run. */
   CLONE(true),
   /** Data that the member is known to have had on disk is gone. */
   LOST_WRITES(true),
@@ -28,9 +28,7 @@ public enum IdentityRefusal {
     this.endsProcess = endsProcess;
   }
 
-  /**
-   * Whether a process must exit when its current incarnation and boot are refused for this reason.
-   */
+  /** Whether this reason can end the refused process; {@link Disputes} decides whether it does. */
   public boolean endsProcess() {
     return endsProcess;
   }

@@ -7,7 +7,7 @@ import static io.conclave.base.Require.require;
  * other, and the only remote message that our actors accept.
  *
  * @param receiver the boot that it is addressed to; any other boot drops it. {@link Boot#NONE} in
- *     greetings and refusals
+ *     greetings, and in refusals that no quorum has confirmed
  * @param number ascending on each lane to that boot, from 1; 0 in greetings sent by actor
  *     selection. The first releases use it to drop duplicates
  */

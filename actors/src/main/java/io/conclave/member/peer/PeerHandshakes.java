@@ -6,6 +6,7 @@ import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.member.peer.PeerMessage.Welcome;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.RaftMessage;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,23 @@ import java.util.function.Consumer;
  * never blocks. Not thread-safe.
  */
 public final class PeerHandshakes {
+  private static final String REFUSED =
+      "Member %s refuses this member: %s. Start this member on its latest data directory, if that"
+          + " still exists. Otherwise, if the other members have a quorum, remove this member and"
+          + " add it again with an empty directory. If they have none, because copies from"
+          + " different times were put back, stop all members, start the one with the newest copy"
+          + " with --force-new-cluster, and add the others again.";
+
+  private static final String STALE =
+      "This member stops, because a majority of the members %s runs on other or older data"
+          + " directories than it has seen: they were restored or wiped without it. Its directory"
+          + " may hold writes that they lack, so save it first with 'conclavectl backup --data-dir"
+          + " DIR --backup-dir COPY'. To continue with the majority's data, remove this member"
+          + " and add it again with an empty directory.";
+
   private final PeerDirectory directory;
   private final PeerIdentity identity;
+  private final Disputes disputes;
   private final Effects effects;
   private final Consumer<MemberId> onTrusted;
   private final Map<MemberId, PeerContact> contacts = new TreeMap<>();
@@ -74,12 +90,11 @@ public final class PeerHandshakes {
     /** Reports that this member refused a greeting from {@code peer}. */
     void refused(MemberId peer, IdentityRefusal why, String text);
 
-    /**
-     * Reports that {@code peer} refused the current boot of this member.
-     *
-     * @param mustExit whether the process has to exit
-     */
-    void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean mustExit);
+    /** Reports that {@code peer} refused the current boot of this member. */
+    void refusedBy(MemberId peer, IdentityRefusal why, String text);
+
+    /** Ends the process. The {@code message} names the cause and the remedies. */
+    void exit(IdentityRefusal why, String message);
   }
 
   /**
@@ -97,6 +112,7 @@ public final class PeerHandshakes {
     this.introduction = introduction;
     this.effects = effects;
     this.onTrusted = onTrusted;
+    this.disputes = new Disputes(directory.origin().member());
     this.identity = new PeerIdentity(directory.origin(), introduction.bootstrapHash(), recovered);
     directory.publish(identity.knownPeers());
   }
@@ -124,7 +140,7 @@ public final class PeerHandshakes {
       }
       case Refused refused -> {
         contact.ifPresent(PeerContact::responded);
-        refusedBy(envelope.origin(), refused, leader);
+        refusedBy(envelope, refused, leader);
       }
       default -> {}
     }
@@ -141,9 +157,13 @@ public final class PeerHandshakes {
       case Verdict.Refused(IdentityRefusal why, String text) -> {
         effects.refused(origin.member(), why, text);
         Refused response = new Refused(origin.incarnation(), origin.boot(), why, text);
-        effects.send(theirs.address(), Boot.NONE, response);
+        boolean confirmed = why.endsProcess() && disputes.refuse(origin.member(), origin.boot());
+        effects.send(theirs.address(), confirmed ? origin.boot() : Boot.NONE, response);
       }
       case Verdict.Accepted(boolean pinsChanged) -> {
+        if (envelope.message() instanceof Welcome) {
+          disputes.agreed(origin.member());
+        }
         pendingHandshakes.put(origin.member(), envelope);
         unsaved |= pinsChanged;
         saveThenRespond();
@@ -156,7 +176,8 @@ public final class PeerHandshakes {
    * others removed, so a {@code REMOVED} does not end the process while a leader other than the
    * sender is known.
    */
-  private void refusedBy(Origin origin, Refused refused, MemberId leader) {
+  private void refusedBy(PeerEnvelope envelope, Refused refused, MemberId leader) {
+    Origin origin = envelope.origin();
     boolean current =
         refused.incarnation().equals(directory.origin().incarnation())
             && refused.boot().equals(directory.origin().boot());
@@ -166,9 +187,24 @@ public final class PeerHandshakes {
           refused.why() == IdentityRefusal.REMOVED
               && !leader.isNone()
               && !leader.equals(origin.member());
-      boolean mustExit = sameCluster && refused.why().endsProcess() && !isDoubtful;
-      effects.refusedBy(origin.member(), refused.why(), refused.text(), mustExit);
+      effects.refusedBy(origin.member(), refused.why(), refused.text());
+      if (sameCluster && refused.why().endsProcess() && !isDoubtful) {
+        boolean confirmed = envelope.receiver().equals(refused.boot());
+        if (disputes.refusedBy(origin.member()) || confirmed) {
+          effects.exit(refused.why(), REFUSED.formatted(origin.member(), refused.text()));
+        }
+      }
     }
+  }
+
+  /** Whether Raft may see {@code message}. It sees no election while a refusal is undecided. */
+  public boolean admits(RaftMessage message) {
+    boolean isElection =
+        message instanceof RaftMessage.RequestVote
+            || message instanceof RaftMessage.RequestVoteResponse
+            || message instanceof RaftMessage.PreVote
+            || message instanceof RaftMessage.PreVoteResponse;
+    return !isElection || !disputes.abstains();
   }
 
   /**
@@ -180,6 +216,7 @@ public final class PeerHandshakes {
   public void configured(Membership inForce, Set<MemberId> gone) {
     gone.stream().filter(member -> !removed.contains(member)).forEach(this::forget);
     removed = gone;
+    disputes.configured(inForce);
     contacts.keySet().retainAll(inForce.members().keySet());
     for (Membership.Member member : inForce.members().values()) {
       if (!member.id().equals(directory.origin().member())) {
@@ -254,19 +291,21 @@ public final class PeerHandshakes {
   /**
    * Does the periodic work: retries a failed save, publishes the known peers for heartbeats, and
    * greets each peer that was silent since the last call. If a peer has not responded for some
-   * time, it reconnects first.
+   * time, it reconnects first. It also ends a member that has turned out to be stale.
    */
   public void tick() {
-    if (retrying) {
-      retrying = false;
-      saveThenRespond();
-    }
     learnDurable();
+    unsaved |= identity.takeFirstProgress();
+    retrying = false;
+    saveThenRespond();
     directory.publish(identity.knownPeers());
     contacts.forEach(
         (member, contact) -> {
           long acceptedCount = directory.peer(member).map(PeerLink::accepted).orElse(-1L);
           boolean silent = contact.isSilent(acceptedCount);
+          if (!silent && acceptedCount > 0) {
+            disputes.agreed(member);
+          }
           directory.peer(member).ifPresent(peer -> checkLargeConnection(peer, contact, silent));
           if (contact.isCutOff(silent)) {
             reconnect(contact);
@@ -275,6 +314,11 @@ public final class PeerHandshakes {
             greet(member);
           }
         });
+    disputes.tick();
+    List<MemberId> majority = disputes.opposingMajority();
+    if (!majority.isEmpty()) {
+      effects.exit(IdentityRefusal.OTHER_DATA_DIR, STALE.formatted(majority));
+    }
   }
 
   /**

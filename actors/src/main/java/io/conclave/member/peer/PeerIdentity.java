@@ -4,8 +4,10 @@ import io.conclave.member.peer.Pins.Known;
 import io.conclave.member.peer.Pins.Pin;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Decides which peers to trust (architecture, "Peers"). A vote or an acknowledgement is valid only
@@ -16,11 +18,13 @@ import java.util.Set;
  * change, the caller must make {@link #pins} durable before acting on it. Not thread-safe.
  */
 public final class PeerIdentity {
-  private static final String REJOIN = ": remove the member and add it again";
 
   private final Origin self;
   private long bootstrapHash;
   private Pins pins;
+
+  /** The journal position at which each new boot was pinned, until that boot has written more. */
+  private final Map<MemberId, Long> pinnedAt = new TreeMap<>();
 
   /** The decision about a peer's greeting. */
   public sealed interface Verdict {
@@ -134,6 +138,17 @@ public final class PeerIdentity {
     return false;
   }
 
+  /**
+   * Returns true once after a restarted peer has begun to write. The pins must then be saved: a
+   * copy from before that restart passes the check of the boot if it is started often enough, and
+   * only its shorter journal still reveals it.
+   */
+  public boolean takeFirstProgress() {
+    return pinnedAt
+        .entrySet()
+        .removeIf(at -> pins.of(at.getKey()).orElseThrow().now().durableSeq() > at.getValue());
+  }
+
   /** Returns the list that a leader sends in its heartbeats. */
   public List<KnownPeer> knownPeers() {
     return pins.byMember().entrySet().stream()
@@ -148,6 +163,7 @@ public final class PeerIdentity {
   /** Drops the pin of a member whose removal is committed, since its id is never used again. */
   public void removed(MemberId member) {
     pins = pins.without(member);
+    pinnedAt.remove(member);
   }
 
   private Verdict pinNewPeer(Origin origin) {
@@ -164,13 +180,13 @@ public final class PeerIdentity {
     if (!origin.incarnation().equals(pin.incarnation())) {
       return refuse(
           IdentityRefusal.OTHER_DATA_DIR,
-          "member %s has another data dir than before" + REJOIN,
+          "member %s has another data dir than before",
           origin.member());
     }
     if (origin.boot().counter() < pin.boot().counter()) {
       return refuse(
           IdentityRefusal.OLD_COPY,
-          "the data dir of member %s is an old copy (start %d, but %d was seen)" + REJOIN,
+          "the data dir of member %s is an old copy (start %d, but %d was seen)",
           origin.member(),
           origin.boot().counter(),
           pin.boot().counter());
@@ -179,8 +195,10 @@ public final class PeerIdentity {
     if (!sameBoot && origin.boot().counter() == pin.boot().counter()) {
       return refuse(
           IdentityRefusal.CLONE,
-          "another process runs on a copy of the data dir of member %s" + REJOIN,
-          origin.member());
+          "the data dir of member %s is an old copy (start %d was already made on the original or"
+              + " on another copy)",
+          origin.member(),
+          origin.boot().counter());
     }
     Known needed = sameBoot ? pin.before() : pin.now();
     Known recovered = introduction.recovered();
@@ -188,8 +206,7 @@ public final class PeerIdentity {
       return refuse(
           IdentityRefusal.LOST_WRITES,
           "the data dir of member %s lost acknowledged writes (journal at %d, was %d; log at %d,"
-              + " was %d)"
-              + REJOIN,
+              + " was %d)",
           origin.member(),
           recovered.durableSeq(),
           needed.durableSeq(),
@@ -233,6 +250,9 @@ public final class PeerIdentity {
   }
 
   private void put(MemberId member, Pin pin) {
+    if (pins.of(member).filter(old -> !old.boot().equals(pin.boot())).isPresent()) {
+      pinnedAt.put(member, pin.now().durableSeq());
+    }
     pins = pins.with(member, pin);
   }
 

@@ -46,8 +46,11 @@ public final class PeerTransport implements PeerHandshakes.Effects {
    */
   private volatile boolean failing;
 
-  /** A peer refuses this very process, which must end (exit code 13, or 0 if it was removed). */
-  public record SelfRefused(MemberId by, IdentityRefusal why, String text) {}
+  /**
+   * The cluster does not accept this process, which must end (exit code 13, or 0 if it was
+   * removed).
+   */
+  public record SelfRefused(IdentityRefusal why, String text) {}
 
   /**
    * @param mayReach whether messages to an address are sent instead of dropped
@@ -167,11 +170,13 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   }
 
   @Override
-  public void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean isFinal) {
+  public void refusedBy(MemberId peer, IdentityRefusal why, String text) {
     warnOnce(peer, why, "a peer refuses this member: " + text);
-    if (isFinal) {
-      onSelfRefused.accept(new SelfRefused(peer, why, text));
-    }
+  }
+
+  @Override
+  public void exit(IdentityRefusal why, String message) {
+    onSelfRefused.accept(new SelfRefused(why, message));
   }
 
   /** Logs each distinct refusal once. Refusals repeat every second until the cause is fixed. */

@@ -187,6 +187,9 @@ final class MemberLoopTest {
     public void refused(MemberId peer, IdentityRefusal why, String text) {}
 
     @Override
-    public void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean ends) {}
+    public void refusedBy(MemberId peer, IdentityRefusal why, String text) {}
+
+    @Override
+    public void exit(IdentityRefusal why, String message) {}
   }
 }

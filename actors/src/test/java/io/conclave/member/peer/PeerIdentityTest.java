@@ -110,7 +110,7 @@ final class PeerIdentityTest {
     greet(boot(1), 10, 20);
     assertRefused(
         IdentityRefusal.OTHER_DATA_DIR,
-        "member 2 has another data dir than before: remove the member and add it again",
+        "member 2 has another data dir than before",
         identity.greeted(origin(new Incarnation(9, 9), boot(1)), introduction(10, 20), Set.of()));
   }
 
@@ -119,8 +119,7 @@ final class PeerIdentityTest {
     greet(boot(7), 10, 20);
     assertRefused(
         IdentityRefusal.OLD_COPY,
-        "the data dir of member 2 is an old copy (start 6, but 7 was seen): remove the member and"
-            + " add it again",
+        "the data dir of member 2 is an old copy (start 6, but 7 was seen)",
         greet(boot(6), 10, 20));
   }
 
@@ -129,8 +128,8 @@ final class PeerIdentityTest {
     greet(boot(7), 10, 20);
     assertRefused(
         IdentityRefusal.CLONE,
-        "another process runs on a copy of the data dir of member 2: remove the member and add it"
-            + " again",
+        "the data dir of member 2 is an old copy (start 7 was already made on the original or on"
+            + " another copy)",
         greet(new Boot(7, 1234), 10, 20));
   }
 
@@ -141,7 +140,7 @@ final class PeerIdentityTest {
     assertRefused(
         IdentityRefusal.LOST_WRITES,
         "the data dir of member 2 lost acknowledged writes (journal at 499, was 500; log at 20, was"
-            + " 0): remove the member and add it again",
+            + " 0)",
         greet(boot(2), 499, 20));
   }
 
@@ -152,7 +151,7 @@ final class PeerIdentityTest {
     assertRefused(
         IdentityRefusal.LOST_WRITES,
         "the data dir of member 2 lost acknowledged writes (journal at 500, was 10; log at 599, was"
-            + " 600): remove the member and add it again",
+            + " 600)",
         greet(boot(2), 500, 599));
   }
 

@@ -122,7 +122,7 @@ final class PeerTransportTest {
     introduce(one, successor);
     PeerTransport.SelfRefused refused = successor.refused();
     assertEquals(IdentityRefusal.LOST_WRITES, refused.why());
-    assertEquals(one.id, refused.by());
+    assertTrue(refused.text().startsWith("Member 1 refuses this member"), refused.text());
   }
 
   @Test

@@ -2,6 +2,8 @@ package io.conclave.testkit.sim;
 
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.IdentityRefusal;
+import io.conclave.member.peer.Incarnation;
+import io.conclave.member.peer.Pins;
 import io.conclave.member.peer.Pins.Pin;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.MemberId;
@@ -9,13 +11,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Injects faults that falsify a data directory: it is wiped, copied, truncated or loses a record. A
- * fault is injected only if the other members can detect it and keep a majority: a peer that has
- * never had a handshake with a member accepts any data directory for it, and a cluster that has
- * lost its majority cannot recover.
+ * Injects faults that falsify a data directory: it is wiped, copied, stale, truncated or loses a
+ * record. A fault is injected only if the other members can detect it and keep a majority: a peer
+ * that has never had a handshake with a member accepts any data directory for it, and a cluster
+ * that has lost its majority cannot recover.
  */
 final class IdentityFaults {
   private final SimCluster cluster;
@@ -32,11 +35,12 @@ final class IdentityFaults {
     if (!victim.isUp() || !isDispensable(victim) || !isKnownToAll(victim)) {
       return;
     }
-    switch (random.nextInt(5)) {
+    switch (random.nextInt(6)) {
       case 0 -> wipe(victim);
       case 1 -> victim.diskBeforeLastBoot().ifPresent(copy -> startOldCopy(victim, copy));
       case 2 -> startClone(victim);
       case 3 -> loseRecord(victim);
+      case 4 -> startStale(victim);
       default -> loseTail(victim);
     }
   }
@@ -97,8 +101,38 @@ final class IdentityFaults {
   private void startClone(SimHost victim) {
     cluster.tally.count(CountedEvent.CLONE_STARTED);
     SimHost clone = cluster.impostor(victim.id, victim.diskBeforeBoot().copy());
-    clone.replaceDisk(clone.disk(), Set.of(IdentityRefusal.CLONE, IdentityRefusal.OLD_COPY));
+    // A stale member refuses the clone as it refuses everyone.
+    clone.replaceDisk(
+        clone.disk(),
+        Set.of(IdentityRefusal.CLONE, IdentityRefusal.OLD_COPY, IdentityRefusal.OTHER_DATA_DIR));
     clone.start();
+  }
+
+  /**
+   * Restarts the victim as if all others had been restored without it, so that it refuses them.
+   * That must not stop any of them.
+   */
+  private void startStale(SimHost victim) {
+    List<SimHost> hosts = List.copyOf(cluster.memberHosts());
+    if (!hosts.stream()
+        .allMatch(
+            host ->
+                host.isSound()
+                    && host.isUp()
+                    && host.member().core().membership().equals(cluster.applied()))) {
+      return; // a member with an older configuration may depend on the victim for its quorum
+    }
+    victim.crash(false);
+    var former = new TreeMap<MemberId, Pin>();
+    for (SimHost host : hosts) {
+      former.put(
+          host.id,
+          new Pin(Incarnation.random(random), Boot.NONE, Pins.Known.NOTHING, Pins.Known.NOTHING));
+    }
+    former.remove(victim.id);
+    victim.disk().save(new Pins(former));
+    victim.replaceDisk(victim.disk(), Set.of(IdentityRefusal.OTHER_DATA_DIR));
+    startAgain(victim);
   }
 
   /** Removes a journal record that the witness note proves to have been synced. */

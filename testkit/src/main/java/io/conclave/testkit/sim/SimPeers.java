@@ -124,10 +124,12 @@ final class SimPeers implements PeerHandshakes.Effects {
   public void refused(MemberId peer, IdentityRefusal why, String text) {}
 
   @Override
-  public void refusedBy(MemberId peer, IdentityRefusal why, String text, boolean ends) {
+  public void refusedBy(MemberId peer, IdentityRefusal why, String text) {
     host.trace("is refused by " + peer + ": " + text);
-    if (ends) {
-      life.after(0, () -> host.refused(why, text));
-    }
+  }
+
+  @Override
+  public void exit(IdentityRefusal why, String message) {
+    life.after(0, () -> host.refused(why, message));
   }
 }

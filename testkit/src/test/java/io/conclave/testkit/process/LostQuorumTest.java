@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.persistence.DurableFiles;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.ByteArrayOutputStream;
@@ -88,6 +89,33 @@ class LostQuorumTest {
     lost.close();
     restore(backup, index);
     startCopy(copy);
+  }
+
+  @Test
+  void theNewestCopyOfARollingBackupIsEnough() throws Exception {
+    lost.form();
+    MemberProcess newest = lost.member(3);
+    for (MemberProcess member : lost.others(newest)) {
+      member.terminate();
+      IdentityTest.copy(member.dataDirectory(), home.resolve(member.name()));
+      lost.form();
+      Keys.of(newest).set("copied", member.name());
+      lost.awaitFact("the write", () -> Keys.of(member).holds("copied", member.name()));
+    }
+    lost.close();
+    for (MemberProcess member : lost.others(newest)) {
+      DurableFiles.deleteTree(member.dataDirectory());
+      Files.move(home.resolve(member.name()), member.dataDirectory());
+    }
+    lost.startAll();
+    for (MemberProcess member : lost.others(newest)) {
+      assertEquals(OptionalInt.of(13), member.awaitExit(ProcessCluster.PATIENCE), member::logTail);
+      assertTrue(member.log().contains("newest copy with --force-new-cluster"), member::logTail);
+    }
+    lost.close();
+    lost.start(newest, "--force-new-cluster");
+    newest.awaitReady();
+    assertEquals(Optional.of("infra2"), Keys.of(newest).quorumGet("copied"));
   }
 
   private static void command(String... words) {

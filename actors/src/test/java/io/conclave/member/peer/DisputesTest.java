@@ -1,0 +1,239 @@
+package io.conclave.member.peer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.RaftMessage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Runs the handshakes of whole clusters in memory, and checks which members stop. */
+final class DisputesTest {
+  private static final int RUNS = 50;
+  private static final int SETTLE_TICKS = 15;
+  private static final RaftMessage VOTE = new RaftMessage.RequestVoteResponse(1, true);
+
+  private final Map<Integer, Process> running = new TreeMap<>();
+  private final Map<Integer, String> exits = new TreeMap<>();
+  private final Queue<Runnable> pending = new ArrayDeque<>();
+  private final Random random = new Random(1);
+  private int size = 3;
+
+  private record Disk(int member, Incarnation incarnation, long boots, long seq, Pins pins) {}
+
+  @Test
+  void staleMembersStopAndTheRestoredMajorityContinuesInAnyOrderOfStarts() {
+    for (int round = 0; round < RUNS; round++) {
+      size = 3 + round % 3;
+      int quorum = Membership.quorumOf(size);
+      form();
+      startInAnyOrder(ids().map(id -> id <= quorum ? wipe(id) : stop(id)).toList());
+      assertEquals(ids().limit(quorum).toList(), List.copyOf(running.keySet()));
+      running.values().forEach(process -> assertTrue(process.handshakes.admits(VOTE)));
+      exits.values().forEach(text -> assertInOrder(text, "backup", "remove this member"));
+    }
+  }
+
+  @Test
+  void aPausedMemberDoesNotCountOnTheQuorumThatItHad() {
+    form();
+    Process paused = running.remove(3);
+    startInAnyOrder(List.of(wipe(1), wipe(2)));
+    running.put(3, paused);
+    run(SETTLE_TICKS);
+    assertEquals(Set.of(1, 2), running.keySet());
+  }
+
+  @Test
+  void aRemovalThatOnlyAStaleMemberKnowsStopsNobody() {
+    form();
+    running.get(3).handshakes.configured(membership(), Set.of(new MemberId(1)));
+    startInAnyOrder(List.of(wipe(1), wipe(2)));
+    assertEquals(Set.of(1, 2), running.keySet());
+  }
+
+  @Test
+  void aWipedMemberStopsInAnyOrderOfStarts() {
+    for (int round = 0; round < RUNS; round++) {
+      size = 2 + round % 4;
+      form();
+      startInAnyOrder(ids().map(id -> id == 1 ? wipe(id) : stop(id)).toList());
+      assertEquals(Set.of(1), exits.keySet());
+    }
+  }
+
+  @Test
+  void aWipedMemberThatOnlyOnePeerKnowsNeverVotesAndStops() {
+    startInAnyOrder(List.of(empty(1), empty(2)));
+    Process wiped = start(wipe(2));
+    run(2 * SETTLE_TICKS);
+    start(empty(3));
+    for (int tick = 0; tick < SETTLE_TICKS; tick++) {
+      assertFalse(wiped.handshakes.admits(VOTE));
+      run(1);
+    }
+    assertEquals(Set.of(2), exits.keySet());
+  }
+
+  @Test
+  void onlyTheNewestCopyOfARollingBackupRemainsHoweverOftenTheyStart() {
+    for (int round = 0; round < RUNS; round++) {
+      form();
+      List<Disk> copies = ids().map(this::copyAndRestart).toList();
+      for (int attempt = 0; attempt < 3; attempt++) {
+        running.clear();
+        copies = startInAnyOrder(copies).stream().map(Process::disk).toList();
+        assertEquals(Set.of(3), running.keySet());
+        assertInOrder(exits.get(2), "its latest data directory", "--force-new-cluster");
+      }
+    }
+  }
+
+  private Disk copyAndRestart(int id) {
+    Disk copy = stop(id);
+    Process restarted = start(copy);
+    run(1);
+    restarted.directory.persisted(copy.seq() + 1);
+    run(2);
+    return copy;
+  }
+
+  private static void assertInOrder(String text, String first, String second) {
+    assertTrue(text.contains(first) && text.indexOf(first) < text.indexOf(second), text);
+  }
+
+  private Stream<Integer> ids() {
+    return IntStream.rangeClosed(1, size).boxed();
+  }
+
+  private Membership membership() {
+    return Membership.of(
+        ids()
+            .map(
+                id ->
+                    new Membership.Member(
+                        new MemberId(id), "m" + id, List.of("http://m:" + id), false))
+            .toList());
+  }
+
+  private void form() {
+    running.clear();
+    exits.clear();
+    startInAnyOrder(ids().map(this::empty).toList());
+  }
+
+  private Disk empty(int id) {
+    return new Disk(id, Incarnation.random(random), 0, 0, Pins.NONE);
+  }
+
+  private Disk stop(int id) {
+    return running.remove(id).disk();
+  }
+
+  private Disk wipe(int id) {
+    stop(id);
+    return empty(id);
+  }
+
+  private List<Process> startInAnyOrder(List<Disk> disks) {
+    List<Disk> shuffled = new ArrayList<>(disks);
+    Collections.shuffle(shuffled, random);
+    List<Process> started = new ArrayList<>();
+    for (Disk disk : shuffled) {
+      started.add(start(disk));
+      run(random.nextBoolean() ? 0 : random.nextInt(SETTLE_TICKS));
+    }
+    run(SETTLE_TICKS);
+    return started;
+  }
+
+  private Process start(Disk disk) {
+    Process process = new Process(disk);
+    running.put(disk.member(), process);
+    process.handshakes.configured(membership(), Set.of());
+    return process;
+  }
+
+  private void run(int ticks) {
+    for (int tick = 0; tick < ticks; tick++) {
+      List.copyOf(running.values()).forEach(process -> process.handshakes.tick());
+      while (!pending.isEmpty()) {
+        pending.remove().run();
+      }
+    }
+  }
+
+  private final class Process implements PeerHandshakes.Effects {
+    private final int id;
+    private final PeerDirectory directory;
+    private final PeerHandshakes handshakes;
+    private Pins pins;
+
+    private Process(Disk disk) {
+      id = disk.member();
+      pins = disk.pins();
+      Boot boot = new Boot(disk.boots() + 1, random.nextLong());
+      directory =
+          new PeerDirectory(new Origin(7, new MemberId(id), disk.incarnation(), boot, disk.seq()));
+      var introduction = new Introduction(new Pins.Known(disk.seq(), 0), 1, "m:" + id);
+      handshakes = new PeerHandshakes(directory, pins, introduction, this, _ -> {});
+    }
+
+    private Disk disk() {
+      Origin origin = directory.origin();
+      return new Disk(id, origin.incarnation(), origin.boot().counter(), origin.durableSeq(), pins);
+    }
+
+    @Override
+    public void send(String address, Boot receiver, PeerMessage message) {
+      var envelope = new PeerEnvelope(directory.origin(), receiver, 0, message);
+      int to = Integer.parseInt(address.substring("m:".length()));
+      pending.add(
+          () -> {
+            if (running.containsKey(to)) {
+              running.get(to).handshakes.received(envelope, MemberId.NONE);
+            }
+          });
+    }
+
+    @Override
+    public void reconnect(String address) {}
+
+    @Override
+    public void save(Pins changed) {
+      pins = changed;
+      pending.add(() -> handshakes.saved(true));
+    }
+
+    @Override
+    public BiConsumer<PeerLane, PeerEnvelope> connect(MemberId member, Boot boot, String address) {
+      return (_, _) -> {};
+    }
+
+    @Override
+    public void refused(MemberId peer, IdentityRefusal why, String text) {}
+
+    @Override
+    public void refusedBy(MemberId peer, IdentityRefusal why, String text) {}
+
+    @Override
+    public void exit(IdentityRefusal why, String message) {
+      running.remove(id);
+      exits.put(id, message);
+    }
+  }
+}
