@@ -6,6 +6,7 @@ import io.conclave.client.DnsCache;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
+import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.log.LogbackFile;
@@ -87,6 +88,8 @@ public final class Conclavectl {
           Boolean.getBoolean(OWN_NAME) && words.size() == 1 && VERSION.contains(words.getFirst());
       if (showsOwnVersion && words.getFirst().startsWith("-")) {
         run(Arguments.parse(words), console); // etcdctl 3 has no such flag
+      } else if (!words.isEmpty() && words.getFirst().equals(Etcdutl.NAME)) {
+        Etcdutl.run(words.subList(1, words.size()), console);
       } else if (ApiChoice.isV3(words, console)) {
         Root.run(words, console);
       } else {

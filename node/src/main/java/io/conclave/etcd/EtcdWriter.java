@@ -2,10 +2,13 @@ package io.conclave.etcd;
 
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.base.UnreadableValue;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.etcd.v3.RestoredDatabase;
 import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
@@ -21,13 +24,14 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
-import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -41,6 +45,9 @@ import java.util.zip.CheckedOutputStream;
  * @see "etcd 2.3.8 store/store.go, snap/snapshotter.go, wal/wal.go; etcd 3.4 etcdserver/backend.go"
  */
 public final class EtcdWriter {
+  /** The directory that a killed writer leaves behind. The next one replaces it. */
+  public static final String UNFINISHED = "member.tmp";
+
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final KeySpace tree;
@@ -132,14 +139,16 @@ public final class EtcdWriter {
 
   /**
    * Writes the data directory of one member of a new cluster, with a copy of a database. The log
-   * begins at the database's own index, so that the copy needs no change. The {@code member}
-   * directory appears only when it is complete.
+   * begins at the database's own index. The {@code member} directory appears only when it is
+   * complete.
    *
    * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
    * @param logDirectory the member's {@code --wal-dir}, which must be empty or missing
+   * @param bump see {@link RestoredDatabase#plan}
    */
   public static void restore(
       Path source,
+      long bump,
       ClusterMember self,
       List<ClusterMember> members,
       Path directory,
@@ -149,24 +158,21 @@ public final class EtcdWriter {
     try (BoltFile database = BoltFile.open(source)) {
       var position = new LogPosition(1, Math.max(1, V3Replay.consistentIndex(database)));
       var writer = new EtcdWriter(position, self, members, progress);
-      writer.write(directory, logDirectory, file -> writer.copyDatabase(database, file));
+      BoltWriter copy =
+          RestoredDatabase.plan(
+              database, writer.membersBucket(), position.index(), writer.raftState(), bump);
+      writer.write(directory, logDirectory, file -> writer.copyDatabase(copy, file));
+    } catch (MalformedData malformed) {
+      throw new IOException(source + " is damaged: " + malformed.getMessage(), malformed);
     }
   }
 
-  private long copyDatabase(BoltFile database, Path file) throws IOException {
-    long size = database.sizeBytes();
-    try (OutputStream out = open(file, "copying the v3 store", size)) {
-      WritableByteChannel target = Channels.newChannel(out);
-      for (long copied = 0; copied < size; ) {
-        long count = database.channel().transferTo(copied, size - copied, target);
-        if (count == 0) {
-          throw database.damage("it became shorter while it was read");
-        }
-        copied += count;
-      }
+  private long copyDatabase(BoltWriter copy, Path file) throws IOException {
+    try (OutputStream out = open(file, "copying the v3 store", copy.sizeBytes())) {
+      copy.writeTo(out);
     }
     DurableFiles.force(file);
-    return size;
+    return copy.sizeBytes();
   }
 
   /** Writes the v3 store to a file, and returns its size. */
@@ -190,7 +196,7 @@ public final class EtcdWriter {
   private Written write(Path directory, Optional<Path> logDirectory, DatabaseWriter database)
       throws IOException {
     refuseExisting(directory);
-    Path unfinished = directory.resolve("member.tmp");
+    Path unfinished = directory.resolve(UNFINISHED);
     DurableFiles.deleteTree(unfinished);
     try {
       Path snap = unfinished.resolve("snap");
@@ -213,20 +219,26 @@ public final class EtcdWriter {
     }
   }
 
-  /**
-   * Writes the v3 store and returns its size. It also lists the member, because etcd 3.5.0 and 3.6
-   * read the members from there.
-   */
+  /** etcd 3.5.0 and 3.6 read the members from this bucket, and not from the v2 store. */
+  private Bucket membersBucket() throws IOException {
+    Map<Bytes, Bytes> byId = new HashMap<>();
+    for (ClusterMember member : members) {
+      byId.put(Bytes.utf8(member.id().toString()), Bytes.utf8(EtcdStoreJson.member(member)));
+    }
+    return Bucket.of(byId);
+  }
+
+  /** Writes the v3 store and returns its size. */
   private long writeDatabase(Path file) throws IOException {
-    Bytes member = Bytes.utf8(EtcdStoreJson.member(self));
+    Map<Bytes, Bytes> meta = version == Version.THREE_SIX ? raftState() : Map.of();
     Map<String, Bucket> cluster =
         Map.of(
             "members",
-            Bucket.of(Map.of(Bytes.utf8(self.id().toString()), member)),
+            membersBucket(),
             "cluster",
             Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8(version.clusterVersion))));
     try (EtcdExport export =
-        EtcdExport.plan(tree, v2Tree.revision(), position, meta(), cluster, file.getParent())) {
+        EtcdExport.plan(tree, v2Tree.revision(), position, meta, cluster, file.getParent())) {
       try (OutputStream out = open(file, "writing the v3 store", export.sizeBytes())) {
         export.writeDatabaseTo(out);
       }
@@ -236,15 +248,16 @@ public final class EtcdWriter {
   }
 
   /** Returns the entries by which etcd 3.6 recognizes a database that it can upgrade. */
-  private Map<Bytes, Bytes> meta() {
-    String voters = "{\"voters\":[%s]}".formatted(Long.toUnsignedString(self.id().value()));
-    return version == Version.THREE_SIX
-        ? Map.of(
-            Bytes.utf8("term"),
-            EtcdExport.number(position.term()),
-            Bytes.utf8("confState"),
-            Bytes.utf8(voters))
-        : Map.of();
+  private Map<Bytes, Bytes> raftState() {
+    String voters =
+        members.stream()
+            .map(member -> Long.toUnsignedString(member.id().value()))
+            .collect(Collectors.joining(",", "{\"voters\":[", "]}"));
+    return Map.of(
+        Bytes.utf8("term"),
+        EtcdExport.number(position.term()),
+        Bytes.utf8("confState"),
+        Bytes.utf8(voters));
   }
 
   /**

@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigValue;
+import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
 import io.conclave.member.peer.FreePort;
 import io.conclave.net.grpc.EtcdApi;
@@ -120,6 +121,7 @@ final class ReleasedNamesTest {
       add(names, "command " + command.words(), command.options().stream().map(Option::spellings));
     }
     addV3(names, "v3-command", Root.allCommands().getCommandSpec());
+    addV3(names, "etcdutl", Etcdutl.allCommands().getCommandSpec());
     add(names, "grpc", EtcdApi.grpcCalls().keySet().stream());
     add(names, "gateway", EtcdApi.gatewayCalls().keySet().stream());
     add(

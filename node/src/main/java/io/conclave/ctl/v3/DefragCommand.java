@@ -11,7 +11,10 @@ final class DefragCommand extends PerEndpointCommand {
   @Option(names = "--cluster", description = "use the client URLs of all members")
   boolean cluster;
 
-  @Option(names = "--data-dir", hidden = true)
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description = "only check that this is a data directory")
   String directory = "";
 
   @Override
@@ -22,9 +25,8 @@ final class DefragCommand extends PerEndpointCommand {
   @Override
   void run() throws Failure {
     if (!directory.isEmpty()) {
-      throw Exit.BAD_FEATURE.because(
-          "defrag --data-dir is not included, because Conclave reclaims space while it runs: leave"
-              + " this step out");
+      OfflineDefrag.check(directory, console());
+      return;
     }
     boolean failed = false;
     for (String endpoint : endpoints()) {

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import picocli.CommandLine.Option;
@@ -153,15 +152,6 @@ final class GlobalFlags {
       usageHelp = true,
       description = "show this help")
   boolean help;
-
-  Printer printer(Console console) throws Failure {
-    for (Printer.Format known : Printer.Format.values()) {
-      if (known.name().toLowerCase(Locale.ROOT).equals(format)) {
-        return new Printer(console.out(), known, hex);
-      }
-    }
-    throw Exit.BAD_FEATURE.because("unsupported output format");
-  }
 
   Client client(Console console) throws Failure {
     Optional<SSLContext> tls = tls();

@@ -1,6 +1,7 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
@@ -21,6 +22,16 @@ record Printer(PrintStream out, Format format, boolean hex) {
     TABLE,
     FIELDS,
     PROTOBUF
+  }
+
+  /** Returns the printer for a value of {@code --write-out}. */
+  static Printer of(Console console, String format, boolean hex) throws Failure {
+    for (Format known : Format.values()) {
+      if (known.name().toLowerCase(Locale.ROOT).equals(format)) {
+        return new Printer(console.out(), known, hex);
+      }
+    }
+    throw Exit.BAD_FEATURE.because("unsupported output format");
   }
 
   /** Prints a response. JSON and protobuf are the same for all commands; a table is refused. */

@@ -21,7 +21,7 @@ import picocli.CommandLine.ParseResult;
             + " ETCDCTL_ENDPOINTS.",
     footer =
         "%nThe v2 commands, and doctor, top, backup and others: ETCDCTL_API=2 conclavectl help")
-public final class Root {
+public final class Root implements Program {
   /** The first words of the commands that etcdctl 3 has. */
   public static final List<String> COMMANDS =
       List.of(
@@ -115,9 +115,7 @@ public final class Root {
     try {
       new Root(console, words).run();
     } catch (ParameterException invalid) {
-      String command = invalid.getCommandLine().getCommandSpec().qualifiedName();
-      throw Exit.ERROR.because(
-          Syntax.describe(invalid) + "\nRun '" + command + " --help' for usage.");
+      throw Syntax.failure(invalid);
     }
   }
 
@@ -160,11 +158,7 @@ public final class Root {
   }
 
   private void run() throws Failure {
-    List<String> given = new ArrayList<>(words);
-    if (!given.isEmpty() && given.getFirst().equals("help")) {
-      given.removeFirst();
-      given.add("--help");
-    }
+    List<String> given = Syntax.withHelpAsFlag(words);
     CommandLine line = commandLine(given);
     ParseResult parsed = line.parseArgs(given.toArray(String[]::new));
     CommandLine last = parsed.asCommandLineList().getLast();
@@ -194,7 +188,8 @@ public final class Root {
     }
   }
 
-  Console console() {
+  @Override
+  public Console console() {
     return console;
   }
 
@@ -214,7 +209,8 @@ public final class Root {
     return clientOrNull;
   }
 
-  Printer printer() throws Failure {
-    return flags.printer(console);
+  @Override
+  public Printer printer() throws Failure {
+    return Printer.of(console, flags.format, flags.hex);
   }
 }

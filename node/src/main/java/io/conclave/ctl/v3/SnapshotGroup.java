@@ -28,6 +28,13 @@ final class SnapshotGroup {
    * @param checksSha256 whether the SHA-256 at its end must be right, if there is one
    */
   static SnapshotStatus verify(Path file, boolean checksSha256, Console console) throws Failure {
+    if (file.endsWith("snap/db") && !Files.isDirectory(file.getParent())) {
+      console
+          .err()
+          .println(
+              "A member of Conclave has no snap/db: use a file of 'etcdctl snapshot save', or for a"
+                  + " stopped member 'conclavectl backup --data-dir'.");
+    }
     if (Files.notExists(file)) {
       throw Exit.ERROR.because("stat " + file + ": no such file or directory");
     }

@@ -60,19 +60,27 @@ final class SnapshotRestore extends AdminCommand {
       description = "do not verify the SHA-256, which a copy of member/snap/db lacks")
   boolean skipHashCheck;
 
-  @Option(names = "--bump-revision", hidden = true)
+  @Option(
+      names = "--bump-revision",
+      paramLabel = "AMOUNT",
+      description = "raise the revision by this amount; needs --mark-compacted")
   long bump;
 
-  @Option(names = "--mark-compacted", hidden = true)
+  @Option(
+      names = "--mark-compacted",
+      description = "compact to the raised revision, so that watchers read the keys again")
   boolean markCompacted;
+
+  /** This tunes how etcdutl maps the file while it works, and does not change the result. */
+  @Option(names = "--initial-memory-map-size", hidden = true)
+  long memoryMapBytes;
 
   @Override
   void run() throws Failure {
     Path file = Path.of(only(arguments, "snapshot restore requires exactly one argument"));
-    if (bump != 0 || markCompacted) {
-      throw Exit.BAD_FEATURE.because(
-          "restore without --bump-revision and --mark-compacted, and then start every member with"
-              + " 'conclave --bump-revision', which has both effects");
+    if (bump < 0 || markCompacted != (bump > 0)) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "give both --mark-compacted and a --bump-revision above 0, or neither");
     }
     List<ClusterMember> members = members();
     ClusterMember self =
@@ -87,7 +95,7 @@ final class SnapshotRestore extends AdminCommand {
       throw Exit.ERROR.because("snapshot missing hash but --skip-hash-check=false");
     }
     try {
-      EtcdWriter.restore(file, self, members, target, log, console().err()::println);
+      EtcdWriter.restore(file, bump, self, members, target, log, console().err()::println);
     } catch (IOException failed) {
       throw Exit.ERROR.because(
           "could not write " + target + " (" + SnapshotGroup.reason(failed) + ")");
@@ -133,7 +141,8 @@ final class SnapshotRestore extends AdminCommand {
   }
 
   private static void requireEmpty(String flag, Path directory) throws Failure {
-    String[] entries = directory.toFile().list();
+    String[] entries =
+        directory.toFile().list((parent, entry) -> !entry.equals(EtcdWriter.UNFINISHED));
     if (!Files.notExists(directory) && (entries == null || entries.length > 0)) {
       throw Exit.ERROR.because(
           "%s \"%s\" not empty or could not be read".formatted(flag, directory));

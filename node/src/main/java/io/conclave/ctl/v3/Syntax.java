@@ -1,9 +1,11 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.go.GoText;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import picocli.CommandLine;
@@ -50,7 +52,22 @@ final class Syntax {
     };
   }
 
-  /** Returns the message for a command line that cannot be parsed. */
+  /** Returns a mutable copy of the words, in which {@code help X} has become {@code X --help}. */
+  static List<String> withHelpAsFlag(List<String> words) {
+    List<String> given = new ArrayList<>(words);
+    if (!given.isEmpty() && given.getFirst().equals("help")) {
+      given.removeFirst();
+      given.add("--help");
+    }
+    return given;
+  }
+
+  /** Returns the failure for a command line that cannot be parsed. */
+  static Failure failure(ParameterException invalid) {
+    String command = invalid.getCommandLine().getCommandSpec().qualifiedName();
+    return Exit.ERROR.because(describe(invalid) + "\nRun '" + command + " --help' for usage.");
+  }
+
   static String describe(ParameterException invalid) {
     if (invalid instanceof UnmatchedArgumentException unmatched
         && !unmatched.getUnmatched().isEmpty()) {

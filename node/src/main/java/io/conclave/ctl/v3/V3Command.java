@@ -16,12 +16,17 @@ abstract class V3Command {
 
   abstract void run() throws Failure;
 
+  final Program program() {
+    return (Program) spec.root().userObject();
+  }
+
+  /** Returns the root of a command that only etcdctl has. */
   final Root root() {
-    return (Root) spec.root().userObject();
+    return (Root) program();
   }
 
   final Console console() {
-    return root().console();
+    return program().console();
   }
 
   /** Returns the client for the global flags. The first use may prompt for a password. */
@@ -31,7 +36,7 @@ abstract class V3Command {
 
   /** Returns the printer for {@code --write-out} and {@code --hex}. */
   final Printer printer() throws Failure {
-    return root().printer();
+    return program().printer();
   }
 
   /** Returns whether the command line has this option of the command. */

@@ -64,7 +64,7 @@ final class V3Help {
     for (String line : command.usageMessage().footer()) {
       text.append(line.formatted()).append('\n');
     }
-    if (command.parent() != null) {
+    if (command.parent() != null && command.root().userObject() instanceof Root) {
       text.append(
           "\nOptions of all commands, such as --endpoints: ETCDCTL_API=3 conclavectl --help\n");
     }

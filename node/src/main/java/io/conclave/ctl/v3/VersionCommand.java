@@ -5,11 +5,12 @@ import io.conclave.ctl.process.Failure;
 import picocli.CommandLine.Command;
 
 /** {@code version}. */
-@Command(name = "version", description = "print the version of etcdctl whose output is reproduced")
+@Command(name = "version", description = "print the version of etcd whose output is reproduced")
 final class VersionCommand extends V3Command {
   @Override
   void run() throws Failure {
-    printer().line("etcdctl version: " + EtcdVersion.V3.server());
+    String name = program() instanceof Etcdutl ? Etcdutl.NAME : "etcdctl";
+    printer().line(name + " version: " + EtcdVersion.V3.server());
     printer().line("API version: 3.5");
   }
 }

@@ -50,11 +50,16 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   }
 
   /**
-   * Returns the origin of the cluster that last ran on a database. Only an etcd that runs stores a
-   * cluster version in a snapshot file of Conclave; a restore does not.
+   * Whether Conclave wrote a database, and no etcd has run on it since. Only an etcd that runs
+   * stores a cluster version in a snapshot file of Conclave; a restore does not.
    */
+  static boolean isCurrent(BoltFile database) throws IOException {
+    return database.hasBucket(NAME) && database.get("cluster", "clusterVersion").isEmpty();
+  }
+
+  /** Returns the origin of the cluster that last ran on a database. */
   public static ClusterOrigin clusterOrigin(BoltFile database) throws IOException {
-    if (!database.hasBucket(NAME) || database.get("cluster", "clusterVersion").isPresent()) {
+    if (!isCurrent(database)) {
       return ClusterOrigin.ETCD_3;
     }
     return database

@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 final class EtcdDatabase {
 
   /** No store reaches this number of revisions, and sums of such numbers do not overflow. */
-  private static final long REVISION_MAX = 1L << 60;
+  static final long REVISION_MAX = 1L << 60;
 
   /** The longest TTL that etcd grants. */
   static final long LEASE_SECONDS_MAX = 9_000_000_000L;
@@ -58,10 +58,7 @@ final class EtcdDatabase {
   /** Reads all revisions. Large values stay in the file. */
   static KeySpaceImport readKeys(BoltFile database, ValueKeeper values, Consumer<String> progress)
       throws IOException {
-    // etcd refuses reads below a compaction as soon as it is scheduled.
-    long compacted =
-        Math.max(
-            revision(database, "scheduledCompactRev"), revision(database, "finishedCompactRev"));
+    long compacted = compactedRevision(database);
     StoredOrigins origins = new StoredOrigins();
     StoredTtls ttls = new StoredTtls();
     ConclaveBucket.readHistory(database, origins, ttls);
@@ -88,11 +85,36 @@ final class EtcdDatabase {
     return secondsById;
   }
 
+  static void requireBuckets(BoltFile database) throws IOException {
+    if (!database.hasBucket("key") || !database.hasBucket("meta")) {
+      throw new IOException(
+          database.path() + " is a bbolt database of another program: it lacks etcd's buckets");
+    }
+  }
+
+  /** Returns the last compaction, or 0. etcd refuses reads below it as soon as it is scheduled. */
+  static long compactedRevision(BoltFile database) throws IOException {
+    return Math.max(
+        revision(database, "scheduledCompactRev"), revision(database, "finishedCompactRev"));
+  }
+
+  /** Returns the current revision, whose record a compaction may have removed. */
+  static long newestRevision(BoltFile database) throws IOException {
+    long[] newest = {Math.max(1, compactedRevision(database))};
+    database.forEach(
+        "key", (position, record) -> newest[0] = Math.max(newest[0], revision(position)));
+    return newest[0];
+  }
+
+  static boolean isDelete(Bytes position) {
+    return position.length() == REVISION_BYTES + 1 && position.at(REVISION_BYTES) == 't';
+  }
+
   private static long revision(BoltFile database, String name) throws IOException {
     return database.get("meta", name).map(EtcdDatabase::revision).orElse(0L);
   }
 
-  private static long revision(Bytes encoded) {
+  static long revision(Bytes encoded) {
     long revision = new BinaryReader(encoded).readLong();
     if (revision < 0 || revision > REVISION_MAX) {
       throw new MalformedData("a revision is out of range");
@@ -101,8 +123,7 @@ final class EtcdDatabase {
   }
 
   private void readRecord(Bytes position, Bytes encoded, long offset) throws IOException {
-    boolean isDelete =
-        position.length() == REVISION_BYTES + 1 && position.at(REVISION_BYTES) == 't';
+    boolean isDelete = isDelete(position);
     if (!isDelete && position.length() != REVISION_BYTES || position.at(Long.BYTES) != '_') {
       throw new MalformedData("a record of bucket key is not named by a revision");
     }

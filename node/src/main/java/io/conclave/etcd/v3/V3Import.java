@@ -106,10 +106,7 @@ public final class V3Import {
       V3Import read;
       boolean hasHash;
       try {
-        if (!database.hasBucket("key") || !database.hasBucket("meta")) {
-          throw new IOException(
-              file + " is a bbolt database of another program: it lacks etcd's buckets");
-        }
+        EtcdDatabase.requireBuckets(database);
         read = of(database, options);
       } finally {
         hasHash = await(hash); // A wrong hash explains any other failure, and so replaces it.

@@ -48,6 +48,7 @@ final class PackageTest {
     Path tree = only("conclave*", elsewhere);
     assertServes(tree);
     assertEquals("etcdctl version 2.3.8\n", run(home, tree + "/bin/etcdctl", "--version"));
+    assertTrue(run(home, tree + "/bin/etcdutl", "version").startsWith("etcdutl version: 3."));
     assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/install.md");
     String readme = Files.readString(tree.resolve("README.md"));
     assertTrue(readme.contains(" conclavectl get /message") && readme.contains("License"), readme);

@@ -1,0 +1,93 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/**
+ * The root of the commands of {@code etcdutl}, which work on files. They read no {@code ETCDCTL_*}
+ * variables and connect to no member.
+ */
+@Command(
+    name = Etcdutl.NAME,
+    description = "The commands of etcdutl, which work on snapshot files and data directories.",
+    subcommands = {
+      Etcdutl.Snapshot.class,
+      FileHashCommand.class,
+      OfflineDefrag.class,
+      VersionCommand.class
+    })
+public final class Etcdutl implements Program {
+  /** The launcher passes this name as the first word. */
+  public static final String NAME = "etcdutl";
+
+  @Option(
+      names = {"--write-out", "-w"},
+      scope = CommandLine.ScopeType.INHERIT,
+      paramLabel = "FORMAT",
+      description = "simple, json, table or fields")
+  String format = "simple";
+
+  @Option(
+      names = {"--help", "-h"},
+      scope = CommandLine.ScopeType.INHERIT,
+      usageHelp = true,
+      description = "show this help")
+  boolean help;
+
+  private final Console console;
+
+  @Command(
+      name = "snapshot",
+      description = "inspect or restore a snapshot file",
+      subcommands = {SnapshotGroup.Status.class, SnapshotRestore.class})
+  static final class Snapshot {}
+
+  private Etcdutl(Console console) {
+    this.console = console;
+  }
+
+  /** Runs a command line. */
+  public static void run(List<String> words, Console console) throws Failure {
+    var program = new Etcdutl(console);
+    CommandLine last;
+    try {
+      String[] given = Syntax.withHelpAsFlag(words).toArray(String[]::new);
+      last = program.commandLine().parseArgs(given).asCommandLineList().getLast();
+    } catch (ParameterException invalid) {
+      throw Syntax.failure(invalid);
+    }
+    if (!program.help && last.getCommand() instanceof V3Command command) {
+      program.printer(); // refuses an unknown format before anything is changed
+      command.run();
+    } else {
+      console.out().print(V3Help.of(last.getCommandSpec()));
+    }
+  }
+
+  /** Returns the description of all commands. */
+  public static CommandLine allCommands() {
+    return new Etcdutl(null).commandLine();
+  }
+
+  private CommandLine commandLine() {
+    return Syntax.configure(
+        new CommandLine(this)
+            .addSubcommand("backup", new OmittedCommand("use 'conclavectl backup --data-dir'"))
+            .addSubcommand("migrate", new OmittedCommand("it applies only to versions of etcd")));
+  }
+
+  @Override
+  public Console console() {
+    return console;
+  }
+
+  @Override
+  public Printer printer() throws Failure {
+    return Printer.of(console, format, false);
+  }
+}

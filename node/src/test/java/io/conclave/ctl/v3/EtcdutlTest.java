@@ -1,0 +1,142 @@
+package io.conclave.ctl.v3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.etcd.EtcdData;
+import io.conclave.etcd.EtcdDirectory;
+import io.conclave.etcd.EtcdImport;
+import io.conclave.etcd.Samples;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.ClusterOrigin;
+import io.conclave.raft.core.LogPosition;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The samples are files of a real etcd 3.4. */
+final class EtcdutlTest {
+  @TempDir private Path home;
+  private Path snapshot;
+  private Path data;
+
+  @BeforeEach
+  void unpack() throws IOException {
+    Samples.unpackV3(home);
+    snapshot = home.resolve("snapshot.db");
+    data = home.resolve("restored");
+  }
+
+  @Test
+  void theRestoredDatabaseNamesExactlyTheNewMembers() throws Exception {
+    restore("--initial-cluster=default=http://localhost:2380,b=http://127.0.0.1:7");
+    List<String> members = new ArrayList<>();
+    try (BoltFile database = BoltFile.open(data.resolve("member/snap/db"))) {
+      database.forEach("members", (id, member) -> members.add(member.utf8()));
+    }
+    assertEquals(2, members.size());
+    assertTrue(members.toString().contains("http://127.0.0.1:7"), members::toString);
+    assertEquals(run("hashkv " + snapshot), run("hashkv " + data.resolve("member/snap/db")));
+  }
+
+  @Test
+  void eachBumpRaisesTheRevisionAndCompacts() throws Exception {
+    KeySpace before = EtcdData.ofSnapshotFile(snapshot, options()).tree();
+    for (int round = 1; round <= 2; round++) {
+      data = home.resolve("bumped" + round);
+      restore("--bump-revision 1000000000 --mark-compacted --skip-hash-check");
+      KeySpace after =
+          EtcdDirectory.at(data, Optional.empty()).orElseThrow().read(options()).tree();
+      assertEquals(before.revision() + round * 1_000_000_000L, after.revision());
+      assertEquals(after.revision(), after.changes().compacted());
+      assertEquals(before.keysHash(), after.keysHash());
+      snapshot = data.resolve("member/snap/db");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--bump-revision=5",
+        "--mark-compacted",
+        "--bump-revision=-1",
+        "--bump-revision=9223372036854775807 --mark-compacted"
+      })
+  void anInvalidBumpWritesNothing(String flags) {
+    String message = assertThrows(Failure.class, () -> restore(flags)).getMessage();
+    assertTrue(message.contains("--bump-revision"), message);
+    assertFalse(Files.exists(data));
+  }
+
+  @Test
+  void aKilledRestoreCanBeRepeatedButAFinishedOneIsKept() throws Exception {
+    Files.createDirectories(data.resolve("member.tmp/snap"));
+    restore("");
+    assertTrue(assertThrows(Failure.class, () -> restore("")).getMessage().contains("not empty"));
+  }
+
+  @Test
+  void aFileOfEtcdHasTheHashThatEtcdReports() throws Exception {
+    assertEquals("774149384, 63, -1", run("hashkv " + snapshot));
+    assertThrows(Failure.class, () -> run("hashkv --rev=99999 " + snapshot));
+  }
+
+  @Test
+  void aFileOfConclaveHasTheHashThatItsMemberReports() throws Exception {
+    KeySpace tree = EtcdData.ofSnapshotFile(snapshot, options()).tree();
+    Path own = home.resolve("own.db");
+    try (var export = EtcdExport.of(tree, new LogPosition(1, 1), ClusterOrigin.ETCD_3, home);
+        var out = Files.newOutputStream(own)) {
+      export.writeTo(out);
+    }
+    long older = tree.revision() - 1;
+    assertEquals(Integer.toUnsignedString(tree.keysHash()), run("hashkv " + own).split(",")[0]);
+    assertEquals(
+        Integer.toUnsignedString(tree.at(older).orElseThrow().keysHash()),
+        run("hashkv " + own + " --rev=" + older).split(",")[0]);
+  }
+
+  @Test
+  void defragNeedsADataDirectory() throws Exception {
+    assertEquals("", run("defrag --data-dir " + home.resolve("keys")));
+    assertThrows(Failure.class, () -> run("defrag --data-dir " + data));
+  }
+
+  private ImportOptions options() {
+    return EtcdImport.options(false, Optional.empty(), home, _ -> {});
+  }
+
+  private void restore(String flags) throws Failure {
+    run("snapshot restore " + snapshot + " --data-dir " + data + " " + flags);
+  }
+
+  private static String run(String line) throws Failure {
+    var out = new ByteArrayOutputStream();
+    var err = new PrintStream(OutputStream.nullOutputStream());
+    Etcdutl.run(
+        List.of(line.split(" ")),
+        new Console(InputStream.nullInputStream(), new PrintStream(out), err, Map.of()));
+    return out.toString(UTF_8).strip();
+  }
+}
