@@ -359,9 +359,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
                   ExitCode.DAMAGED_DATA,
                   "The log can't be applied: "
                       + what.getMessage()
-                      + ". Use the version of Conclave that wrote it. If you already do, restore"
-                      + " the whole data directory, or remove the member from its cluster and add"
-                      + " it again with an empty one."));
+                      + ". Use the version of Conclave that wrote it. If you already do, remove the"
+                      + " member from its cluster and add it again with an empty data directory."
+                      + " Without a quorum of other members, restore a backup."));
       case UnreadableValue value ->
           Optional.of(
               new RecoveryOutcome.Refuse(
@@ -370,8 +370,8 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
                       + " damaged: "
                       + value.getMessage()
                       + ". This member can't take writes before it has applied that transaction:"
-                      + " restore a backup, or remove the member from its cluster and add it again"
-                      + " with an empty data directory."));
+                      + " remove the member from its cluster and add it again with an empty data"
+                      + " directory. Without a quorum of other members, restore a backup."));
       case null, default -> Optional.empty();
     };
   }

@@ -143,9 +143,9 @@ sealed interface RecoveryOutcome {
       case Founding.Beginning.AlreadyBegun() ->
           new Refuse(
               ExitCode.DAMAGED_DATA,
-              "The journal is empty though this member has had data: restore the whole data"
-                  + " directory, or remove the member from its cluster and add it again with an"
-                  + " empty one.");
+              "The journal is empty though this member has had data: remove the member from its"
+                  + " cluster and add it again with an empty data directory. Without a quorum of"
+                  + " other members, restore a backup.");
     };
   }
 

@@ -43,8 +43,8 @@ final class DamageReport {
         "peers can't repair it until all members are upgraded; restart this member, which then"
             + " loads the values from its snapshot and journal, and check the disk"),
     OPERATOR(
-        "this member has no peer to repair it from and serves all other keys; restore a backup, or"
-            + " write or delete the listed keys and then compact to the current revision");
+        "this member has no peer to repair it from and serves all other keys; write or delete the"
+            + " listed keys and then compact to the current revision, or restore a backup");
 
     private final String text;
 

@@ -56,8 +56,8 @@ public final class StartRefused extends Exception {
   public static StartRefused damaged(Path file) {
     String text =
         file
-            + " is damaged: restore the whole data directory, or remove this member from the"
-            + " cluster and add it again with an empty one";
+            + " is damaged: remove this member from its cluster and add it again with an empty data"
+            + " directory; without a quorum of other members, restore a backup";
     return new StartRefused(DAMAGED, text, List.of());
   }
 
