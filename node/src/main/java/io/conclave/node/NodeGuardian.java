@@ -40,6 +40,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -250,17 +251,20 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   /**
    * Whether the peer at {@code address} uses plain http, according to the log or else to the URLs
    * known at the start. A joining member needs those to respond to the peer that sends it the log.
-   * May be called from any thread.
+   * A peer at an unregistered address uses http only if all members do. May be called from any
+   * thread.
    */
   private boolean isPlain(String address) {
     Stream<String> known =
         published.tree().get().members().stream().flatMap(one -> one.peerUrls().stream());
     Stream<String> before = knownAtStart.byMember().values().stream().flatMap(List::stream);
-    return Stream.concat(known, before)
+    List<String> urls = Stream.concat(known, before).toList();
+    Predicate<String> isHttp = url -> url.startsWith("http:");
+    return urls.stream()
         .filter(url -> PeerAddress.ofUrl(url).equals(Optional.of(address)))
         .findFirst()
-        .filter(url -> url.startsWith("http:"))
-        .isPresent();
+        .map(isHttp::test)
+        .orElseGet(() -> !urls.isEmpty() && urls.stream().allMatch(isHttp));
   }
 
   /**

@@ -352,7 +352,7 @@ public final class RunningMember implements AutoCloseable {
     }
     LOG.atInfo()
         .addKeyValue("address", PeerAddress.forDisplay(to.toString()))
-        .log("the peer URL of this member was updated: the member is moving to the new address");
+        .log("the peer URL of this member has changed: the member is moving to the new address");
     restart(() -> address = to);
   }
 

@@ -21,10 +21,20 @@ import org.slf4j.LoggerFactory;
  * etcdctl member update}). Artery has one address for as long as it runs, and drops messages sent
  * to any other. Peers that were already in contact keep using the old address, but a peer that was
  * added or restarted since knows only the new one.
+ *
+ * <p>The reverse happens too: the member's address has changed, and the cluster still has the old
+ * URL. Peers respond at the address with which a member introduces itself, so the member then moves
+ * to one of its {@link FallbackUrls}.
  */
 public final class Relocation {
   private static final Logger LOG = LoggerFactory.getLogger(Relocation.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  /** Checks without any contact, about a second apart, before a fallback URL is considered. */
+  private static final int ISOLATED_CHECKS = 3;
+
+  /** Checks for which running peers may fail to respond at a fallback URL before it is given up. */
+  private static final int FALLBACK_CHECKS = 30;
 
   private final NodeSettings settings;
   private final Publications published;
@@ -35,6 +45,9 @@ public final class Relocation {
    * The last address found not to lead to this cluster. Kept so that the warning is logged once.
    */
   private Optional<ArteryAddress> lastWarnedAddress = Optional.empty();
+
+  private int isolatedChecks;
+  private int fallbackChecks;
 
   /**
    * Creates the detector for a running member.
@@ -49,33 +62,36 @@ public final class Relocation {
   }
 
   /**
-   * Returns whether the cluster lists this member at another address, and some member is out of
-   * contact.
+   * Returns whether some member is out of contact, and another address might help. Call it once a
+   * second, but not while {@link #target} runs.
    */
   public boolean isDue() {
+    if (published.view().get().hasLeader() || published.reachable().get().size() > 1) {
+      isolatedChecks = 0;
+      fallbackChecks = 0;
+    } else {
+      isolatedChecks++;
+    }
     return !unreachableUrls().isEmpty()
         && registeredAddress()
-            .filter(address -> !address.toString().equals(currentAddress))
+            .filter(address -> !isCurrent(address) || !fallbackUrls().isEmpty())
             .isPresent();
   }
 
   /**
    * Returns the address to move to. Returns empty while the members that are out of contact are
-   * down, since moving would not help, or if the new URL does not lead to this cluster. May block
-   * for several seconds.
+   * down, since moving would not help, or if no other URL leads to this cluster. May block for
+   * several seconds.
    */
   public Optional<ArteryAddress> target() {
     Optional<ArteryAddress> known = registeredAddress();
-    if (!client.anyResponds(unreachableUrls())) {
-      return Optional.empty();
+    if (leadsHere(urls(this::isSelf))) {
+      return known.filter(address -> !isCurrent(address) && client.anyResponds(unreachableUrls()));
     }
-    boolean leadsHere =
-        client
-            .members(urls(this::isSelf))
-            .filter(cluster -> cluster.clusterId() == published.view().get().clusterId())
-            .isPresent();
-    if (leadsHere) {
-      return known;
+    Optional<MemberUrl> peer =
+        unreachableUrls().stream().filter(url -> client.anyResponds(List.of(url))).findFirst();
+    if (peer.isEmpty()) {
+      return Optional.empty();
     }
     if (!known.equals(lastWarnedAddress)) {
       lastWarnedAddress = known;
@@ -83,10 +99,55 @@ public final class Relocation {
           .addKeyValue("known", MemberUrl.join(urls(this::isSelf)))
           .addKeyValue("listening", MemberUrl.join(settings.listenPeerUrls()))
           .log(
-              "this member does not listen at the peer URLs that the cluster knows: restart it with"
-                  + " those URLs");
+              "this member does not listen at the peer URLs that the cluster knows: correct them"
+                  + " with 'conclavectl member update', or restart it with those URLs");
     }
-    return Optional.empty();
+    return nextFallback(peer.get());
+  }
+
+  /**
+   * Returns each fallback in turn, and then the registered address again: behind a NAT, that may
+   * work for the peers although it fails from here.
+   */
+  private Optional<ArteryAddress> nextFallback(MemberUrl peer) {
+    List<ArteryAddress> addresses =
+        fallbackUrls().stream()
+            .flatMap(url -> FallbackUrls.seenFrom(peer, url).stream())
+            .map(List::of)
+            .filter(this::leadsHere)
+            .map(ArteryAddress::of)
+            .distinct()
+            .toList();
+    if (addresses.stream().noneMatch(this::isCurrent)) {
+      return addresses.stream().findFirst();
+    }
+    return ++fallbackChecks < FALLBACK_CHECKS
+        ? Optional.empty()
+        : addresses.stream()
+            .dropWhile(address -> !isCurrent(address))
+            .skip(1)
+            .findFirst()
+            .or(this::registeredAddress);
+  }
+
+  private List<MemberUrl> fallbackUrls() {
+    return isolatedChecks < ISOLATED_CHECKS
+        ? List.of()
+        : FallbackUrls.of(
+            urls(this::isSelf),
+            settings.advertisePeerUrlsGiven() ? settings.advertisePeerUrls() : List.of(),
+            settings.listenPeerUrls());
+  }
+
+  private boolean leadsHere(List<MemberUrl> urls) {
+    return client
+        .members(urls)
+        .filter(cluster -> cluster.clusterId() == published.view().get().clusterId())
+        .isPresent();
+  }
+
+  private boolean isCurrent(ArteryAddress address) {
+    return address.toString().equals(currentAddress);
   }
 
   /** Returns the peer URLs of the members that are out of contact. */

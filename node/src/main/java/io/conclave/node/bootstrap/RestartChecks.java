@@ -94,7 +94,7 @@ public final class RestartChecks {
     }
     if (settings.advertisePeerUrlsGiven() && !Bootstrap.sameUrls(own, advertised)) {
       log.warn(
-          ("--initial-advertise-peer-urls=%s is ignored: the cluster knows member %s at %s"
+          ("--initial-advertise-peer-urls=%s is only a fallback: the cluster knows member %s at %s"
                   + " until that is changed with 'conclavectl member update %s URL'")
               .formatted(
                   MemberUrl.join(advertised),

@@ -86,8 +86,8 @@ final class RestartChecksTest {
     assertEquals("[::1]:1", address("http://a.invalid:2", "http://[::1]:1"));
     assertEquals("[::1]:1", address("http://127.0.0.1:9"));
     assertEquals(
-        "W | node: --initial-advertise-peer-urls=http://127.0.0.1:9 is ignored: the cluster knows"
-            + " member 5 at http://[::1]:1,http://a.invalid:2 until that is changed with"
+        "W | node: --initial-advertise-peer-urls=http://127.0.0.1:9 is only a fallback: the cluster"
+            + " knows member 5 at http://[::1]:1,http://a.invalid:2 until that is changed with"
             + " 'conclavectl member update 5 URL'",
         log.lines().getLast());
   }

@@ -12,6 +12,7 @@ import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,6 +109,20 @@ class MembershipProcessTest {
     for (MemberProcess each : cluster.others(again)) {
       cluster.awaitFact("both to catch up", () -> Keys.of(each).holds("acknowledged", "2"));
     }
+  }
+
+  @Test
+  void aMemberAtANewAddressRejoinsAndCorrectsItsUrl() throws Exception {
+    cluster.form();
+    MemberProcess before = cluster.member(3);
+    before.terminate();
+    MemberProcess moved = cluster.prepareOneMore();
+    Files.move(before.dataDirectory(), moved.dataDirectory());
+    cluster.start(moved);
+    moved.awaitReady();
+    Members.of(moved).move(before, moved.peerUrl());
+    cluster.member(1).kill();
+    cluster.awaitFact("a quorum with the moved member", () -> writes(moved));
   }
 
   @Test
