@@ -12,6 +12,7 @@ import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.node.bootstrap.DatabaseOrigin;
 import io.conclave.node.directory.DataLayout;
+import io.conclave.node.directory.NestedLayout;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
 import io.conclave.persistence.ClusterOrigin;
@@ -105,7 +106,7 @@ final class Backups {
   private boolean isOfEtcd(Path data) {
     return Files.isRegularFile(data)
         || EtcdDirectory.at(data, journal()).isPresent()
-            && !DataLayout.of(data, journal()).isTakenOver();
+            && !DataLayout.of(data, journal()).hasMember();
   }
 
   /** Locates the files of a Conclave member, which may have taken over etcd's directory. */
@@ -114,7 +115,7 @@ final class Backups {
       EtcdDirectory.requireReadable(path(data));
     }
     DataLayout layout = DataLayout.of(path(data), journal());
-    layout.requireEtcdUnchanged();
+    NestedLayout.requireEtcdUnchanged(layout);
     return layout;
   }
 

@@ -118,6 +118,12 @@ enum Command {
       FOR_ETCD,
       EVERY,
       KEEP),
+  REVERT_MOVE(
+      "revert-move",
+      "",
+      "put etcd's files from before a move in place back, without the later writes",
+      DATA_DIR,
+      WAL_DIR),
   COMPARE("compare", "URL URL", "check whether two clusters hold the same keys and users"),
   IMPORT("import", "", "import the keys of an etcd 0.4 snapshot", SNAP, HIDDEN, CLIENTS),
   DEBUG_REPORT(

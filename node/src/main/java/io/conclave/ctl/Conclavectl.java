@@ -153,6 +153,7 @@ public final class Conclavectl {
       case AUTH_ENABLE -> new AuthCommands(arguments, console).enable();
       case AUTH_DISABLE -> new AuthCommands(arguments, console).disable();
       case BACKUP -> new Backups(arguments, console).run();
+      case REVERT_MOVE -> new RevertMove(arguments, console).run();
       case COMPARE -> new Compare(arguments, console).run();
       case IMPORT -> new Import(arguments, console).run();
       case LOCK -> new Lock(arguments, console).run();

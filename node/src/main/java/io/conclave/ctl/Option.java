@@ -73,7 +73,7 @@ enum Option {
       "data-dir",
       Kind.TEXT,
       "DIRECTORY",
-      "data directory of a member or an etcd, which may be running"),
+      "data directory of a member or an etcd; for a backup it may be running"),
   BACKUP_DIR(
       "backup-dir",
       Kind.TEXT,

@@ -44,6 +44,9 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     for (Path member : List.of(root.resolve("member"), root)) {
       Path wal = log.orElse(member.resolve("wal"));
       Path snapshots = member.resolve("snap");
+      if (Files.isRegularFile(snapshots)) {
+        return Optional.empty(); // Conclave keeps etcd out of its directories with this file
+      }
       if (Files.isDirectory(snapshots) || log.isEmpty() && Files.isDirectory(wal)) {
         return Optional.of(new EtcdDirectory(root, snapshots, wal));
       }

@@ -132,6 +132,7 @@ public final class RunningMember implements AutoCloseable {
   static RunningMember start(
       FlagValues values, NodeSettings settings, StartupLog log, Clocks clocks, Host host)
       throws ClusterIsFull, StartRefused {
+    DataDirectory.prepare(DataDirectory.layoutOf(settings), log::info);
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
     prepareTls(values, settings, log);

@@ -2,6 +2,7 @@ package io.conclave.node;
 
 import io.conclave.node.bootstrap.Succession;
 import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.KeptEtcdFiles;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import java.io.IOException;
@@ -39,6 +40,7 @@ final class SuccessionWatch implements Runnable {
       while (!member.isClosing()) {
         Optional<Boolean> formed = member.hasClusterFormed();
         if (formed.orElse(false)) {
+          deleteRestoredFiles();
           return;
         }
         if (formed.isPresent()) {
@@ -53,6 +55,14 @@ final class SuccessionWatch implements Runnable {
       member.refuse("cannot read the data directory: " + StartRefused.problemOf(failed));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void deleteRestoredFiles() {
+    try {
+      new KeptEtcdFiles(DataDirectory.layoutOf(settings)).deleteIfRestored();
+    } catch (IOException failed) {
+      LOG.warn("cannot delete the imported files: {}", StartRefused.problemOf(failed));
     }
   }
 

@@ -3,6 +3,7 @@ package io.conclave.node.bootstrap;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.ConclaveBucket;
 import io.conclave.node.directory.DataLayout;
+import io.conclave.node.directory.KeptEtcdFiles;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.ClusterOrigin;
@@ -22,8 +23,11 @@ public final class DatabaseOrigin {
    */
   public static Optional<ClusterOrigin> of(Path source) {
     DataLayout layout = DataLayout.of(source, Optional.empty());
-    if (layout.isBesideEtcd()) {
+    if (Files.exists(layout.etcdDatabase())) {
       return Optional.of(read(layout.etcdDatabase()));
+    }
+    if (layout.isTakenOver()) {
+      return Optional.of(read(new KeptEtcdFiles(layout).database()));
     }
     Path file = Files.isDirectory(source) ? source.resolve("snap/db") : source;
     try {

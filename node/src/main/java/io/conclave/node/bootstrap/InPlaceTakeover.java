@@ -7,6 +7,7 @@ import io.conclave.etcd.EtcdImport;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
+import io.conclave.node.directory.KeptEtcdFiles;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
@@ -71,6 +72,12 @@ final class InPlaceTakeover {
     List<List<MemberUrl>> others =
         known.stream().filter(one -> !one.isSelf()).map(Founder::peerUrls).toList();
     Optional<Succession.Source> better = succession.atFirstStart(others);
+    if (!EtcdImport.isFreshRestore(data.position())) {
+      log.info(new KeptEtcdFiles(layout).description());
+      log.warn(
+          "Conclave has no file %s: a backup job that copies it must use etcdctl snapshot save"
+              .formatted(layout.etcdDatabase()));
+    }
     if (better.isPresent()) {
       log.warn(succession.explanation(better.get()));
       return new Restoring(
@@ -80,10 +87,6 @@ final class InPlaceTakeover {
           Optional.of(note.following(better.get().note())));
     }
     EtcdTakeover.report(imported, settings, log);
-    log.info("Conclave's data is in %s. etcd's files stay as they are".formatted(layout.home()));
-    log.warn(
-        "%s receives no further writes: a backup job that copies it must use etcdctl snapshot save"
-            .formatted(layout.etcdDatabase()));
     if (founders.size() > 1) {
       log.info("the cluster serves when a majority of these members has started: " + text(known));
     }

@@ -148,11 +148,12 @@ public record Restoring(
   private static Backup ofDirectory(Path source, NodeSettings settings, StartupLog log)
       throws IOException, StartRefused {
     EtcdDirectory.requireReadable(source);
-    if (DataLayout.of(source, Optional.empty()).isTakenOver()) {
+    DataLayout layout = DataLayout.of(source, Optional.empty());
+    if (layout.hasMember()) {
       throw StartRefused.because(
-          "Conclave has taken over %s, so etcd's files in it may be out of date: use a backup"
-              + " (conclavectl backup makes one), or --restore-from=%s for etcd's data",
-          source, source.resolve("member"));
+          "%s is the data directory of a Conclave member: restore from the COPY of conclavectl"
+              + " backup %s --backup-dir COPY",
+          source, layout.flags());
     }
     Optional<EtcdDirectory> etcd = EtcdDirectory.at(source, Optional.empty());
     if (etcd.isEmpty()) {
@@ -188,7 +189,7 @@ public record Restoring(
         restore(backup.get(), directory, log);
       }
       if (note.isPresent()) {
-        note.get().write(directory.member());
+        directory.takeOver(note.get());
       }
       if (backup.isEmpty()) {
         bootstrap.initialize(directory, random);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -39,25 +40,28 @@ import java.util.regex.Pattern;
  *                 damaged-keys the keys whose values are damaged, while there are any
  *                 witness      how far the journal was synced
  *                 takeover     if it took over etcd's directory in place, see {@link TakeoverNote}
+ *                 snap         an empty file, on which etcd fails before it writes anything
+ *                 wal/         a directory by which supervisors recognize a used data directory
+ *                 before-move/ see {@link KeptEtcdFiles}
  *                 backup.snapshot  in a backup, instead of all others
  *          fixtures/           self-signed certificates, which do not count as content
  *          discovery           where this member has registered, until its cluster has formed
  * </pre>
  *
  * <p>A journal outside the data directory has its own lock, and a file {@code owner} with the
- * incarnation that it belongs to. In a data directory of etcd 3, the paths are those of {@link
- * DataLayout}.
+ * incarnation that it belongs to.
  */
 public final class DataDirectory implements AutoCloseable {
   private static final Predicate<String> SEGMENT = Pattern.compile("\\d{10}").asMatchPredicate();
   private static final String WITNESS = "witness";
-  private static final String IDENTITY = "identity";
+  private static final String IDENTITY = DataLayout.IDENTITY;
   private static final String LOCK = DataLayout.LOCK;
   private static final String OWNER = "owner";
   private static final Collection<FileChannel> LEFT_OPEN = new ConcurrentLinkedQueue<>();
   private static final String SNAPSHOTS = "snapshots";
   private static final String VALUES = "values";
 
+  private final DataLayout layout;
   private final Path member;
   private final Path journal;
   private final List<FileChannel> locks;
@@ -77,10 +81,11 @@ public final class DataDirectory implements AutoCloseable {
     PROXY
   }
 
-  private DataDirectory(Path member, Path journal, List<FileChannel> locks)
+  private DataDirectory(DataLayout layout, List<FileChannel> locks)
       throws IOException, StartRefused {
-    this.member = member;
-    this.journal = journal;
+    this.layout = layout;
+    this.member = layout.member();
+    this.journal = layout.journal();
     this.locks = locks;
     this.identity = readIdentity(member);
     if (identity.isPresent()) {
@@ -97,7 +102,7 @@ public final class DataDirectory implements AutoCloseable {
    * Determines what the data directory holds, without changing anything.
    *
    * @throws StartRefused if the path is not a readable directory, it holds data of etcd that cannot
-   *     be taken over in place or has changed since, or the identity is damaged
+   *     be taken over in place, or the identity is damaged
    */
   public static Content contentOf(NodeSettings settings) throws StartRefused {
     Path root = settings.dataDirectory();
@@ -107,12 +112,23 @@ public final class DataDirectory implements AutoCloseable {
     }
     Set<String> memberNames = names(root.resolve("member"));
     DataLayout layout = layoutOf(settings);
-    if (layout.isBesideEtcd()) {
-      return contentBesideEtcd(layout);
+    new MoveReversal(layout).refuseUnfinished();
+    Optional<Identity> identity = readIdentity(layout.member());
+    if (layout.isNested()) {
+      return hasFormedOrJoined(identity) ? Content.MEMBER : Content.ETCD;
+    }
+    if (!hasFormedOrJoined(identity)
+        && (Files.exists(layout.etcdDatabase()) || new KeptEtcdFiles(layout).exist())) {
+      refuseOccupiedNames(layout);
+      return Content.ETCD;
+    }
+    if (!hasFormedOrJoined(identity) && layout.isTakenOver()) {
+      throw lostIdentity(layout);
     }
     boolean isOfEtcd2 =
-        !memberNames.contains(LOCK) // only Conclave has it; --wal-dir may be member/wal
-            && (memberNames.contains("wal") || memberNames.contains("snap"));
+        !memberNames.contains(LOCK)
+            && identity.isEmpty()
+            && (memberNames.contains(DataLayout.WAL) || memberNames.contains(DataLayout.SNAP));
     boolean isOfEtcd0 = names.contains("conf") && names.contains("log");
     if (isOfEtcd2 || isOfEtcd0) {
       throw StartRefused.because(
@@ -128,7 +144,6 @@ public final class DataDirectory implements AutoCloseable {
       throw StartRefused.because(
           "%s holds the log of etcd: leave it there, and choose another --wal-dir", journal);
     }
-    Optional<Identity> identity = readIdentity(root.resolve("member"));
     if (hasFormedOrJoined(identity)) {
       try {
         layout.requireNoEtcdFiles();
@@ -140,19 +155,57 @@ public final class DataDirectory implements AutoCloseable {
     return memberNames.contains(Backup.FILE) ? Content.BACKUP : Content.NOTHING;
   }
 
-  private static Content contentBesideEtcd(DataLayout layout) throws StartRefused {
-    if (!hasFormedOrJoined(readIdentity(layout.member()))) {
-      return Content.ETCD;
+  /** Refuses a directory of etcd in which the operator's files have names that a member uses. */
+  static void refuseOccupiedNames(DataLayout layout) throws StartRefused {
+    if (Files.exists(layout.etcdDatabase()) && !Files.exists(layout.member().resolve(LOCK))) {
+      for (String name : List.of(SNAPSHOTS, VALUES)) {
+        Path needed = layout.member().resolve(name);
+        if (!names(needed).isEmpty()) {
+          throw StartRefused.because(
+              "%s is not a part of etcd's data, and Conclave needs that name. First run: %s",
+              needed, DataLayout.commandToMoveAside(needed));
+        }
+      }
     }
+  }
+
+  private static StartRefused lostIdentity(DataLayout layout) {
+    return StartRefused.because(
+        "%s has only a part of a member's files: put a complete copy in its place, or remove this"
+            + " member from the cluster and add it again with an empty data directory",
+        layout.member());
+  }
+
+  /**
+   * Migrates a {@link NestedLayout}, and undoes a takeover that was interrupted before the member
+   * had an identity, so that it can begin again. A start calls this first.
+   *
+   * @throws StartRefused if a process uses the directory, or it cannot be changed safely
+   */
+  public static void prepare(DataLayout found, Consumer<String> log) throws StartRefused {
+    DataLayout layout = found.withNesting(false);
+    new MoveReversal(layout).refuseUnfinished();
     try {
-      layout.requireEtcdUnchanged();
-      return Content.MEMBER;
+      if (new NestedLayout(layout, FileSteps.PLAIN).migrate()) {
+        log.accept("moved the data from %s to %s".formatted(found.member(), layout.member()));
+      }
+      var etcd = new KeptEtcdFiles(layout);
+      if (etcd.exist() && !hasFormedOrJoined(readIdentity(layout.member()))) {
+        try (DataDirectory directory = open(layout)) {
+          if (!layout.hasMember() && Files.exists(layout.member().resolve(WITNESS))) {
+            throw lostIdentity(layout); // the member has run, so etcd's data is out of date
+          }
+          etcd.requireComplete();
+          directory.discardUnformed();
+          etcd.putBack();
+        }
+      }
     } catch (IOException e) {
       throw StartRefused.because("%s", StartRefused.problemOf(e));
     }
   }
 
-  private static boolean hasFormedOrJoined(Optional<Identity> identity) {
+  static boolean hasFormedOrJoined(Optional<Identity> identity) {
     return identity.filter(known -> known.formed() || known.joined()).isPresent();
   }
 
@@ -163,8 +216,11 @@ public final class DataDirectory implements AutoCloseable {
    *     identity is damaged, or the journal is missing or belongs to another member
    */
   public static DataDirectory open(NodeSettings settings) throws StartRefused {
-    Path root = settings.dataDirectory();
-    DataLayout layout = layoutOf(settings);
+    return open(layoutOf(settings));
+  }
+
+  static DataDirectory open(DataLayout layout) throws StartRefused {
+    Path root = layout.root();
     Path member = layout.member();
     Path journal = layout.journal();
     List<FileChannel> locks = new ArrayList<>();
@@ -177,7 +233,7 @@ public final class DataDirectory implements AutoCloseable {
         if (layout.separateJournal().isPresent()) {
           locks.add(lock(journal.resolve(LOCK)));
         }
-        return new DataDirectory(member, journal, locks);
+        return new DataDirectory(layout, locks);
       } catch (IOException | StartRefused failure) {
         close(locks);
         throw failure;
@@ -197,11 +253,13 @@ public final class DataDirectory implements AutoCloseable {
     if (isEmpty && known.formed() && known.boot() > 0) { // a restored member starts without one
       throw StartRefused.because(
           "%s holds no journal, though this member has had one: check that its disk is mounted and"
-              + " --wal-dir is unchanged. If the journal is lost, restore the whole data directory,"
-              + " or remove this member from the cluster and add it again with an empty one",
+              + " --wal-dir is unchanged. If the journal is lost, remove this member from the"
+              + " cluster and add it again with an empty data directory. If no other member is"
+              + " left, restore a backup",
           journal);
     }
-    if (!isEmpty && !owner().map(known.incarnation()::equals).orElse(hasFormedOrJoined(identity))) {
+    if (!isEmpty
+        && !ownerOf(journal).map(known.incarnation()::equals).orElse(hasFormedOrJoined(identity))) {
       throw StartRefused.because(
           "%s holds the journal of another member: check --wal-dir", journal);
     }
@@ -212,12 +270,19 @@ public final class DataDirectory implements AutoCloseable {
    * to it. Empty if the journal was moved out of a data directory, which is possible only for a
    * member that had already formed or joined a cluster.
    */
-  private Optional<String> owner() throws IOException {
+  static Optional<String> ownerOf(Path journal) throws IOException {
     Optional<String> noted = CheckedLines.read(journal.resolve(OWNER));
     Path beside = journal.resolveSibling(IDENTITY);
     return noted.isPresent() || !Files.isRegularFile(beside)
         ? noted
         : CheckedLines.read(beside).flatMap(Identity::decode).map(Identity::incarnation);
+  }
+
+  /** Returns the files of a journal, without its lock and whatever shares its directory. */
+  static List<Path> journalFiles(Path journal) throws IOException {
+    return FileSteps.list(journal).stream()
+        .filter(file -> SEGMENT.or(OWNER::equals).test(file.getFileName().toString()))
+        .toList();
   }
 
   /**
@@ -290,8 +355,23 @@ public final class DataDirectory implements AutoCloseable {
     return identity;
   }
 
+  /**
+   * Saves the note of a takeover and sets etcd's files aside. The identity must follow.
+   *
+   * @throws IOException if etcd's files have changed since they were read
+   */
+  public void takeOver(TakeoverNote note) throws IOException {
+    note.write(member);
+    if (!note.etcdFiles().equals(layout.etcdFilesDigest())) {
+      throw new IOException("etcd has run during the import, and must stay stopped");
+    }
+    new KeptEtcdFiles(layout).setAside();
+  }
+
   /** Replaces the identity; it is durable when the method returns. */
   public void write(Identity next) throws IOException {
+    FileSteps.PLAIN.createFile(member.resolve(DataLayout.SNAP));
+    FileSteps.PLAIN.createDirectory(member.resolve(DataLayout.WAL));
     if (!journal.startsWith(member)
         && identity.filter(old -> old.incarnation().equals(next.incarnation())).isEmpty()) {
       DurableFiles.write(journal.resolve(OWNER), Bytes.utf8(next.incarnation()));
@@ -323,7 +403,8 @@ public final class DataDirectory implements AutoCloseable {
     if (identity.isEmpty() && !segments.isEmpty()) {
       throw StartRefused.because(
           "%s holds the journal of another member, but %s has none of that member's other data:"
-              + " empty the journal directory first",
+              + " check --data-dir and --wal-dir. If that member is gone for good, move the"
+              + " numbered directories out of the journal directory",
           journal, member);
     }
     for (String segment : segments) {
@@ -349,12 +430,8 @@ public final class DataDirectory implements AutoCloseable {
     write(
         new Identity(
             known.member(), known.clusterId(), known.incarnation(), known.boot(), false, false));
-    for (String name : names(member)) {
-      Path entry = member.resolve(name);
-      if (!Set.of(LOCK, IDENTITY, TakeoverNote.FILE, OriginNote.FILE).contains(name)
-          && !entry.equals(journal)) {
-        delete(entry);
-      }
+    for (String name : List.of("pins", "peer-urls", "damaged-keys")) {
+      Files.deleteIfExists(member.resolve(name));
     }
     discardUnformed();
   }
@@ -391,7 +468,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static FileChannel lock(Path path) throws IOException, StartRefused {
+  static FileChannel lock(Path path) throws IOException, StartRefused {
     FileChannel channel = DurableFiles.open(path);
     try {
       FileLock taken = channel.tryLock();

@@ -2,7 +2,6 @@ package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,44 +10,51 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Locates a member's files. In a data directory of etcd 3, they are in a subdirectory of their own,
- * so that etcd's files stay as they are:
- *
- * <pre>
- * DATA-DIR/member/snap, wal   etcd's
- *          conclave/member/   Conclave's, see {@link DataDirectory}
- * WAL-DIR/*.wal               etcd's
- *         conclave/           Conclave's journal
- * </pre>
+ * Locates a member's files, and those of an etcd that has used the same directories. The live data
+ * is in {@code member}, whichever program wrote it.
  *
  * @param root the value of {@code --data-dir}
  * @param walDirectory the value of {@code --wal-dir}
- * @param isBesideEtcd whether the directory is or was that of an etcd 3
+ * @param isNested whether the directory still has the {@link NestedLayout} of version 1.0.0
  */
-public record DataLayout(Path root, Optional<Path> walDirectory, boolean isBesideEtcd) {
+public record DataLayout(Path root, Optional<Path> walDirectory, boolean isNested) {
   /** The name of the lock file, which only a {@code member} directory of Conclave has. */
   static final String LOCK = "lock";
 
-  private static final String OWN = "conclave";
-  private static final String MEMBER = "member";
+  static final String IDENTITY = "identity";
+  static final String MEMBER = "member";
+
+  /** The name of etcd's directory for its database. Conclave has a regular file in its place. */
+  static final String SNAP = "snap";
+
+  static final String WAL = "wal";
+
+  private static final String NEST = "conclave";
 
   /** Determines the layout from the files that exist. */
   public static DataLayout of(Path root, Optional<Path> walDirectory) {
-    var beside = new DataLayout(root, walDirectory, true);
-    boolean isBesideEtcd =
-        !Files.exists(root.resolve(MEMBER).resolve(LOCK))
-            && (Files.exists(beside.etcdDatabase()) || beside.isTakenOver());
-    return new DataLayout(root, walDirectory, isBesideEtcd);
+    var nested = new DataLayout(root, walDirectory, true);
+    return nested.withNesting(
+        !Files.exists(root.resolve(MEMBER).resolve(LOCK)) && nested.isTakenOver());
   }
 
-  /** Returns whether Conclave has started on this directory of etcd. */
+  DataLayout withNesting(boolean nested) {
+    return new DataLayout(root, walDirectory, nested);
+  }
+
+  /** Returns whether the directory has a member of Conclave. */
+  public boolean hasMember() {
+    return Files.exists(member().resolve(IDENTITY));
+  }
+
+  /** Returns whether the member began on a directory in etcd's format. */
   public boolean isTakenOver() {
-    return isBesideEtcd && Files.exists(member().resolve(TakeoverNote.FILE));
+    return Files.exists(member().resolve(TakeoverNote.FILE));
   }
 
   /** Returns the directory that contains {@link #member}. */
   public Path home() {
-    return isBesideEtcd ? root.resolve(OWN) : root;
+    return isNested ? root.resolve(NEST) : root;
   }
 
   public Path member() {
@@ -61,39 +67,44 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isBesid
 
   /** Returns the journal's directory if {@code --wal-dir} chooses it. */
   public Optional<Path> separateJournal() {
-    if (!isBesideEtcd) {
+    if (!isNested) {
       return walDirectory;
     }
-    Path ofEtcd = root.resolve(MEMBER).toAbsolutePath().normalize();
-    return walDirectory
-        .filter(wal -> !wal.toAbsolutePath().normalize().startsWith(ofEtcd))
-        .map(wal -> wal.resolve(OWN));
+    return hasLogIn(root.resolve(MEMBER))
+        ? Optional.empty()
+        : walDirectory.map(wal -> wal.resolve(NEST));
+  }
+
+  /** Returns whether {@link #etcdLog} is {@code directory} or below it. */
+  boolean hasLogIn(Path directory) {
+    return etcdLog()
+        .toAbsolutePath()
+        .normalize()
+        .startsWith(directory.toAbsolutePath().normalize());
+  }
+
+  Path etcdSnapshots() {
+    return root.resolve(MEMBER).resolve(SNAP);
   }
 
   public Path etcdDatabase() {
-    return root.resolve(MEMBER).resolve("snap").resolve("db");
+    return etcdSnapshots().resolve("db");
   }
 
   public Path etcdLog() {
-    return walDirectory.orElse(root.resolve(MEMBER).resolve("wal"));
+    return walDirectory.orElse(root.resolve(MEMBER).resolve(WAL));
   }
 
   /** Returns etcd's log files, sorted by name. */
   public List<Path> etcdLogFiles() throws IOException {
-    List<Path> files = new ArrayList<>();
-    if (Files.isDirectory(etcdLog())) {
-      try (DirectoryStream<Path> all = Files.newDirectoryStream(etcdLog(), "*.wal")) {
-        all.forEach(files::add);
-      }
-    }
-    files.sort(null);
-    return files;
+    return FileSteps.list(etcdLog()).stream()
+        .filter(file -> file.toString().endsWith(".wal"))
+        .toList();
   }
 
   /**
    * Returns a digest of the names, sizes and modification times of etcd's database and newest log
-   * file. The content would not do: a second restore of one snapshot writes the same bytes. Times
-   * are cut to seconds, which archives preserve.
+   * file. Times are cut to seconds, which archives preserve.
    */
   public String etcdFilesDigest() throws IOException {
     List<Path> files = new ArrayList<>(List.of(etcdDatabase()));
@@ -107,51 +118,35 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isBesid
   }
 
   /**
-   * Checks that etcd's files are unchanged since the takeover, unless they have been removed.
+   * Checks that no database of etcd has appeared beside the data of a member.
    *
-   * @throws IOException if they have changed, because either side may then have the newer data
+   * @throws IOException if one has, because either side may then have the newer data
    */
-  public void requireEtcdUnchanged() throws IOException {
-    if (!isTakenOver() || !Files.exists(etcdDatabase())) {
-      return;
-    }
-    String digest = etcdFilesDigest();
-    if (TakeoverNote.read(member()).filter(note -> note.etcdFiles().equals(digest)).isEmpty()) {
-      throw new IOException(
-          ("etcd's files in %s have changed since Conclave took them over, so etcd has run on them"
-                  + " or they were restored or copied. To continue with etcd's data, run on every"
-                  + " member: %s. To continue with Conclave's data, run: %s")
-              .formatted(root, commandToRedo(), moveAside(root.resolve(MEMBER))));
-    }
-  }
-
-  /**
-   * Checks that a data directory of Conclave's own has no files of etcd in {@code member}.
-   *
-   * @throws IOException if it has, because either side may then have the newer data
-   */
-  public void requireNoEtcdFiles() throws IOException {
-    if (!isBesideEtcd && Files.exists(etcdDatabase())) {
-      Path snap = etcdDatabase().getParent();
+  void requireNoEtcdFiles() throws IOException {
+    if (Files.exists(etcdDatabase())) {
       throw new IOException(
           ("%s has files of both Conclave and etcd, so a snapshot was restored into it or etcd has"
-                  + " run on it. To continue with etcd's data, start every member with an empty"
-                  + " --data-dir and --restore-from=%s. To continue with Conclave's data, run: %s")
-              .formatted(member(), member(), moveAside(snap)));
+                  + " run on it. To continue with Conclave's data, run: %s. To give up Conclave's"
+                  + " writes for etcd's data, start every member with an empty --data-dir and"
+                  + " --restore-from=%s")
+              .formatted(member(), commandToMoveAside(etcdSnapshots()), member()));
     }
   }
 
   /** Returns the shell command after which the next start takes etcd's files over again. */
   public String commandToRedo() {
-    return moveAside(home()) + separateJournal().map(own -> " && " + moveAside(own)).orElse("");
+    return "conclavectl revert-move " + flags();
   }
 
-  private static String moveAside(Path directory) {
-    Path free = Path.of(directory + ".old");
-    for (int number = 2; Files.exists(free); number++) {
-      free = Path.of(directory + ".old" + number);
-    }
-    return "mv " + quoted(directory) + " " + quoted(free);
+  /** Returns the flags that select these directories, quoted for a shell. */
+  public String flags() {
+    return "--data-dir "
+        + quoted(root)
+        + walDirectory.map(wal -> " --wal-dir " + quoted(wal)).orElse("");
+  }
+
+  static String commandToMoveAside(Path directory) {
+    return "mv " + quoted(directory) + " " + quoted(FileSteps.unused(directory + ".old"));
   }
 
   private static String quoted(Path path) {

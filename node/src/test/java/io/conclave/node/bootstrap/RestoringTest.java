@@ -128,9 +128,13 @@ final class RestoringTest {
     Path database = data.resolve("member/snap/db");
     byte[] before = Files.readAllBytes(database);
     assertEquals(63, start("--initial-cluster-state=existing").keyCount());
-    assertArrayEquals(before, Files.readAllBytes(database));
-    assertEquals(Content.MEMBER, DataDirectory.contentOf(settings()));
-    Files.move(data.resolve("member"), data.resolve("member.old"));
+    assertFalse(Files.exists(database));
+    assertArrayEquals(before, Files.readAllBytes(data.resolve("member/before-move/db")));
+    Path member = Files.move(data.resolve("member"), home.resolve("member"));
+    assertEquals(Content.NOTHING, DataDirectory.contentOf(settings()));
+    assertRefused("data directory of a Conclave member", "--restore-from=" + home);
+    assertRefused("holds neither", "--restore-from=" + member);
+    data = home;
     assertEquals(Content.MEMBER, DataDirectory.contentOf(settings()));
   }
 
@@ -138,25 +142,40 @@ final class RestoringTest {
   void aTakeoverThatWasInterruptedBeginsAgain() throws Exception {
     data = home.resolve("keys");
     start();
-    Files.delete(data.resolve("conclave/member/identity"));
+    Files.delete(data.resolve("member/identity"));
+    assertEquals(63, start().keyCount());
+    try (DataDirectory directory = DataDirectory.open(settings())) {
+      directory.abandon();
+    }
     assertEquals(63, start().keyCount());
   }
 
   @Test
-  void etcdsFilesMayNotChangeAfterTheTakeover() throws Exception {
+  void etcdMayNotRunDuringTheImport() throws Exception {
     data = home.resolve("keys");
-    start();
-    Path wal = DataDirectory.layoutOf(settings()).etcdLogFiles().getFirst();
+    Restoring restoring = begin();
+    Path wal = DataDirectory.layoutOf(settings()).etcdLogFiles().getLast();
     Files.setLastModifiedTime(wal, FileTime.fromMillis(1_100_000_000_000L));
-    assertRefused("have changed since Conclave took them over");
-    Files.move(data.resolve("conclave"), data.resolve("conclave.old"));
-    assertEquals(Content.ETCD, DataDirectory.contentOf(settings()));
+    try (DataDirectory directory = DataDirectory.open(settings())) {
+      assertThrows(
+          StartRefused.class, () -> restoring.initialize(directory, new Random(1), log.log()));
+    }
+    assertEquals(63, start().keyCount());
+  }
+
+  @Test
+  void theOperatorsFilesInEtcdsDirectoryAreNotDeleted() throws Exception {
+    data = home.resolve("keys");
+    Files.move(snapshot, Files.createDirectory(data.resolve("member/snapshots")).resolve("a.db"));
+    assertRefused("Conclave needs that name");
   }
 
   @Test
   void aRestoreThatWasCopiedIntoConclavesOwnDirectoryIsRefused() throws Exception {
     data = home.resolve("own");
     start("--restore-from=" + home.resolve("snapshot.db"));
+    Files.delete(data.resolve("member/snap"));
+    Files.delete(data.resolve("member/wal"));
     Files.move(home.resolve("keys/member/snap"), data.resolve("member/snap"));
     Files.move(home.resolve("keys/member/wal"), data.resolve("member/wal"));
     assertRefused("has files of both Conclave and etcd");
@@ -170,7 +189,7 @@ final class RestoringTest {
     Path wal = Files.move(data.resolve("member/wal"), home.resolve("wal"));
     assertRefused("give etcd's --wal-dir");
     start("--wal-dir=" + wal);
-    assertTrue(Files.exists(wal.resolve("conclave/owner")));
+    assertTrue(Files.exists(wal.resolve("owner")));
   }
 
   @Test
@@ -221,6 +240,7 @@ final class RestoringTest {
 
   private Restoring begin(String... flags) throws StartRefused {
     NodeSettings settings = settings(flags);
+    DataDirectory.prepare(DataDirectory.layoutOf(settings), line -> {});
     return Restoring.begin(settings, DataDirectory.contentOf(settings), log.log()).orElseThrow();
   }
 

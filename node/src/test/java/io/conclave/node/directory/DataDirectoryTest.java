@@ -76,6 +76,17 @@ final class DataDirectoryTest {
   }
 
   @Test
+  void aUsedDirectoryStopsEtcdAndShowsSupervisorsItsUse() throws Exception {
+    try (DataDirectory directory = DataDirectory.open(settings())) {
+      directory.write(identity().asFormed());
+    }
+    assertTrue(Files.isRegularFile(root.resolve("member/snap")));
+    assertTrue(Files.isDirectory(root.resolve("member/wal")));
+    Files.delete(root.resolve("member/lock")); // some archivers leave it out
+    assertEquals(DataDirectory.Content.MEMBER, DataDirectory.contentOf(settings()));
+  }
+
+  @Test
   void theJournalCanLieElsewhere() throws Exception {
     Path journal = temporary.resolve("wal");
     try (DataDirectory directory = DataDirectory.open(settings("--wal-dir", journal.toString()))) {

@@ -19,7 +19,6 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -27,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -61,7 +59,6 @@ final class ReleasedDataTest {
   @MethodSource("archives")
   void allThatItHoldsIsThere(Path archive) throws Exception {
     unpack(archive);
-    restoreModificationTimes();
     for (int starts = 1; starts <= 2; starts++) { // the second reads what the first one wrote
       RunningMember member = start();
       token = Optional.empty();
@@ -90,18 +87,6 @@ final class ReleasedDataTest {
           Files.createDirectories(target.getParent());
           Files.copy(zip, target);
         }
-      }
-    }
-  }
-
-  /** A member recognizes the files that it took over from etcd by these times. */
-  private void restoreModificationTimes() throws IOException {
-    Path times = directory.resolve("modified");
-    if (Files.exists(times)) {
-      for (String line : Files.readAllLines(times)) {
-        String[] parts = line.split(" ", 2);
-        Files.setLastModifiedTime(
-            directory.resolve(parts[1]), FileTime.from(Long.parseLong(parts[0]), TimeUnit.SECONDS));
       }
     }
   }

@@ -1,0 +1,110 @@
+package io.conclave.node.directory;
+
+import static io.conclave.node.directory.DataLayout.LOCK;
+
+import io.conclave.node.flags.StartRefused;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Returns a directory to the state in which etcd left it. Conclave's data becomes a data directory
+ * of its own, {@code member/after-move}. That directory has a temporary name until the last step,
+ * and no member starts meanwhile.
+ */
+public final class MoveReversal {
+  private static final String NAME = "after-move";
+  private static final String UNFINISHED = NAME + ".tmp";
+  private static final Set<String> STAYING =
+      Set.of(LOCK, DataLayout.SNAP, DataLayout.WAL, KeptEtcdFiles.NAME, "lost+found");
+
+  private final DataLayout layout;
+  private final FileSteps steps;
+  private final KeptEtcdFiles etcd;
+  private final Path unfinished;
+
+  public MoveReversal(DataLayout layout) {
+    this(layout, FileSteps.PLAIN);
+  }
+
+  MoveReversal(DataLayout layout, FileSteps steps) {
+    this.layout = layout.withNesting(false);
+    this.steps = steps;
+    this.etcd = new KeptEtcdFiles(layout, steps);
+    this.unfinished = this.layout.member().resolve(UNFINISHED);
+  }
+
+  /** Refuses the start of a member if the reversal was interrupted. */
+  void refuseUnfinished() throws StartRefused {
+    if (Files.exists(unfinished)) {
+      throw StartRefused.because(
+          "the return to etcd's files was interrupted. This command finishes it, and keeps"
+              + " Conclave's data in another directory: %s",
+          layout.commandToRedo());
+    }
+  }
+
+  /**
+   * Runs or finishes the reversal.
+   *
+   * @return the new place of Conclave's data; empty if etcd's files were in their place already
+   * @throws StartRefused if the member runs, or etcd's files are not kept
+   */
+  public Optional<DataLayout> run() throws IOException, StartRefused {
+    if (!Files.exists(unfinished)) {
+      if (!etcd.exist() && !Files.exists(layout.etcdDatabase())) {
+        throw StartRefused.because(
+            "%s has no files of etcd from before a move in place. To give etcd the current data,"
+                + " run: conclavectl backup --for-etcd 3 %s --backup-dir NEW",
+            layout.root(), layout.flags());
+      }
+      new NestedLayout(layout, steps).migrate();
+      if (layout.hasMember()) {
+        layout.requireNoEtcdFiles();
+      }
+      if (!etcd.exist()) {
+        return Optional.empty();
+      }
+    }
+    FileChannel held = lock();
+    try (held) {
+      return Optional.of(exchange());
+    }
+  }
+
+  private FileChannel lock() throws IOException, StartRefused {
+    try {
+      return DataDirectory.lock(layout.member().resolve(LOCK));
+    } catch (StartRefused locked) {
+      throw StartRefused.because("a member runs on %s: stop all members first", layout.root());
+    }
+  }
+
+  private DataLayout exchange() throws IOException {
+    Path target = FileSteps.unused(layout.member().resolve(NAME).toString());
+    Optional<Path> journal = layout.separateJournal().map(wal -> wal.resolve(target.getFileName()));
+    if (etcd.exist()) {
+      etcd.requireComplete();
+      Path member = unfinished.resolve(DataLayout.MEMBER);
+      steps.createDirectory(member);
+      steps.createFile(member.resolve(DataLayout.SNAP));
+      steps.moveInto(member, FileSteps.list(layout.member()).stream().filter(this::moves).toList());
+      if (journal.isPresent()) {
+        steps.moveInto(journal.get(), DataDirectory.journalFiles(layout.journal()));
+        steps.delete(layout.journal().resolve(LOCK));
+      }
+      etcd.putBack();
+    }
+    steps.delete(layout.member().resolve(LOCK));
+    steps.rename(unfinished, target);
+    return DataLayout.of(target, journal);
+  }
+
+  private boolean moves(Path entry) {
+    String name = entry.getFileName().toString();
+    return !STAYING.contains(name) && !name.startsWith(NAME) && !layout.hasLogIn(entry);
+  }
+}

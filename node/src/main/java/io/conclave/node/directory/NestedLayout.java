@@ -1,0 +1,174 @@
+package io.conclave.node.directory;
+
+import static io.conclave.node.directory.DataLayout.IDENTITY;
+import static io.conclave.node.directory.DataLayout.LOCK;
+import static io.conclave.node.directory.DataLayout.commandToMoveAside;
+
+import io.conclave.etcd.EtcdData;
+import io.conclave.etcd.EtcdDirectory;
+import io.conclave.etcd.EtcdImport;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.persistence.Backup;
+import io.conclave.raft.core.LogPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Migrates a directory that version 1.0.0 took over from etcd or from {@code snapshot restore}.
+ * That version left etcd's files in {@code member}, and kept its own in {@code conclave/member} and
+ * {@code WAL-DIR/conclave}.
+ *
+ * <p>The nested files are duplicated, and then {@code member/lock} is created. That file decides
+ * which of the two copies counts, also for 1.0.0. So after a crash at any step, both versions find
+ * complete data.
+ */
+public final class NestedLayout {
+  private final DataLayout nested;
+  private final DataLayout flat;
+  private final FileSteps steps;
+
+  NestedLayout(DataLayout layout, FileSteps steps) {
+    this.nested = layout.withNesting(true);
+    this.flat = layout.withNesting(false);
+    this.steps = steps;
+  }
+
+  /** Runs or finishes the migration. Returns whether the live data has changed its place. */
+  boolean migrate() throws IOException, StartRefused {
+    boolean moves = isLive();
+    if (moves) {
+      try (DataDirectory old = DataDirectory.open(nested)) {
+        if (isLive()) { // another process may have held the lock until now
+          duplicate(old);
+        }
+      }
+    }
+    if (nested.isTakenOver()) {
+      retire();
+    }
+    return moves;
+  }
+
+  private boolean isLive() {
+    return DataLayout.of(flat.root(), flat.walDirectory()).isNested();
+  }
+
+  private void duplicate(DataDirectory old) throws IOException, StartRefused {
+    if (DataDirectory.hasFormedOrJoined(old.identity())) {
+      requireEtcdUnchanged(nested);
+    }
+    DataDirectory.refuseOccupiedNames(flat);
+    Optional<String> owner = DataDirectory.ownerOf(flat.journal());
+    if (owner.filter(text -> !text.isEmpty()).isPresent()
+        && !owner.equals(old.identity().map(Identity::incarnation))) {
+      throw StartRefused.because(
+          "%s and %s hold the journals of different members: check --data-dir and --wal-dir",
+          flat.journal(), nested.journal());
+    }
+    steps.createDirectory(flat.member());
+    new KeptEtcdFiles(flat, steps).setAside();
+    if (flat.separateJournal().isPresent()) {
+      steps.createDirectory(flat.journal());
+      for (Path ofEarlierAttempt : DataDirectory.journalFiles(flat.journal())) {
+        steps.delete(ofEarlierAttempt);
+      }
+      duplicateInto(flat.journal(), DataDirectory.journalFiles(nested.journal()));
+      duplicateInto(flat.member(), entriesExcept(Set.of(LOCK, "journal")));
+    } else {
+      duplicateInto(flat.member(), entriesExcept(Set.of(LOCK)));
+    }
+    steps.createFile(flat.member().resolve(LOCK));
+  }
+
+  private void duplicateInto(Path directory, List<Path> entries) throws IOException {
+    for (Path entry : entries) {
+      Path target = directory.resolve(entry.getFileName());
+      steps.delete(target);
+      steps.duplicate(entry, target);
+    }
+  }
+
+  /** Removes the nested files, which would otherwise return when {@code member} is deleted. */
+  private void retire() throws IOException {
+    if (!CheckedLines.read(nested.member().resolve(IDENTITY))
+        .equals(CheckedLines.read(flat.member().resolve(IDENTITY)))) {
+      // The live data is not their duplicate, so they may be the only copy of other data.
+      steps.rename(nested.member(), FileSteps.unused(nested.member() + ".old"));
+      return;
+    }
+    steps.delete(nested.journal());
+    for (Path entry : entriesExcept(Set.of(IDENTITY, TakeoverNote.FILE))) {
+      steps.delete(entry);
+    }
+    steps.delete(nested.member().resolve(TakeoverNote.FILE));
+    steps.delete(nested.member());
+    nested.home().toFile().delete(); // fails if it is a mount point or has other files
+  }
+
+  private List<Path> entriesExcept(Set<String> names) throws IOException {
+    return FileSteps.list(nested.member()).stream()
+        .filter(entry -> !names.contains(entry.getFileName().toString()))
+        .toList();
+  }
+
+  /**
+   * Checks that etcd's files beside nested data are those that were taken over.
+   *
+   * @throws IOException if they are not, because either side may then have the newer data
+   */
+  public static void requireEtcdUnchanged(DataLayout layout) throws IOException {
+    if (!layout.isNested() || !Files.exists(layout.etcdDatabase())) {
+      return;
+    }
+    Optional<TakeoverNote> note = TakeoverNote.read(layout.member());
+    if (note.isPresent()
+        && (note.get().etcdFiles().equals(layout.etcdFilesDigest())
+            || isPlainCopy(layout, note.get().position()))) {
+      return;
+    }
+    throw new IOException(
+        ("etcd's files in %s have changed since Conclave took them over, so etcd has run on them"
+                + " or they were restored. To continue with Conclave's data, run: %s. To give up"
+                + " Conclave's writes for etcd's data, run on every member: %s%s")
+            .formatted(
+                layout.root(),
+                commandToMoveAside(layout.etcdSnapshots()),
+                commandToMoveAside(layout.home()),
+                layout.separateJournal().map(own -> " && " + commandToMoveAside(own)).orElse("")));
+  }
+
+  /**
+   * Returns whether the whole directory was copied without its modification times, and etcd's log
+   * has not grown. The log alone would not show a second restore of the same snapshot.
+   */
+  private static boolean isPlainCopy(DataLayout layout, LogPosition taken) {
+    try {
+      if (!hasLostItsTimes(layout)) {
+        return false;
+      }
+      EtcdData etcd =
+          EtcdDirectory.at(layout.root(), layout.walDirectory())
+              .orElseThrow()
+              .read(EtcdImport.options(false, Optional.of("v3"), layout.root(), line -> {}));
+      LogPosition end = etcd.position();
+      return end.term() <= taken.term()
+          && end.index() <= taken.index()
+          && EtcdImport.isFreshRestore(end) == EtcdImport.isFreshRestore(taken);
+    } catch (IOException unreadable) {
+      return false; // the operator has to choose
+    }
+  }
+
+  /** In the original, the note is older than the identity and than the member's last write. */
+  private static boolean hasLostItsTimes(DataLayout layout) throws IOException {
+    Path member = layout.member();
+    FileTime noted = Files.getLastModifiedTime(member.resolve(TakeoverNote.FILE));
+    return noted.compareTo(Files.getLastModifiedTime(member.resolve(IDENTITY))) >= 0
+        || noted.toMillis() > Backup.ofMember(member, layout.journal()).tree().stamp().wallTime();
+  }
+}
