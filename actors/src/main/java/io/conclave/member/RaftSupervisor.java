@@ -258,7 +258,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   }
 
   private void leave() {
-    exitOnce(ExitCode.REMOVED, "This member has been removed from its cluster.");
+    // Start scripts that were written for etcd 3 look for these words.
+    exitOnce(
+        ExitCode.REMOVED, "Stopping: the member has been permanently removed from the cluster.");
   }
 
   private Behavior<Command> onStop(ActorRef<Stopped> replyTo) {

@@ -200,6 +200,13 @@ final class ReachabilityMonitor {
       activity.lastActiveAt = runningNanos;
     }
     if (messages >= 0 && messages != activity.messages) {
+      if (activity.messages < 0) {
+        // Start scripts that were written for etcd 3 wait for these words.
+        LOG.atInfo()
+            .addKeyValue("peer", known.name(member.id()))
+            .addKeyValue("id", member.id())
+            .log("established TCP streaming connection with remote peer");
+      }
       if (activity.silent) {
         LOG.atInfo()
             .addKeyValue("peer", known.name(member.id()))

@@ -79,9 +79,14 @@ final class ReachabilityMonitorTest {
   }
 
   @Test
-  void aQuietDayHasOneLine() {
+  void aQuietDayHasOnlyTheLinesOfTheStart() {
     pass(3600, ONE, TWO, THREE);
-    assertEquals(List.of("elected leader leader=infra1 term=7"), told());
+    assertEquals(
+        List.of(
+            "established TCP streaming connection with remote peer peer=infra2",
+            "established TCP streaming connection with remote peer peer=infra3",
+            "elected leader leader=infra1 term=7"),
+        told());
   }
 
   @Test
@@ -125,6 +130,8 @@ final class ReachabilityMonitorTest {
     pass(30, MemberId.NONE, TWO, THREE);
     assertEquals(
         List.of(
+            "established TCP streaming connection with remote peer peer=infra2",
+            "established TCP streaming connection with remote peer peer=infra3",
             "elected leader leader=infra2 term=7",
             "lost leader leader=infra2",
             "no leader, though a quorum is reachable: writes fail reachable=3 of 3 seconds=25"),
