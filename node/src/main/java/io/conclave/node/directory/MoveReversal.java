@@ -64,6 +64,11 @@ public final class MoveReversal {
       new NestedLayout(layout, steps).migrate();
       if (layout.hasMember()) {
         layout.requireNoEtcdFiles();
+        if (!layout.etcdLogFiles().isEmpty()) {
+          throw StartRefused.because(
+              "%s has *.wal files that are not from before the move: move them away first",
+              layout.etcdLog());
+        }
       }
       if (!etcd.exist()) {
         return Optional.empty();

@@ -117,6 +117,15 @@ final class LayoutChangesTest {
   }
 
   @Test
+  void theReversalDoesNotMixTwoLogs() throws Exception {
+    writeEtcd("");
+    writeMember(false);
+    write(layout.etcdLog().resolve("7.wal"), "of another etcd");
+    assertThrows(StartRefused.class, new MoveReversal(layout)::run);
+    assertMemberIsIn(layout);
+  }
+
+  @Test
   void theMigrationKeepsFilesBehindASymbolicLink() throws Exception {
     writeEtcd("");
     writeMember(true);
