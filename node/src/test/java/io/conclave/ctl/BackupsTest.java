@@ -1,9 +1,11 @@
 package io.conclave.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import io.conclave.etcd.Samples;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -42,6 +44,14 @@ final class BackupsTest {
         target);
     assertEquals("the only copy", Files.readString(other));
     assertEquals(1, home.toFile().list().length);
+  }
+
+  @Test
+  void etcdCannotStartEmptyOnABackup() throws Exception {
+    Samples.unpackV3(home);
+    Path copy = home.resolve("copy");
+    failure(0, "backup", "--data-dir=" + home.resolve("snapshot.db"), "--backup-dir=" + copy);
+    assertTrue(Files.isRegularFile(copy.resolve("member/snap")));
   }
 
   /** The directory looks like that of an etcd whose log is in a separate {@code --wal-dir}. */

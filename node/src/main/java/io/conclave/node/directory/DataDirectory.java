@@ -43,7 +43,7 @@ import java.util.regex.Pattern;
  *                 snap         an empty file, on which etcd fails before it writes anything
  *                 wal/         a directory by which supervisors recognize a used data directory
  *                 before-move/ see {@link KeptEtcdFiles}
- *                 backup.snapshot  in a backup, instead of all others
+ *                 backup.snapshot  in a backup, instead of all others but snap
  *          fixtures/           self-signed certificates, which do not count as content
  *          discovery           where this member has registered, until its cluster has formed
  * </pre>
@@ -128,7 +128,7 @@ public final class DataDirectory implements AutoCloseable {
     boolean isOfEtcd2 =
         !memberNames.contains(LOCK)
             && identity.isEmpty()
-            && (memberNames.contains(DataLayout.WAL) || memberNames.contains(DataLayout.SNAP));
+            && (memberNames.contains(DataLayout.WAL) || Files.isDirectory(layout.etcdSnapshots()));
     boolean isOfEtcd0 = names.contains("conf") && names.contains("log");
     if (isOfEtcd2 || isOfEtcd0) {
       throw StartRefused.because(
@@ -368,9 +368,14 @@ public final class DataDirectory implements AutoCloseable {
     new KeptEtcdFiles(layout).setAside();
   }
 
+  /** Makes etcd exit on a data directory, in which it would otherwise found an empty store. */
+  public static void keepEtcdOut(Path root) throws IOException {
+    FileSteps.PLAIN.createFile(root.resolve(DataLayout.MEMBER).resolve(DataLayout.SNAP));
+  }
+
   /** Replaces the identity; it is durable when the method returns. */
   public void write(Identity next) throws IOException {
-    FileSteps.PLAIN.createFile(member.resolve(DataLayout.SNAP));
+    keepEtcdOut(layout.root());
     FileSteps.PLAIN.createDirectory(member.resolve(DataLayout.WAL));
     if (!journal.startsWith(member)
         && identity.filter(old -> old.incarnation().equals(next.incarnation())).isEmpty()) {
