@@ -52,11 +52,13 @@ public record CompactionPolicy(
     long byQuota = limit.quotaBytes(tree) - tree.treeBytes();
     long byDisk = allowedByDisk(tree, diskSpareBytes);
     long bytesMax = Math.min(byQuota, byDisk);
+    long borrowed = borrowedHeapBytes(tree);
     boolean isTooLarge = history.bytes() > withGuarantee(bytesMax);
-    if (!isTooLarge && history.heapBytes() <= withGuarantee(heapBytesMax)) {
+    if (!isTooLarge && history.heapBytes() - borrowed <= withGuarantee(heapBytesMax)) {
       return Optional.empty();
     }
-    long revision = history.revisionKeeping(stepBelow(bytesMax), stepBelow(heapBytesMax));
+    long revision =
+        history.revisionKeeping(stepBelow(bytesMax), stepBelow(heapBytesMax) + borrowed);
     Reason reason = !isTooLarge ? Reason.HEAP : byQuota <= byDisk ? Reason.QUOTA : Reason.DISK;
     return dropsMore(history, revision) ? Optional.of(new Due(revision, reason)) : Optional.empty();
   }
@@ -68,6 +70,12 @@ public record CompactionPolicy(
    */
   private static long allowedByDisk(KeySpace tree, long diskSpareBytes) {
     return diskSpareBytes - SNAPSHOTS * tree.treeHeapBytes();
+  }
+
+  /** Deleted keys may stay in the heap that they had, for as long as no new keys need it. */
+  private long borrowedHeapBytes(KeySpace tree) {
+    return Math.clamp(
+        limit.heapBytesMax() - tree.treeHeapBytes(), 0, tree.changes().removalHeapBytes());
   }
 
   private static boolean dropsMore(ChangeHistory history, long revision) {

@@ -115,6 +115,9 @@ public final class TreeCodec {
   /** Occurs only from {@link KeySpaceBatch#ORIGIN_VERSION} on. */
   private static final int ORIGIN = 25;
 
+  /** Occurs only from {@link KeySpaceBatch#LARGE_DELETE_VERSION} on. */
+  private static final int PACKED_KEYS = 30;
+
   private static final int LENGTH_BYTES = 4;
 
   private TreeCodec() {}
@@ -290,6 +293,12 @@ public final class TreeCodec {
     }
 
     @Override
+    public void packedKeys(Bytes table, long valueCount) {
+      records.writeByte(PACKED_KEYS).writeBytes(table).writeVarint(valueCount);
+      closeIfFull();
+    }
+
+    @Override
     public void origin(Origin origin) {
       new OriginCodec().write(records.writeByte(ORIGIN), origin);
     }
@@ -454,6 +463,7 @@ public final class TreeCodec {
                   in.readBytes(),
                   StoredParts.readFile(in, values),
                   StoredParts.readFile(in, values));
+          case PACKED_KEYS -> restore.packedKeys(in.readBytes(), in.readNatural());
           case REMOVED -> restore.removed();
           case ORIGIN -> restore.origin(new OriginCodec().read(in));
           case REVISION -> restore.revision(in.readNatural());

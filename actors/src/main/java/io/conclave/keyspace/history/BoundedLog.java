@@ -113,6 +113,11 @@ final class BoundedLog<T> {
     if (fromNewest < tail.length) {
       return (T) tail[tail.length - 1 - (int) fromNewest];
     }
+    Chunk chunk = closed[chunkOf(number)];
+    return (T) chunk.values[(int) (number - chunk.first)];
+  }
+
+  private int chunkOf(long number) {
     int low = 0;
     int high = closed.length - 1;
     while (low < high) {
@@ -123,7 +128,21 @@ final class BoundedLog<T> {
         high = middle;
       }
     }
-    return (T) closed[low].values[(int) (number - closed[low].first)];
+    return low;
+  }
+
+  /** Returns an {@linkplain #unlimited unlimited} log with one of its values replaced. */
+  BoundedLog<T> with(long number, T value) {
+    Chunk[] chunks = closed.clone();
+    Object[] newestValues = tail.clone();
+    if (newest - number < tail.length) {
+      newestValues[tail.length - 1 - (int) (newest - number)] = value;
+    } else {
+      int at = chunkOf(number);
+      chunks[at] = new Chunk(closed[at].first, closed[at].values.clone());
+      chunks[at].values[(int) (number - chunks[at].first)] = value;
+    }
+    return new BoundedLog<>(limits, bytesOf, newest, size, bytes, chunks, newestValues, tailBytes);
   }
 
   /** Returns a copy of the values, oldest first. */

@@ -69,6 +69,11 @@ public abstract sealed class ChangeHistory permits BoundedHistory, PagedHistory 
    */
   public abstract long heapBytes();
 
+  /** Returns the part of {@link #heapBytes} that the bulk removals of a paged history take. */
+  public long removalHeapBytes() {
+    return 0;
+  }
+
   /** Returns the part of {@link #bytes} that a member has in value files. */
   public abstract long storedBytes();
 

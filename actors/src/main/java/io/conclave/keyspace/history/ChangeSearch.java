@@ -5,12 +5,12 @@ import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
-import io.conclave.keyspace.tree.FlatWalk;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Lists the changes of a range of keys, a part at a time. It loads pages, and so may block, but it
@@ -163,8 +163,7 @@ public final class ChangeSearch {
     List<Bytes> deleted = new ArrayList<>(1);
     page.deleted().forEachCreatedUpTo(Long.MAX_VALUE, query.keys, deleted::add);
     return !deleted.isEmpty()
-        || page.removals().stream()
-            .anyMatch(removal -> removal.part().root().keyOrNull(query.keys.key()) != null);
+        || page.removals().stream().anyMatch(removal -> removal.part().count(query.keys) > 0);
   }
 
   /** Adds the changes of one revision, and returns where to continue if the result is full. */
@@ -194,11 +193,13 @@ public final class ChangeSearch {
       switch (part) {
         case RevisionChanges.Changed one -> {
           return !query.keys.contains(one.key())
-              || add(one.key(), one.afterOrNull(), one.beforeOrNull());
+              || add(one.key(), one.afterOrNull(), () -> State.of(one.key(), one.beforeOrNull()));
         }
-        case RevisionChanges.Removed(Directory root) -> {
-          for (FlatWalk walk = new FlatWalk(root, query.keys); walk.next(); ) {
-            if (!add(walk.key(), null, walk.file())) {
+        case RevisionChanges.Removed removed -> {
+          for (RemovalWalk walk = new RemovalWalk(removed, query.keys); walk.next(); ) {
+            RemovedKey key = walk.current();
+            if (!add(
+                key.key(), null, () -> key.last().map(last -> new State(last, key.expires())))) {
               return false;
             }
           }
@@ -207,7 +208,7 @@ public final class ChangeSearch {
       }
     }
 
-    private boolean add(Bytes key, FileNode afterOrNull, FileNode beforeOrNull) {
+    private boolean add(Bytes key, FileNode afterOrNull, Supplier<Optional<State>> before) {
       if (!query.visible.test(key)) {
         return true;
       }
@@ -221,16 +222,16 @@ public final class ChangeSearch {
                 changes.origin(),
                 key,
                 State.of(key, afterOrNull),
-                State.of(key, beforeOrNull)));
+                before.get()));
         foundBytes += key.length() + changes.origin().user().length();
-        foundBytes += valueBytes(afterOrNull) + valueBytes(beforeOrNull);
+        foundBytes += valueBytes(found.getLast().after) + valueBytes(found.getLast().before);
       }
       passed++;
       return true;
     }
 
-    private long valueBytes(FileNode fileOrNull) {
-      return query.withValues && fileOrNull != null ? fileOrNull.valueLength() : 0;
+    private long valueBytes(Optional<State> state) {
+      return query.withValues && state.isPresent() ? state.get().key.content().length() : 0;
     }
   }
 

@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.history.RevisionChanges.Changed;
 import io.conclave.keyspace.history.RevisionChanges.Part;
 import io.conclave.keyspace.history.RevisionChanges.Removed;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.Directory;
 import java.util.List;
 
@@ -15,6 +16,17 @@ interface ChangeSizes {
 
   /** A bulk removal of the keys below {@code root}. */
   void removed(Directory root, long time);
+
+  /** A bulk removal that may be partly packed. */
+  default void removed(Removed removed, long time) {
+    for (PackedKeys some : removed.packed()) {
+      for (RemovedKey each : some.keys(KeyRange.ALL)) {
+        long valueBytes = each.last().map(last -> last.content().length()).orElse(0);
+        changed(each.key(), each.key().length() + valueBytes, time);
+      }
+    }
+    removed(removed.root(), time);
+  }
 
   /** Passes on all changes that are not compacted. It reads every page, but no large value. */
   static void scan(ChangeHistory history, ChangeSizes to) {
@@ -38,7 +50,7 @@ interface ChangeSizes {
     for (Part part : changes.parts()) {
       switch (part) {
         case Changed one -> to.changed(one.key(), shared + one.size().bytes(), time);
-        case Removed(Directory root) -> to.removed(root, time);
+        case Removed removed -> to.removed(removed, time);
       }
       shared = 0;
     }

@@ -49,10 +49,11 @@ public final class HistoryValues {
 
   private static void forEach(
       Page page, Predicate<Value> wanted, BiConsumer<ValueName, Value> action) {
-    for (int ordinal = 0; ordinal <= page.large().size(); ordinal++) {
-      if (wanted.test(valueAt(page, ordinal))) {
+    List<Value> values = page.values();
+    for (int ordinal = 0; ordinal < values.size(); ordinal++) {
+      if (wanted.test(values.get(ordinal))) {
         action.accept(
-            new ValueName.OfPage(page.first(), page.last(), ordinal), valueAt(page, ordinal));
+            new ValueName.OfPage(page.first(), page.last(), ordinal), values.get(ordinal));
       }
     }
     page.removals().forEach(removal -> forEach(removal.part(), removal.revision(), wanted, action));
@@ -69,7 +70,7 @@ public final class HistoryValues {
           files(one)
               .filter(file -> file.largeValueBytes() > 0 && wanted.test(file.content()))
               .forEach(file -> named.accept(one.key(), file));
-      case Removed(Directory root) -> forEachFile(root, wanted, named);
+      case Removed removed -> forEachFile(removed.root(), wanted, named);
     }
   }
 
@@ -87,15 +88,10 @@ public final class HistoryValues {
     return Stream.of(one.afterOrNull(), one.beforeOrNull()).filter(Objects::nonNull);
   }
 
-  private static Value valueAt(Page page, int ordinal) {
-    return ordinal == 0 ? page.blob() : page.large().get(ordinal - 1);
-  }
-
   public static Optional<Value> find(PagedHistory history, ValueName.OfPage name) {
     return closedPage(history, name.first())
         .filter(page -> page.first() == name.first() && page.last() == name.last())
-        .filter(page -> name.ordinal() <= page.large().size())
-        .map(page -> valueAt(page, (int) name.ordinal()));
+        .flatMap(page -> page.values().stream().skip(name.ordinal()).findFirst());
   }
 
   public static Optional<Value> find(PagedHistory history, ValueName.OfChange name) {
@@ -104,7 +100,7 @@ public final class HistoryValues {
             part ->
                 switch (part) {
                   case Changed one -> one.key().equals(name.key()) ? files(one) : Stream.empty();
-                  case Removed(Directory root) -> Stream.ofNullable(root.keyOrNull(name.key()));
+                  case Removed removed -> Stream.ofNullable(removed.root().keyOrNull(name.key()));
                 })
         .filter(file -> file.modifiedIndex() == name.modifiedIndex())
         .findFirst()

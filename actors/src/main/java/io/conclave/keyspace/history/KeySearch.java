@@ -3,7 +3,6 @@ package io.conclave.keyspace.history;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
-import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.FlatWalk;
 import java.util.HashMap;
@@ -100,21 +99,22 @@ final class KeySearch {
     switch (part) {
       case RevisionChanges.Changed changed -> {
         if (changed.isDelete() && range.contains(changed.key())) {
-          onDeleted(changed.key(), changed.beforeOrNull());
+          onDeleted(new RemovedKey.InTree(changed.key(), changed.beforeOrNull()));
         }
       }
-      case RevisionChanges.Removed(Directory root) -> {
-        for (FlatWalk walk = new FlatWalk(root, range); walk.next(); ) {
-          onDeleted(walk.key(), walk.file());
+      case RevisionChanges.Removed removed -> {
+        for (RemovalWalk walk = new RemovalWalk(removed, range); walk.next(); ) {
+          onDeleted(walk.current());
         }
       }
     }
   }
 
-  private void onDeleted(Bytes key, FileNode last) {
-    Revisions revisions = last.revisions();
+  private void onDeleted(RemovedKey deleted) {
+    Bytes key = deleted.key();
+    Revisions revisions = deleted.last().orElseThrow().revisions();
     if (revisions.modified() <= revision) {
-      rollback.restore(key, last, false);
+      rollback.restore(key, deleted.file(), deleted.isDecoded());
     } else if (revisions.created() <= revision) {
       search(key, history.pageOf(revisions.modified()));
     }

@@ -8,6 +8,7 @@ import io.conclave.keyspace.key.HeapBytes;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * Consecutive revisions of a {@link PagedHistory}. Their changes are encoded in one value, the
@@ -89,6 +90,23 @@ final class Page {
     return large;
   }
 
+  /** Returns the blob, its large values, and those of the packed keys. Packing only appends. */
+  List<Value> values() {
+    List<Value> all = new ArrayList<>(large);
+    all.addFirst(blob);
+    removals.forEach(removal -> removal.part.packed().forEach(some -> all.addAll(some.values())));
+    return all;
+  }
+
+  /** Whether a bulk removal has keys that are not packed. */
+  boolean hasSubtrees() {
+    return removals.stream().anyMatch(removal -> removal.part.root().keys() > 0);
+  }
+
+  Page withRemovals(UnaryOperator<RevisionChanges.Removed> change) {
+    return new Page(stored(), large, removals.stream().map(Removal::part).map(change).toList());
+  }
+
   DeletedKeys deleted() {
     return deleted;
   }
@@ -124,14 +142,17 @@ final class Page {
   void writeTo(StoredChanges to) {
     large.forEach(to::pageValue);
     removals.forEach(removal -> removal.part.writeTo(to));
-    to.page(
-        new StoredPage(
-            first,
-            Bytes.adopt(revisions.toByteArray()),
-            lastIndex,
-            blob,
-            replacedLargeBytes,
-            deleted.bytes(),
-            removals.stream().map(Removal::revision).toList()));
+    to.page(stored());
+  }
+
+  private StoredPage stored() {
+    return new StoredPage(
+        first,
+        Bytes.adopt(revisions.toByteArray()),
+        lastIndex,
+        blob,
+        replacedLargeBytes,
+        deleted.bytes(),
+        removals.stream().map(Removal::revision).toList());
   }
 }

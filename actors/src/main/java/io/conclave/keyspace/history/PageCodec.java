@@ -173,7 +173,7 @@ final class PageCodec {
         if (flags == REMOVAL) {
           Removed removed = removals.next().part();
           if (revision >= first) {
-            to.removed(removed.root(), time);
+            to.removed(removed, time);
           }
         } else {
           Bytes key = in.readBytes();

@@ -32,6 +32,9 @@ public final class PagedHistory extends ChangeHistory {
    */
   private static final long LARGE_PAGE_BYTES = 4 << 20;
 
+  /** For each byte of heap in new changes, this many bytes of bulk removals are packed. */
+  private static final int PACKING_FACTOR = 3;
+
   private static final long RECENT_BYTES_MAX = 4 << 20;
 
   /** {@link HistoryLimits#bytesMax}, which here bounds only what is kept as objects. */
@@ -134,6 +137,11 @@ public final class PagedHistory extends ChangeHistory {
   }
 
   @Override
+  public long removalHeapBytes() {
+    return size().removalHeapBytes();
+  }
+
+  @Override
   public long storedBytes() {
     return size().storedBytes();
   }
@@ -155,7 +163,8 @@ public final class PagedHistory extends ChangeHistory {
       revision = open.log().at(position).revision() + 1;
     }
     long possible = Math.min(revision, newestRevision());
-    return possible > compacted && lastBefore(possible) >= first ? possible : 0;
+    boolean frees = lastBefore(possible) >= first || endsLargePage(possible);
+    return possible > compacted && frees ? possible : 0;
   }
 
   @Override
@@ -277,6 +286,27 @@ public final class PagedHistory extends ChangeHistory {
   }
 
   /**
+   * Like {@link #append}, from command version 9 on. A large delete needs neither new heap nor disk
+   * space, because its keys stay in their subtree. The pages that follow pack that subtree step by
+   * step, faster than their own keys take the heap.
+   */
+  public PagedHistory appendAndPack(RevisionChanges next, ValueKeeper values) {
+    // A large revision gets a page of its own, so that a compaction to it frees all earlier values.
+    PagedHistory after =
+        next.bytes() > LARGE_PAGE_BYTES && next.size().bytes() > LARGE_PAGE_BYTES
+            ? sealed(values).closed(List.of(next.withDeletesInBulk()), next.size(), values)
+            : append(next, values);
+    if (after.openPage() == openPage()) {
+      return after;
+    }
+    long written =
+        next.writtenHeapBytes()
+            + open.revisions().stream().mapToLong(RevisionChanges::writtenHeapBytes).sum();
+    RemovalPacker packer = new RemovalPacker(PACKING_FACTOR * written, values);
+    return after.with(after.pages.packed(packer, openPage()), after.open);
+  }
+
+  /**
    * Closes the open page. A snapshot derives the last index of a revision in the open page from the
    * number of its parts, which is wrong for revisions that were imported from etcd.
    */
@@ -289,10 +319,14 @@ public final class PagedHistory extends ChangeHistory {
   }
 
   private PagedHistory closed(ValueKeeper values) {
-    List<RevisionChanges> revisions =
-        open.revisions().stream().map(RevisionChanges::expanded).toList();
+    return closed(
+        open.revisions().stream().map(RevisionChanges::expanded).toList(), open.size(), values);
+  }
+
+  private PagedHistory closed(
+      List<RevisionChanges> revisions, HistorySize size, ValueKeeper values) {
     Page page = PageCodec.pack(revisions, pageBytes() + pageBytes() / 4, values);
-    long objectBytes = open.size().heapBytes() - page.sizeOfRemovals().heapBytes();
+    long objectBytes = Math.max(0, size.heapBytes() - page.sizeOfRemovals().heapBytes());
     Pages.Recent objects = new Pages.Recent(revisions, objectBytes);
     Pages longer = pages.append(page, objects, Math.min(bytesMax, RECENT_BYTES_MAX));
     return with(longer.compactedBefore(first), OpenPage.EMPTY);
@@ -307,6 +341,25 @@ public final class PagedHistory extends ChangeHistory {
   @Override
   public ChangeHistory compact(long revision, boolean allowsGap) {
     long end = endsLargePage(revision) ? revision + 1 : lastBefore(revision) + 1;
+    return compact(revision, end, allowsGap);
+  }
+
+  /**
+   * Like {@link #compact}, from command version 9 on. A watch can always start at {@code revision}.
+   * A large delete at that revision loses only the previous states of its keys.
+   */
+  public PagedHistory compactKeepingEvents(long revision) {
+    PagedHistory after = compact(revision, lastBefore(revision) + 1, true);
+    long number = pageOf(revision);
+    return revision >= first && endsLargePage(revision) && !page(number).removals().isEmpty()
+        ? after.with(after.pages.withRemovals(number, RemovalPacker::withoutStates), after.open)
+        : after;
+  }
+
+  /**
+   * @param end the revision after the last change that is dropped
+   */
+  private PagedHistory compact(long revision, long end, boolean allowsGap) {
     long kept = firstAfterCompaction(Math.max(first, end), revision, allowsGap);
     Retention longer =
         new Retention(
@@ -317,8 +370,8 @@ public final class PagedHistory extends ChangeHistory {
   }
 
   /**
-   * Whether the changes at {@code revision} are dropped by a compaction to that revision. Otherwise
-   * a mass delete and a compaction to the current revision would free nothing.
+   * Whether a compaction to {@code revision} also frees what that revision has deleted. Otherwise a
+   * mass delete and a compaction to the current revision would free nothing.
    */
   private boolean endsLargePage(long revision) {
     long number = pageOf(revision);

@@ -3,6 +3,7 @@ package io.conclave.keyspace.history;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * The closed pages of a {@link PagedHistory}. Their numbers are local to a member. The oldest ones
@@ -10,6 +11,7 @@ import java.util.function.Consumer;
  *
  * @param deleting the pages of {@code log} that have deletions, with numbers of their own
  * @param oldestKept the number of the first page that is not completely compacted
+ * @param packedBefore no kept page with a lower number {@linkplain Page#hasSubtrees has subtrees}
  * @param size the size of the pages from {@code oldestKept} on
  * @param recent the objects of the last pages, oldest first
  * @param releasedBytes see {@link ChangeHistory#releasedBytes}
@@ -18,6 +20,7 @@ record Pages(
     BoundedLog<Page> log,
     BoundedLog<Page> deleting,
     long oldestKept,
+    long packedBefore,
     HistorySize size,
     List<Recent> recent,
     long releasedBytes) {
@@ -25,6 +28,7 @@ record Pages(
     return new Pages(
         BoundedLog.unlimited(),
         BoundedLog.unlimited(),
+        1,
         1,
         HistorySize.ZERO,
         List.of(),
@@ -71,6 +75,7 @@ record Pages(
         log.append(page),
         deletingWith(page),
         oldestKept,
+        packedBefore,
         size.plus(page.size()),
         List.of(),
         releasedBytes);
@@ -92,6 +97,7 @@ record Pages(
             log.append(page),
             deletingWith(page),
             oldestKept,
+            packedBefore,
             size.plus(page.size()),
             all,
             releasedBytes)
@@ -101,7 +107,48 @@ record Pages(
   private Pages withoutOldestObjects(int count) {
     long released = recent.subList(0, count).stream().mapToLong(Recent::replacedHeapBytes).sum();
     List<Recent> rest = List.copyOf(recent.subList(count, recent.size()));
-    return new Pages(log, deleting, oldestKept, size, rest, releasedBytes + released);
+    return new Pages(log, deleting, oldestKept, packedBefore, size, rest, releasedBytes + released);
+  }
+
+  /** Packs the bulk removals before page {@code end}, as far as {@code packer} gets. */
+  Pages packed(RemovalPacker packer, long end) {
+    Pages pages = this;
+    long number = Math.max(oldestKept, packedBefore);
+    while (number < end && !packer.isExhausted()) {
+      if (pages.log.at(number).hasSubtrees()) {
+        pages = pages.withRemovals(number, packer::pack);
+      } else {
+        number++;
+      }
+    }
+    return new Pages(
+        pages.log,
+        pages.deleting,
+        oldestKept,
+        number,
+        pages.size,
+        pages.recent,
+        pages.releasedBytes);
+  }
+
+  /** Changes the bulk removals of a kept page, and drops the objects that have the former ones. */
+  Pages withRemovals(long number, UnaryOperator<RevisionChanges.Removed> change) {
+    Page before = log.at(number);
+    Page after = before.withRemovals(change);
+    HistorySize freed = before.size().minus(after.size());
+    return new Pages(
+            log.with(number, after),
+            deleting.with(deleting.firstReaching(before.last(), Page::last), after),
+            oldestKept,
+            packedBefore,
+            size.minus(freed),
+            recent,
+            releasedBytes + Math.max(0, freed.heapBytes()))
+        .withoutObjectsBefore(number + 1);
+  }
+
+  private Pages withoutObjectsBefore(long number) {
+    return withoutOldestObjects((int) Math.max(0, recent.size() - (next() - number)));
   }
 
   /** Marks the pages that end before {@code revision} as compacted. */
@@ -111,7 +158,7 @@ record Pages(
     for (; number < next() && log.at(number).last() < revision; number++) {
       rest = rest.minus(log.at(number).size());
     }
-    return new Pages(log, deleting, number, rest, recent, releasedBytes);
+    return new Pages(log, deleting, number, packedBefore, rest, recent, releasedBytes);
   }
 
   /**
@@ -141,9 +188,10 @@ record Pages(
             log.from(oldest),
             deleting.from(deleting.firstReaching(revision, Page::last)),
             oldestKept,
+            packedBefore,
             size,
             recent,
             released)
-        .withoutOldestObjects((int) Math.max(0, recent.size() - (next() - oldest)));
+        .withoutObjectsBefore(oldest);
   }
 }

@@ -126,9 +126,18 @@ public final class RevisionChanges {
   /**
    * Any number of keys that were deleted in one step: a v2 directory, or a {@link BulkDelete}.
    *
-   * @param root the root of a tree that holds only the deleted keys
+   * @param packed the first keys, which a {@link RemovalPacker} has taken out of the tree
+   * @param root the root of a tree that holds only the other deleted keys
    */
-  public record Removed(Directory root) implements Part {
+  public record Removed(List<PackedKeys> packed, Directory root) implements Part {
+    public Removed {
+      packed = List.copyOf(packed);
+    }
+
+    public Removed(Directory root) {
+      this(List.of(), root);
+    }
+
     public static Removed of(KeyPath path, Directory directory) {
       TreeEdit alone = new TreeEdit(Directory.EMPTY_ROOT);
       alone.put(path, directory, 0);
@@ -137,18 +146,26 @@ public final class RevisionChanges {
 
     @Override
     public long bytes() {
-      return root.dataBytes();
+      return size().bytes() + OBJECT_BYTES * (keys() - root.keys());
+    }
+
+    long keys() {
+      return root.keys() + packed.stream().mapToLong(PackedKeys::count).sum();
+    }
+
+    long count(KeyRange range) {
+      return KeyCount.of(root, range) + packed.stream().mapToLong(some -> some.count(range)).sum();
     }
 
     @Override
     public long replacedHeapBytes() {
-      return root.dataBytes() - root.largeValueBytes();
+      return size().heapBytes();
     }
 
     /** A subtree has the name of a directory once, so its keys can be much longer than it is. */
     private boolean isSmall() {
       long bytesLeft = replacedHeapBytes();
-      if (root.keys() > EXPANDED_KEYS_MAX || bytesLeft > EXPANDED_BYTES_MAX) {
+      if (!packed.isEmpty() || root.keys() > EXPANDED_KEYS_MAX || bytesLeft > EXPANDED_BYTES_MAX) {
         return false;
       }
       for (FlatWalk walk = new FlatWalk(root, KeyRange.ALL); walk.next(); ) {
@@ -158,11 +175,20 @@ public final class RevisionChanges {
     }
 
     HistorySize size() {
-      return new HistorySize(bytes(), replacedHeapBytes(), root.largeValueBytes());
+      long large = root.largeValueBytes();
+      HistorySize size = HistorySize.ofRemoval(root.dataBytes(), root.dataBytes() - large, large);
+      for (PackedKeys some : packed) {
+        size = size.plus(some.size());
+      }
+      return size;
     }
 
     void writeTo(StoredChanges to) {
       to.removed();
+      for (PackedKeys some : packed) {
+        some.values().forEach(to::pageValue);
+        to.packedKeys(some.table(), some.values().size());
+      }
       new StoredNodes(root).forEachRemaining(to::node);
       to.removed();
     }
@@ -193,6 +219,15 @@ public final class RevisionChanges {
     return replaced;
   }
 
+  /** Estimates the heap that the written keys take in the tree. */
+  long writtenHeapBytes() {
+    long written = 0;
+    for (Part part : parts) {
+      written += part instanceof Changed one && !one.isDelete() ? one.size().heapBytes() : 0;
+    }
+    return written;
+  }
+
   /** Returns these changes with small bulk removals as single deletes, which can leave the heap. */
   RevisionChanges expanded() {
     if (parts.size() == 1 && parts.getFirst() instanceof Changed) {
@@ -207,6 +242,25 @@ public final class RevisionChanges {
       } else {
         all.add(part);
       }
+    }
+    return new RevisionChanges(revision, lastIndex, all, origin);
+  }
+
+  /** Returns these changes with each run of deletes of ascending keys as one bulk removal. */
+  RevisionChanges withDeletesInBulk() {
+    List<Part> all = new ArrayList<>();
+    for (int next = 0; next < parts.size(); ) {
+      TreeEdit run = new TreeEdit(Directory.EMPTY_ROOT);
+      Bytes last = Bytes.EMPTY;
+      while (next < parts.size()
+          && parts.get(next) instanceof Changed one
+          && one.isDelete()
+          && one.key.compareTo(last) > 0) {
+        run.putKey(one.key, one.beforeOrNull(), revision);
+        last = one.key;
+        next++;
+      }
+      all.add(last.isEmpty() ? parts.get(next++) : new Removed(run.root()));
     }
     return new RevisionChanges(revision, lastIndex, all, origin);
   }
@@ -237,7 +291,7 @@ public final class RevisionChanges {
   long boundedBytes() {
     long padding = 0;
     for (Part part : parts) {
-      padding += part instanceof Removed(Directory root) ? root.regionPaddingBytes() : 0;
+      padding += part instanceof Removed removed ? removed.root.regionPaddingBytes() : 0;
     }
     return bytes + padding;
   }
@@ -256,7 +310,7 @@ public final class RevisionChanges {
       KeyRange keys, boolean puts, boolean deletes, boolean previous) {
     return new Iterator<>() {
       private final Iterator<Part> rest = parts.iterator();
-      private FlatWalk removedOrNull;
+      private RemovalWalk removedOrNull;
       private KeyChange nextOrNull = findNext();
 
       private KeyChange findNext() {
@@ -271,12 +325,15 @@ public final class RevisionChanges {
                 return change(one.key, one.afterOrNull(), before);
               }
             }
-            case Removed(Directory root) ->
-                removedOrNull = deletes ? new FlatWalk(root, keys) : null;
+            case Removed removed -> removedOrNull = deletes ? new RemovalWalk(removed, keys) : null;
           }
         }
-        FileNode before = previous ? removedOrNull.file() : null;
-        return change(removedOrNull.key(), null, before);
+        RemovedKey removed = removedOrNull.current();
+        return new KeyChange(
+            removed.key(),
+            revision,
+            Optional.empty(),
+            previous ? removed.last() : Optional.empty());
       }
 
       @Override
@@ -309,7 +366,7 @@ public final class RevisionChanges {
           switch (part) {
             case Changed one ->
                 (one.after == null ? deletes : puts) && keys.contains(one.key) ? 1 : 0;
-            case Removed(Directory root) -> deletes ? KeyCount.of(root, keys) : 0;
+            case Removed removed -> deletes ? removed.count(keys) : 0;
           };
     }
     return (int) count;
@@ -318,7 +375,7 @@ public final class RevisionChanges {
   /** Returns the number of changed keys, without visiting those that were deleted in bulk. */
   public long keys() {
     return parts.stream()
-        .mapToLong(part -> part instanceof Removed(Directory root) ? root.keys() : 1)
+        .mapToLong(part -> part instanceof Removed removed ? removed.keys() : 1)
         .sum();
   }
 
@@ -327,10 +384,9 @@ public final class RevisionChanges {
     for (Part part : parts) {
       switch (part) {
         case Changed changed -> sink.accept(changed.key);
-        case Removed(Directory root) -> {
-          FlatWalk walk = new FlatWalk(root, KeyRange.ALL);
-          while (walk.next()) {
-            sink.accept(walk.key());
+        case Removed removed -> {
+          for (RemovalWalk walk = new RemovalWalk(removed, KeyRange.ALL); walk.next(); ) {
+            sink.accept(walk.current().key());
           }
         }
       }
@@ -350,9 +406,9 @@ public final class RevisionChanges {
           bits.set(next++, one.after != null && one.afterOrNull().expires());
           bits.set(next++, one.before != null && one.beforeOrNull().expires());
         }
-        case Removed(Directory root) -> {
-          for (FlatWalk walk = new FlatWalk(root, KeyRange.ALL); walk.next(); next += 2) {
-            bits.set(next + 1, walk.file().expires());
+        case Removed removed -> {
+          for (RemovalWalk walk = new RemovalWalk(removed, KeyRange.ALL); walk.next(); next += 2) {
+            bits.set(next + 1, walk.current().expires());
           }
         }
       }

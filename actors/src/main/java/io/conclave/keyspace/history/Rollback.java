@@ -5,7 +5,6 @@ import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
-import io.conclave.keyspace.tree.FlatWalk;
 import io.conclave.keyspace.tree.TreeEdit;
 
 /** Builds {@link OldKeys} by replacing keys in a copy of the current tree, within a heap limit. */
@@ -57,9 +56,10 @@ final class Rollback {
             restore(changed.key(), changed.beforeOrNull(), decoded);
           }
         }
-        case RevisionChanges.Removed(Directory root) -> {
-          for (FlatWalk walk = new FlatWalk(root, range); walk.next(); ) {
-            restore(walk.key(), walk.file(), false);
+        case RevisionChanges.Removed removed -> {
+          for (RemovalWalk walk = new RemovalWalk(removed, range); walk.next(); ) {
+            RemovedKey key = walk.current();
+            restore(key.key(), key.file(), key.isDecoded());
           }
         }
       }

@@ -31,6 +31,12 @@ public interface StoredChanges {
   /** Begins or ends a bulk removal. The nodes between two calls were removed together. */
   void removed();
 
+  /**
+   * Receives the next {@link PackedKeys} of the bulk removal that has begun. They take the last
+   * {@code valueCount} {@linkplain #pageValue values}.
+   */
+  void packedKeys(Bytes table, long valueCount);
+
   void node(StoredNode node);
 
   /** Precedes {@link #revision} if the origin of that revision is known. */

@@ -73,6 +73,11 @@ public final class HeapCount implements StoredKeySpace, ValueKeeper {
   }
 
   @Override
+  public void packedKeys(Bytes table, long valueCount) {
+    bytes += RECORD_BYTES + table.length();
+  }
+
+  @Override
   public void changed(Bytes key, Optional<StoredNode> after, Optional<StoredNode> before) {
     bytes += key.length();
     after.ifPresent(this::node);

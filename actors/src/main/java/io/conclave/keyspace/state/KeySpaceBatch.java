@@ -75,6 +75,9 @@ public final class KeySpaceBatch {
   /** From this command version on, users and roles record what was set up through v3. */
   public static final int V3_MARKS_VERSION = 9;
 
+  /** From this command version on, both histories keep a large delete like any other change. */
+  public static final int LARGE_DELETE_VERSION = 9;
+
   private final KeyWrites writes;
   private final V2Writes v2;
   private ClusterState cluster;

@@ -10,6 +10,7 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.Origin;
+import io.conclave.keyspace.history.PackedKeys;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.history.StoredPage;
@@ -41,6 +42,7 @@ public final class KeySpaceRestore implements StoredKeySpace {
   private Optional<TreeRestore> removed = Optional.empty();
 
   private final List<RevisionChanges.Part> parts = new ArrayList<>();
+  private final List<PackedKeys> packed = new ArrayList<>();
   private final List<Value> pageValues = new ArrayList<>();
   private AuthState auth = AuthState.NONE;
   private Leases leases = Leases.NONE;
@@ -143,8 +145,18 @@ public final class KeySpaceRestore implements StoredKeySpace {
 
   @Override
   public void removed() {
-    removed.ifPresent(tree -> parts.add(new RevisionChanges.Removed(tree.finish())));
+    removed.ifPresent(tree -> parts.add(new RevisionChanges.Removed(packed, tree.finish())));
+    packed.clear();
     removed = removed.isPresent() ? Optional.empty() : Optional.of(new TreeRestore());
+  }
+
+  @Override
+  public void packedKeys(Bytes table, long valueCount) {
+    require(removed.isPresent() && valueCount <= pageValues.size(), "packed keys are misplaced");
+    List<Value> values =
+        pageValues.subList(pageValues.size() - (int) valueCount, pageValues.size());
+    packed.add(PackedKeys.restored(table, values));
+    values.clear();
   }
 
   @Override

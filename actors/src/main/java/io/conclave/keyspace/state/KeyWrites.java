@@ -217,9 +217,17 @@ final class KeyWrites {
     change(at, new RevisionChanges.Changed(key, afterOrNull, beforeOrNull));
   }
 
+  private boolean keepsLargeDeletes() {
+    return version >= KeySpaceBatch.LARGE_DELETE_VERSION;
+  }
+
   private void flushChanges() {
     if (!changed.isEmpty()) {
-      changes = changes.append(new RevisionChanges(revision, changed, origin), values);
+      RevisionChanges next = new RevisionChanges(revision, changed, origin);
+      changes =
+          keepsLargeDeletes()
+              ? changes.paged(values).appendAndPack(next, values)
+              : changes.append(next, values);
       changed = new ArrayList<>();
     }
   }
@@ -232,7 +240,10 @@ final class KeyWrites {
       return Outcome.Rejected.COMPACTED;
     }
     flushChanges();
-    changes = changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
+    changes =
+        keepsLargeDeletes()
+            ? changes.paged(values).compactKeepingEvents(to)
+            : changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
     followHistory();
     return new Outcome.Done(revision());
   }

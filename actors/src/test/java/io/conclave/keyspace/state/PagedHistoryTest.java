@@ -480,7 +480,8 @@ final class PagedHistoryTest {
     apply(new Command.Compact(revision));
 
     assertEquals(0, tree.storedBytes());
-    assertEquals(revision + 1, tree.changes().first());
+    assertEquals(revision, tree.changes().first());
+    assertEquals(10, watch(tree.changes(), revision).size());
     assertTrue(tree.canReadAt(revision));
     assertEquals(new Outcome.Done(tree.revision()), inOneBatch);
   }
