@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * Decides when a member proposes to compact the v3 history. The leader follows the retention. Every
- * member guards its own quota, heap and disk, so the most limited member decides for all.
+ * member watches its own quota, heap and disk, but compacts only as far as a quorum needs it.
  *
  * @param heapBytesMax the maximum of {@link ChangeHistory#heapBytes}
  * @param guaranteedBytes the size of the history that is never dropped for lack of space
@@ -33,7 +33,13 @@ public record CompactionPolicy(
   }
 
   /** A compaction to propose. */
-  public record Due(long revision, Reason reason) {}
+  public record Due(long revision, Reason reason) {
+    /** Returns this compaction up to {@code revisionMax} at most; empty if that drops nothing. */
+    public Optional<Due> limitedTo(long revisionMax, ChangeHistory history) {
+      long limited = Math.min(revision, revisionMax);
+      return dropsMore(history, limited) ? Optional.of(new Due(limited, reason)) : Optional.empty();
+    }
+  }
 
   /**
    * Returns the compaction that this member should propose now, if any.

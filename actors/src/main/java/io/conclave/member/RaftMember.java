@@ -291,6 +291,11 @@ final class RaftMember implements MemberPort {
   }
 
   @Override
+  public void compactionWithheld(CompactionPolicy.Due due) {
+    compactions.withheld(due, nanos());
+  }
+
+  @Override
   public KeySpace receivedTree(SnapshotMeta meta) {
     return environment.journals().snapshots().receivedTree(meta);
   }

@@ -62,6 +62,7 @@ public final class MemberLoop {
   private final MemberSnapshots snapshots;
   private final HistoryLimits history;
   private final CompactionPolicy compaction;
+  private final CompactionQuorum compactionQuorum;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
@@ -171,6 +172,8 @@ public final class MemberLoop {
             directory, start.pins(), introduction, handshakeEffects, this::probePeer);
     this.heartbeats =
         new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
+    this.compactionQuorum =
+        new CompactionQuorum(core.self(), heartbeats.nanos, clock.nanos(), this::send);
     this.greetings = new Interval(intervals.greeting(), clock.nanos());
     this.notes = new Interval(intervals.note(), clock.nanos());
     updatePeers();
@@ -268,6 +271,11 @@ public final class MemberLoop {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
         MemberId from = envelope.origin().member();
         leading().ifPresent(term -> term.leases().serve(request, response -> send(from, response)));
+      }
+    } else if (envelope.message() instanceof PeerMessage.CompactionNeed need) {
+      if (directory.accept(PeerLane.MEMBER, envelope)) {
+        compactionQuorum.received(
+            envelope.origin().member(), need, this::compactionNeed, clock.nanos());
       }
     } else if (envelope.message() instanceof LeaseResponse response) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
@@ -418,11 +426,29 @@ public final class MemberLoop {
     }
     compaction
         .due(applied.tree(), leads(), core.now().clusterTime(), port.diskSpareBytes())
+        .flatMap(due -> allowed(due, now))
         .ifPresent(
             due -> {
               port.compacting(due);
               requests.propose(own.compact(due.revision(), now), applied.tree());
             });
+  }
+
+  private Optional<CompactionPolicy.Due> allowed(CompactionPolicy.Due due, long now) {
+    Optional<CompactionPolicy.Due> allowed = compactionQuorum.allowed(due, applied.tree(), now);
+    if (allowed.isEmpty()) {
+      port.compactionWithheld(due);
+    }
+    return allowed;
+  }
+
+  private long compactionNeed() {
+    return port.diskHasSpace()
+        ? compaction
+            .due(applied.tree(), false, 0, port.diskSpareBytes())
+            .map(CompactionPolicy.Due::revision)
+            .orElse(0L)
+        : CompactionQuorum.EVERYTHING;
   }
 
   private void note(long now) {

@@ -86,6 +86,9 @@ public interface MemberPort {
   /** Observes a compaction that this member is about to propose. */
   void compacting(CompactionPolicy.Due due);
 
+  /** Reports, at each tick, that this member needs a compaction and a quorum does not. */
+  default void compactionWithheld(CompactionPolicy.Due due) {}
+
   /**
    * Applies the next entries of the log, publishes the tree, then notifies their proposers; {@link
    * MemberLoop#applied} follows, once or several times.

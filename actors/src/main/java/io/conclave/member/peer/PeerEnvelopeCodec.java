@@ -5,6 +5,7 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.PeerMessage.Chunk;
+import io.conclave.member.peer.PeerMessage.CompactionNeed;
 import io.conclave.member.peer.PeerMessage.FetchChunk;
 import io.conclave.member.peer.PeerMessage.Greeting;
 import io.conclave.member.peer.PeerMessage.LeaseRequest;
@@ -46,6 +47,7 @@ public final class PeerEnvelopeCodec {
   private static final int LEASE_RESPONSE = 11;
   private static final int VALUE_REQUEST = 12;
   private static final int VALUE_RESPONSE = 13;
+  private static final int COMPACTION_NEED = 20;
 
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
@@ -101,6 +103,7 @@ public final class PeerEnvelopeCodec {
       case SnapshotGone gone -> SNAPSHOT_GONE;
       case LeaseRequest request -> LEASE_REQUEST;
       case LeaseResponse response -> LEASE_RESPONSE;
+      case CompactionNeed need -> COMPACTION_NEED;
       case ValueRequest request -> VALUE_REQUEST;
       case ValueResponse response -> VALUE_RESPONSE;
     };
@@ -115,6 +118,7 @@ public final class PeerEnvelopeCodec {
       case Piece piece -> piece.bytes().length() + 32;
       case Chunk chunk -> chunk.bytes().length() + 40;
       case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
+      case CompactionNeed need -> SMALL_MESSAGE_BYTES;
       case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
       case ValueRequest request ->
           32 + request.names().stream().mapToInt(name -> name.keyBytes() + 32).sum();
@@ -165,6 +169,7 @@ public final class PeerEnvelopeCodec {
             .writeVarint(request.leases().size());
         request.leases().forEach(out::writeLong);
       }
+      case CompactionNeed need -> out.writeBoolean(need.asks()).writeVarint(need.revision());
       case LeaseResponse response -> {
         out.writeVarint(response.id()).writeVarint(response.seconds().size());
         response.seconds().forEach(out::writeSignedVarint);
@@ -190,6 +195,7 @@ public final class PeerEnvelopeCodec {
       case FETCH_CHUNK -> new FetchChunk(EntryCodec.readPosition(in), in.readNatural());
       case CHUNK -> new Chunk(EntryCodec.readPosition(in), in.readNatural(), in.readBytes());
       case SNAPSHOT_GONE -> new SnapshotGone(EntryCodec.readPosition(in));
+      case COMPACTION_NEED -> new CompactionNeed(in.readBoolean(), in.readNatural());
       case LEASE_REQUEST ->
           new LeaseRequest(
               in.readNatural(), in.readBoolean(), in.readList(Long.BYTES, BinaryReader::readLong));

@@ -102,6 +102,15 @@ public sealed interface PeerMessage {
   }
 
   /**
+   * Tells how far the sender needs the history to be compacted. Members send it only when all of
+   * them read command version 9.
+   *
+   * @param asks whether the receiver is to respond with its own need
+   * @param revision 0 if the sender has room for the whole history
+   */
+  record CompactionNeed(boolean asks, long revision) implements PeerMessage {}
+
+  /**
    * Asks for values that are damaged at the sender. Members send it only when all of them read
    * command version 7.
    *

@@ -1,5 +1,6 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Retention;
 import io.conclave.keyspace.TreeLimit;
@@ -16,14 +17,18 @@ enum SimCompaction {
   /** The leader compacts by age. */
   BY_AGE,
   /** The members have little heap, quota or disk for the history, and each has another limit. */
-  FOR_SPACE;
+  FOR_SPACE,
+
+  /** One member has little heap, quota and disk, and the others have plenty. */
+  ONE_IS_SHORT;
 
   private static final long AMPLE_BYTES = 1L << 40;
   private static final long GUARANTEED_BYTES = 2_000;
 
   static SimCompaction of(long seed) {
     return switch (Math.floorMod(seed, 40)) {
-      case 33, 34, 35 -> FOR_SPACE;
+      case 33, 35 -> FOR_SPACE;
+      case 34 -> ONE_IS_SHORT;
       case 37 -> BY_AGE;
       default -> NONE;
     };
@@ -39,13 +44,37 @@ enum SimCompaction {
     return limitOf(member, 2, 40_000);
   }
 
-  /** Gives each third member the small limit. */
+  /** Gives each third member, or only the first, the small limit. */
   private long limitOf(MemberId member, int remainder, long smallBytes) {
-    return this == FOR_SPACE && member.value() % 3 == remainder ? smallBytes : AMPLE_BYTES;
+    boolean isSmall =
+        this == FOR_SPACE && member.value() % 3 == remainder
+            || this == ONE_IS_SHORT && member.value() == 1;
+    return isSmall ? smallBytes : AMPLE_BYTES;
   }
 
-  /** Whether the history of {@code tree} is within the member's limits on space. */
+  /**
+   * Checks a compaction that a member proposes with this tree.
+   *
+   * @param diskWasFull whether any disk has been full, which makes its member short of space too
+   */
+  void checkProposal(KeySpace tree, boolean diskWasFull) {
+    boolean othersAreQuorum = tree.membership().voters().size() > tree.membership().quorum();
+    SafetyChecker.check(
+        this != ONE_IS_SHORT
+            || diskWasFull
+            || !othersAreQuorum
+            || tree.commandVersion() < CommandCodec.VERSION,
+        "one member that is short of space compacts the history of all");
+  }
+
+  /** Whether the history of {@code tree} is within the limits of the member or of a quorum. */
   boolean fits(MemberId member, KeySpace tree) {
+    return hasRoom(member, tree)
+        || tree.membership().voters().stream().filter(voter -> hasRoom(voter, tree)).count()
+            >= tree.membership().quorum();
+  }
+
+  private boolean hasRoom(MemberId member, KeySpace tree) {
     return policyOf(member).due(tree, false, 0, diskSpareBytesOf(member)).isEmpty();
   }
 }
