@@ -40,9 +40,8 @@ public final class AppliedTree {
    *
    * @param outcomes one outcome for each entry that was applied
    * @param events the events to send to watchers, in order
-   * @param omitsEvents see {@link KeySpaceBatch.Applied#omitsEvents}
    */
-  public record Applied(List<Outcome> outcomes, List<LiveEvent> events, boolean omitsEvents) {}
+  public record Applied(List<Outcome> outcomes, List<LiveEvent> events) {}
 
   /** Is notified of the work of {@link #apply}, for the metrics and the log. */
   public interface Observer {
@@ -140,7 +139,7 @@ public final class AppliedTree {
     List<Outcome> outcomes = new ArrayList<>();
     List<LiveEvent> events = new ArrayList<>();
     long held = 0;
-    boolean omitsEvents = false;
+
     for (Iterator<LogEntry> rest = entries.iterator(); rest.hasNext() && held < HELD_BYTES_MAX; ) {
       LogEntry entry = rest.next();
       Command commandOrNull =
@@ -154,12 +153,11 @@ public final class AppliedTree {
       outcomes.add(step.outcome());
       events.addAll(step.events());
       held += step.bytes();
-      omitsEvents |= step.omitsEvents();
     }
     tree = batch.seal();
     observer.batchEnds(tree);
     CommandCodec.requireReadable(tree.commandVersion());
-    return new Applied(outcomes, events, omitsEvents);
+    return new Applied(outcomes, events);
   }
 
   private KeySpaceBatch.Applied apply(KeySpaceBatch batch, LogEntry entry, Command commandOrNull) {

@@ -162,11 +162,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
    */
   private int deliver(AppliedTree.Applied part, Apply apply, int first) {
     publish();
-    if (part.omitsEvents()) {
-      feed.breakOff();
-    } else {
-      feed.publish(part.events());
-    }
+    feed.publish(part.events());
     int done = first;
     for (Outcome outcome : part.outcomes()) {
       Attached<Proposer> attached = apply.entries().get(done++);

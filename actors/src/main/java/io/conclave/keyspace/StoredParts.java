@@ -18,6 +18,7 @@ import io.conclave.keyspace.state.RevisionTimes;
 import io.conclave.keyspace.state.StorageState;
 import io.conclave.keyspace.state.StoreStats;
 import io.conclave.keyspace.state.StoredHeader;
+import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.raft.codec.MembershipCodec;
 import io.conclave.raft.core.MemberId;
@@ -207,6 +208,21 @@ final class StoredParts {
         in.readNatural(),
         in.readBytes(),
         in.readList(1, BinaryReader::readNatural));
+  }
+
+  static void write(BinaryWriter out, DeletedPaths paths) {
+    out.writeVarint(paths.spans().size());
+    paths
+        .spans()
+        .forEach(
+            span -> out.writeBytes(span.prefix()).writeBytes(span.first()).writeBytes(span.last()));
+  }
+
+  static DeletedPaths readDeletedPaths(BinaryReader in) {
+    return new DeletedPaths(
+        in.readList(
+            3,
+            each -> new DeletedPaths.Span(each.readBytes(), each.readBytes(), each.readBytes())));
   }
 
   /** Writes an event without its index, which the reader derives because events have no gaps. */

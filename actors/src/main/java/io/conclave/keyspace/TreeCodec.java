@@ -23,6 +23,7 @@ import io.conclave.keyspace.state.KeySpaceRestore;
 import io.conclave.keyspace.state.StorageState;
 import io.conclave.keyspace.state.StoredHeader;
 import io.conclave.keyspace.state.StoredKeySpace;
+import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.StoredNode;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -115,8 +116,10 @@ public final class TreeCodec {
   /** Occurs only from {@link KeySpaceBatch#ORIGIN_VERSION} on. */
   private static final int ORIGIN = 25;
 
-  /** Occurs only from {@link KeySpaceBatch#LARGE_DELETE_VERSION} on. */
+  /** This kind and the next occur only from {@link KeySpaceBatch#LARGE_DELETE_VERSION} on. */
   private static final int PACKED_KEYS = 30;
+
+  private static final int OMITTED_EVENTS = 31;
 
   private static final int LENGTH_BYTES = 4;
 
@@ -201,7 +204,10 @@ public final class TreeCodec {
     long newest = tree.history().newestIndex();
     for (long index = tree.history().oldestIndex(); index <= newest; index++) {
       Optional<KeyEvent> event = tree.history().eventAt(index);
-      blocks.records.writeByte(event.isPresent() ? EVENT : SILENT_EVENT);
+      Optional<DeletedPaths> omitted = tree.history().omittedAt(index);
+      blocks.records.writeByte(
+          event.isPresent() ? EVENT : omitted.isPresent() ? OMITTED_EVENTS : SILENT_EVENT);
+      omitted.ifPresent(paths -> StoredParts.write(blocks.records, paths));
       event.ifPresent(visible -> StoredParts.write(blocks.records, visible, blocks.values));
       blocks.closeIfFull();
     }
@@ -454,6 +460,10 @@ public final class TreeCodec {
           case OWN_KEY -> readNode(StoredParts.readNode(in, StoredNode.Kind.OWN_KEY, values));
           case EVENT -> readEvent(Optional.of(StoredParts.readEvent(in, index + events, values)));
           case SILENT_EVENT -> readEvent(Optional.empty());
+          case OMITTED_EVENTS -> {
+            restore.omittedEvents(StoredParts.readDeletedPaths(in));
+            events++;
+          }
           case CHANGES_FROM -> restore.changesFrom(in.readNatural(), in.readNatural());
           case PAGED -> restore.paged();
           case PAGE_VALUE -> restore.pageValue(values.read(in));

@@ -1,6 +1,7 @@
 package io.conclave.watch;
 
 import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.watch.WatchRequest.Reply;
@@ -142,7 +143,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
     Iterator<KeyEvent> replay = Collections.emptyIterator();
     if (query.waitIndex() != 0) {
       Optional<Stream<LiveEvent>> past = now.history().from(query.waitIndex());
-      if (past.isEmpty()) {
+      if (past.isEmpty() || missesEvents(query, now.history())) {
         cursor.close();
         return new Reply.Refused(now.history().cleared(query.waitIndex()));
       }
@@ -158,6 +159,18 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
       table.add(cursor);
     }
     return new Reply.Watching(now.index());
+  }
+
+  /** Whether the replay of a watch would reach a bulk delete of its keys. */
+  private static boolean missesEvents(WatchQuery query, EventHistory history) {
+    return history.omittedFrom(query.waitIndex()).anyMatch(query::matches)
+        && (query.stream()
+            || history
+                .from(query.waitIndex())
+                .orElseThrow()
+                .filter(query::matches)
+                .limit(1)
+                .anyMatch(LiveEvent::isOmitted));
   }
 
   private void dispatch() {
@@ -178,6 +191,11 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   }
 
   private void offer(WatchCursor cursor, long position) {
+    if (log.at(position).isOmitted()) {
+      table.remove(cursor);
+      cursor.end();
+      return;
+    }
     WatchCursor.Offer result = cursor.offer(position);
     if (result == WatchCursor.Offer.TOO_SLOW) {
       countSlow();

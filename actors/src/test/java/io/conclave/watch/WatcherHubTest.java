@@ -2,16 +2,20 @@ package io.conclave.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import io.conclave.watch.WatchRequest.Reply;
 import java.util.ArrayList;
@@ -255,6 +259,30 @@ final class WatcherHubTest {
     assertEquals(List.of(1L), reader.indexes());
     assertTrue(reader.cursor.isFinished());
     assertEquals(0, stats.get().watchers());
+  }
+
+  @Test
+  void aBulkDeleteEndsOnlyTheWatchesOfItsKeys() {
+    KeySpaceBatch batch = tree.get().batch();
+    batch.apply(new Command.RaiseVersion(KeySpaceBatch.LARGE_DELETE_VERSION), Stamp.ZERO);
+    for (int i = 0; i < 4_000; i++) {
+      batch.apply(command("/many/" + i + "x".repeat(10_000)), Stamp.ZERO);
+    }
+    tree.set(batch.seal());
+    long last = tree.get().index();
+    WatchReader related = subscribe("/many", true, true, 0);
+    WatchReader unrelated = subscribe("/a", true, true, 0);
+    apply(
+        new Command.Operate(
+            new KeyOperation.DeleteRange(KeyRange.withPrefix(Bytes.utf8("/many/")), false)));
+    set("/a");
+
+    assertTrue(related.cursor.isFinished());
+    assertEquals(List.of("set /a"), unrelated.received());
+    assertEquals(List.of("set /a"), subscribe("/a", true, true, last).received());
+    assertEquals(List.of(last), subscribe("/many", true, false, last).indexes());
+    assertInstanceOf(Reply.Refused.class, subscribe("/many", true, false, last + 1).reply);
+    assertInstanceOf(Reply.Refused.class, subscribe("/many", true, true, last).reply);
   }
 
   @Test

@@ -6,26 +6,37 @@ import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.command.V2Error.Code;
+import io.conclave.keyspace.tree.DeletedPaths;
+import java.util.Collections;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
  * The latest v2 events of the whole store, for watches that start in the past. It is immutable and
  * has one slot for each store index, without gaps. Internal changes and refreshes occupy
- * <em>silent</em> slots, which no watcher sees.
+ * <em>silent</em> slots, which no watcher sees. The slot of a bulk delete has no event either, but
+ * the watches of its keys cannot continue across it.
  */
 public final class EventHistory {
   private final BoundedLog<KeyEvent> events;
 
-  private EventHistory(BoundedLog<KeyEvent> events) {
+  /** The bulk deletes by their indexes; some may precede the oldest slot. Never changed. */
+  private final NavigableMap<Long, DeletedPaths> omitted;
+
+  private EventHistory(BoundedLog<KeyEvent> events, NavigableMap<Long, DeletedPaths> omitted) {
+    this.omitted = omitted;
     this.events = events;
   }
 
   /** Returns an empty history whose next event has the index after {@code newest}. */
   public static EventHistory startingAfter(long newest, HistoryLimits limits) {
-    return new EventHistory(BoundedLog.startingAfter(newest, limits, HistoryLimits::bytesOf));
+    return new EventHistory(
+        BoundedLog.startingAfter(newest, limits, HistoryLimits::bytesOf),
+        Collections.emptyNavigableMap());
   }
 
   public HistoryLimits limits() {
@@ -77,16 +88,50 @@ public final class EventHistory {
         ? Optional.empty()
         : Optional.of(
             LongStream.iterate(first, at -> Long.compareUnsigned(at, newest) <= 0, at -> at + 1)
-                .mapToObj(events::at)
-                .filter(Objects::nonNull)
-                .map(LiveEvent::ofPast));
+                .mapToObj(this::pastOrNull)
+                .filter(Objects::nonNull));
+  }
+
+  private LiveEvent pastOrNull(long index) {
+    KeyEvent event = events.at(index);
+    return event != null
+        ? LiveEvent.ofPast(event)
+        : omittedAt(index).map(paths -> LiveEvent.ofOmitted(index, paths)).orElse(null);
+  }
+
+  /** Returns the paths of the bulk delete at {@code index}, if there was one. */
+  public Optional<DeletedPaths> omittedAt(long index) {
+    return Optional.ofNullable(omitted.get(index));
+  }
+
+  /** Returns the bulk deletes from index {@code first} on, oldest first. */
+  public Stream<LiveEvent> omittedFrom(long first) {
+    return keptOmitted().keySet().stream()
+        .filter(index -> Long.compareUnsigned(index, first) >= 0)
+        .map(this::pastOrNull);
+  }
+
+  /** Returns the oldest index from which no event is missing. */
+  public long oldestCompleteIndex() {
+    return Math.max(oldestIndex(), omitted.isEmpty() ? 0 : omitted.lastKey() + 1);
+  }
+
+  private NavigableMap<Long, DeletedPaths> keptOmitted() {
+    return omitted.tailMap(oldestIndex(), true);
+  }
+
+  /** Returns the history with a bulk delete at the index after the newest. */
+  public EventHistory appendOmitted(DeletedPaths paths) {
+    NavigableMap<Long, DeletedPaths> all = new TreeMap<>(keptOmitted());
+    all.put(newestIndex() + 1, paths);
+    return new EventHistory(events.append(null), all);
   }
 
   /** Returns error 401 for a watch from index {@code first}, which the history no longer holds. */
   public V2Error cleared(long first) {
     String cause =
         "the requested history has been cleared [%s/%s]"
-            .formatted(oldestIndex(), Long.toUnsignedString(first));
+            .formatted(oldestCompleteIndex(), Long.toUnsignedString(first));
     return V2Error.of(Code.EVENT_INDEX_CLEARED, cause, newestIndex());
   }
 
@@ -103,23 +148,25 @@ public final class EventHistory {
           visibleOrNull.index(),
           newestIndex());
     }
-    return new EventHistory(events.append(visibleOrNull));
+    return new EventHistory(events.append(visibleOrNull), omitted);
   }
 
   /** Drops the events before {@code index}, which may be that of the next event at most. */
   public EventHistory discardedBefore(long index) {
-    return index > oldestIndex() ? new EventHistory(events.from(index)) : this;
+    return index > oldestIndex() ? new EventHistory(events.from(index), omitted) : this;
   }
 
   /** Returns the history with other limits. Events that were already dropped do not come back. */
   public EventHistory resized(HistoryLimits changed) {
-    return new EventHistory(events.resized(changed));
+    return new EventHistory(events.resized(changed), omitted);
   }
 
   /** True if both hold the same events and have the same limit on their number. */
   @Override
   public boolean equals(Object other) {
-    return other instanceof EventHistory that && events.equals(that.events);
+    return other instanceof EventHistory that
+        && events.equals(that.events)
+        && keptOmitted().equals(that.keptOmitted());
   }
 
   @Override

@@ -1,10 +1,13 @@
 package io.conclave.keyspace.history;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.Node;
+import java.util.List;
 
 /**
  * A v2 event together with the subtree that it removed, if any. With the subtree, a watcher below a
@@ -15,12 +18,14 @@ public final class LiveEvent {
   private final KeyEvent event;
   private final Node removedOrNull;
   private final boolean past;
+  private final DeletedPaths omittedOrNull;
 
   public LiveEvent(KeyEvent event, Node removedOrNull) {
-    this(event, removedOrNull, false);
+    this(event, removedOrNull, false, null);
   }
 
-  private LiveEvent(KeyEvent event, Node removedOrNull, boolean past) {
+  private LiveEvent(KeyEvent event, Node removedOrNull, boolean past, DeletedPaths omittedOrNull) {
+    this.omittedOrNull = omittedOrNull;
     this.event = event;
     this.removedOrNull = removedOrNull;
     this.past = past;
@@ -31,12 +36,28 @@ public final class LiveEvent {
    * removed directory is assumed to have existed.
    */
   static LiveEvent ofPast(KeyEvent event) {
-    return new LiveEvent(event, null, true);
+    return new LiveEvent(event, null, true, null);
+  }
+
+  /**
+   * Stands for the events of a bulk delete, which are too many to record. It has the form of a
+   * removal of the root, but is never sent: the watches that it concerns end.
+   */
+  public static LiveEvent ofOmitted(long index, DeletedPaths paths) {
+    NodeView root =
+        new NodeView(KeyPath.ROOT, false, Bytes.EMPTY, true, false, 0, 0, List.of(), index, 0);
+    return new LiveEvent(
+        new KeyEvent(KeyEvent.Action.DELETE, root, root, index, false, false), null, true, paths);
+  }
+
+  /** See {@link #ofOmitted}. */
+  public boolean isOmitted() {
+    return omittedOrNull != null;
   }
 
   /** Returns this event without the removed subtree, as the history stores it. */
   public LiveEvent asPast() {
-    return ofPast(event);
+    return past ? this : ofPast(event);
   }
 
   public KeyEvent event() {
@@ -59,6 +80,9 @@ public final class LiveEvent {
    * gone (divergence 4).
    */
   public boolean concerns(KeyPath watched, boolean recursive, boolean hidden) {
+    if (isOmitted()) {
+      return omittedOrNull.mayInclude(watched, recursive);
+    }
     KeyPath key = event.key();
     boolean direct =
         recursive

@@ -9,6 +9,7 @@ import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.StoredNode;
 import java.util.Optional;
@@ -65,6 +66,11 @@ public final class HeapCount implements StoredKeySpace, ValueKeeper {
   @Override
   public void event(Optional<KeyEvent> event) {
     bytes += event.isPresent() ? RECORD_BYTES : 0;
+  }
+
+  @Override
+  public void omittedEvents(DeletedPaths paths) {
+    bytes += (long) RECORD_BYTES * paths.spans().size();
   }
 
   @Override

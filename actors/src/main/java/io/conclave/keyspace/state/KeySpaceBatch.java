@@ -101,16 +101,10 @@ public final class KeySpaceBatch {
    *
    * @param events the events to send to watchers, in order; many for a {@link Command.Sync}, none
    *     for a refusal, a refresh or an internal change
-   * @param omitsEvents whether keys were deleted in bulk, without events; then all v1 and v2
-   *     watches must end
    */
-  public record Applied(Outcome outcome, List<LiveEvent> events, boolean omitsEvents) {
+  public record Applied(Outcome outcome, List<LiveEvent> events) {
     public Applied {
       events = List.copyOf(events);
-    }
-
-    public Applied(Outcome outcome, List<LiveEvent> events) {
-      this(outcome, events, false);
     }
 
     /** Returns an upper bound of the heap that this result retains; its values may be shared. */
@@ -283,7 +277,7 @@ public final class KeySpaceBatch {
       long bytes = writes.root().dataBytes() + writes.leases().heapBytes();
       cluster = cluster.withStorage(cluster.storage().withInheritedBytes(bytes));
     }
-    return new Applied(outcome, writes.events(), writes.omitsEvents());
+    return new Applied(outcome, writes.events());
   }
 
   /** A client's compaction also succeeds if only an automatic one has gone beyond its revision. */

@@ -18,6 +18,7 @@ import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.Leases;
 import io.conclave.keyspace.tree.StoredNode;
@@ -99,6 +100,11 @@ public final class KeySpaceRestore implements StoredKeySpace {
   @Override
   public void event(Optional<KeyEvent> event) {
     history = history.append(event.orElse(null));
+  }
+
+  @Override
+  public void omittedEvents(DeletedPaths paths) {
+    history = history.appendOmitted(paths);
   }
 
   @Override

@@ -26,6 +26,7 @@ import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.keyspace.tree.BulkDelete;
+import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.Leases;
@@ -70,7 +71,6 @@ final class KeyWrites {
   private long revisionEnd;
 
   private int version;
-  private boolean omitsEvents;
 
   /** The author and the kind of the command that is being applied. */
   private Bytes user = Bytes.EMPTY;
@@ -110,7 +110,7 @@ final class KeyWrites {
       followHistory();
     }
     this.version = version;
-    omitsEvents = false;
+
     syncEndsLeases = version < KeySpaceBatch.LEASE_CLOCK_VERSION;
     if (!keepsChanges) {
       changes = ChangeHistory.notKept(history, tree.root());
@@ -151,11 +151,6 @@ final class KeyWrites {
   /** See {@link TreeEdit#frozenRoot}. */
   Directory frozenRoot() {
     return tree.frozenRoot();
-  }
-
-  /** See {@link KeySpaceBatch.Applied#omitsEvents}. */
-  boolean omitsEvents() {
-    return omitsEvents;
   }
 
   Directory root() {
@@ -399,7 +394,10 @@ final class KeyWrites {
     return split.deleted().keys();
   }
 
-  /** There is no v2 event for each key, so v2 watches have to start again with a read. */
+  /**
+   * There is no v2 event for each key, so the v2 watches of these keys have to start again with a
+   * read.
+   */
   private void removeInBulk(BulkDelete.Split split, long at) {
     count(Counter.DELETE_SUCCESS);
     index++;
@@ -409,8 +407,12 @@ final class KeyWrites {
     if (bare != null && bare.keys() == split.deleted().keys()) {
       history = history.append(null); // v2 sees no key without a leading slash
     } else {
-      history = EventHistory.startingAfter(index, history.limits());
-      omitsEvents = true;
+      DeletedPaths paths = DeletedPaths.of(split.deleted());
+      history =
+          keepsLargeDeletes()
+              ? history.appendOmitted(paths)
+              : EventHistory.startingAfter(index, history.limits());
+      addEvent(LiveEvent.ofOmitted(index, paths));
     }
   }
 
@@ -496,17 +498,20 @@ final class KeyWrites {
   private Outcome recordEvent(KeyEvent event, Node removedOrNull) {
     history = history.append(event.refresh() ? null : event);
     if (!event.refresh()) {
-      LiveEvent live = new LiveEvent(event, removedOrNull);
-      if (events.isEmpty()) {
-        events = List.of(live);
-      } else {
-        if (events.size() == 1) {
-          events = new ArrayList<>(events);
-        }
-        events.add(live);
-      }
+      addEvent(new LiveEvent(event, removedOrNull));
     }
     return new Outcome.Changed(event);
+  }
+
+  private void addEvent(LiveEvent live) {
+    if (events.isEmpty()) {
+      events = List.of(live);
+    } else {
+      if (events.size() == 1) {
+        events = new ArrayList<>(events);
+      }
+      events.add(live);
+    }
   }
 
   /** Records a change that affects no key. It takes an index and a silent slot in the history. */

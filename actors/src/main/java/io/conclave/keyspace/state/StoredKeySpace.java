@@ -4,6 +4,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.StoredChanges;
 import io.conclave.keyspace.lease.LeaseClock;
+import io.conclave.keyspace.tree.DeletedPaths;
 import java.util.Optional;
 
 /** Receives the parts of a snapshot that follow its header, in the order of the snapshot. */
@@ -29,4 +30,7 @@ public interface StoredKeySpace extends StoredChanges {
 
   /** Adds the next v2 event, oldest first; empty for a silent one, which no watcher sees. */
   void event(Optional<KeyEvent> event);
+
+  /** Adds a bulk delete in the place of the next v2 event. */
+  void omittedEvents(DeletedPaths paths);
 }

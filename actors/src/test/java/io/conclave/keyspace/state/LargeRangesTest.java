@@ -25,7 +25,9 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.Found;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.history.OldKeys;
+import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.BulkDelete;
 import io.conclave.keyspace.tree.RangeReader;
@@ -175,12 +177,20 @@ final class LargeRangesTest {
   }
 
   @Test
-  void v2WatchesCannotContinueAcrossABulkDelete() {
-    KeySpaceBatch batch = FULL.batch();
-    Command delete = new Command.Operate(new DeleteRange(MANY, false));
-    assertTrue(batch.apply(delete, Stamp.ZERO).omitsEvents());
-    assertFalse(batch.apply(new Command.Operate(put("/a", 0)), Stamp.ZERO).omitsEvents());
-    assertTrue(batch.seal().history().from(FULL.index() + 1).isEmpty());
+  void aBulkDeleteConcernsOnlyTheV2WatchesOfItsKeys() {
+    KeySpace.Result result =
+        FULL.apply(new Command.Operate(new DeleteRange(MANY, false)), Stamp.ZERO);
+    LiveEvent past =
+        result.after().history().from(FULL.index() + 1).orElseThrow().toList().getFirst();
+    for (LiveEvent event : List.of(result.events().getFirst(), past)) {
+      assertTrue(event.isOmitted());
+      for (String path : List.of("/", "/many", "/many/1", "/many/0/0", "/many/0/99999")) {
+        assertTrue(event.concerns(KeyPath.of(path), true, false), path);
+      }
+      for (String path : List.of("/other", "/man", "/many0", "/many/3", "/many/0/a")) {
+        assertFalse(event.concerns(KeyPath.of(path), true, false), path);
+      }
+    }
   }
 
   /** A transaction may have a hundred such deletes, and keep the tree before each of them. */
