@@ -204,6 +204,7 @@ public final class RangeWatches {
    */
   public void release() {
     changes = null;
+    newest = 0; // The next tree may replace one that differed from the majority.
     pageOrNull = null;
   }
 
