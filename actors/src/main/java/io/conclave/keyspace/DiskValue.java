@@ -2,6 +2,8 @@ package io.conclave.keyspace;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
 
 /**
  * A {@link Value} that a {@link ValueStore} keeps on disk, where it can be damaged. Thread-safe.
@@ -9,6 +11,20 @@ import io.conclave.base.Value;
 public interface DiskValue extends Value {
   /** Returns the name of the file that should hold the bytes; empty before they are written. */
   String file();
+
+  /** Returns the CRC32C in the upper half and the CRC32 in the lower half. */
+  static long checksumOf(Bytes bytes) {
+    CRC32C upper = new CRC32C();
+    upper.update(bytes.unsafeArray());
+    CRC32 lower = new CRC32();
+    lower.update(bytes.unsafeArray());
+    return upper.getValue() << Integer.SIZE | lower.getValue();
+  }
+
+  /** Returns {@link #checksumOf} the sound bytes. A member's values know it without a read. */
+  default long checksum() {
+    return checksumOf(read());
+  }
 
   /**
    * Writes the value again if {@code bytes} have its length and checksum. Never blocks.

@@ -4,8 +4,7 @@ import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
-import java.util.zip.CRC32;
-import java.util.zip.CRC32C;
+import io.conclave.keyspace.DiskValue;
 
 /**
  * The place of a value in a value file, as a snapshot stores it. A value file has no structure of
@@ -15,13 +14,9 @@ import java.util.zip.CRC32C;
  * @param checksum see {@link #checksumOf}
  */
 public record Handle(long file, long offset, int length, long checksum) {
-  /** Returns the CRC32C in the upper half and the CRC32 in the lower half. */
+  /** Returns the checksum that a handle of these bytes has. */
   public static long checksumOf(Bytes bytes) {
-    CRC32C upper = new CRC32C();
-    upper.update(bytes.unsafeArray());
-    CRC32 lower = new CRC32();
-    lower.update(bytes.unsafeArray());
-    return upper.getValue() << Integer.SIZE | lower.getValue();
+    return DiskValue.checksumOf(bytes);
   }
 
   public void writeTo(BinaryWriter out) {

@@ -99,7 +99,8 @@ final class StoredValue implements DiskValue {
     return bytes;
   }
 
-  private synchronized long checksum() {
+  @Override
+  public synchronized long checksum() {
     return fileOrNull == null ? Handle.checksumOf(cachedOrNull) : checksum;
   }
 
