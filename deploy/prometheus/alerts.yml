@@ -115,6 +115,12 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} values are damaged on the disk of {{ $labels.instance }} and are not repaired"
+      - alert: ConclaveMemberDiffers
+        expr: etcd_server_state_corrupt > 0 or increase(etcd_server_state_mismatches_total[1h]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The data of {{ $labels.instance }} differs, or recently differed, from that of other members"
       - alert: ConclaveSlowWatchers
         expr: increase(etcd_watch_slow_consumers_total[15m]) > 0
         labels:

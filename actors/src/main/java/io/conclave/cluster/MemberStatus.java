@@ -66,6 +66,10 @@ public record MemberStatus(
     /** 1 during the alarm NOSPACE. */
     NO_SPACE("noSpace"),
     DAMAGED_VALUES("damagedValues"),
+    /** 1 while the member's data differs from the majority's; otherwise absent. */
+    DIFFERS("differs"),
+    /** 1 while the members have different data and no majority agrees; otherwise absent. */
+    NO_MAJORITY("noMajority"),
     REQUESTS("requests"),
     WRITES("writes"),
     PROPOSALS("proposals"),

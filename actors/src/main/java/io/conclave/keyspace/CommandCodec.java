@@ -67,6 +67,9 @@ public final class CommandCodec {
   private static final int RAISE_VERSION = 20;
   private static final int AUTO_COMPACT = 21;
   private static final int DISCARD_HISTORY = 22;
+  private static final int CHECK_STATE = 23;
+  private static final int REPORT_STATE = 24;
+  private static final int FETCH_STATE = 25;
 
   /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
@@ -168,6 +171,18 @@ public final class CommandCodec {
           begin(KeySpaceBatch.VALUE_FILES_VERSION, AUTO_COMPACT, 0).writeVarint(revision).finish();
       case Command.DiscardHistory(long index) ->
           begin(KeySpaceBatch.VALUE_FILES_VERSION, DISCARD_HISTORY, 0).writeVarint(index).finish();
+      case Command.CheckState() -> begin(KeySpaceBatch.AGREEMENT_VERSION, CHECK_STATE, 0).finish();
+      case Command.ReportState(MemberId member, long index, long hash) ->
+          begin(KeySpaceBatch.AGREEMENT_VERSION, REPORT_STATE, 0)
+              .writeLong(member.value())
+              .writeVarint(index)
+              .writeLong(hash)
+              .finish();
+      case Command.FetchState(MemberId member, long lastIndex) ->
+          begin(KeySpaceBatch.AGREEMENT_VERSION, FETCH_STATE, 0)
+              .writeLong(member.value())
+              .writeVarint(lastIndex)
+              .finish();
       case Command.Compact(long revision) ->
           begin(KeySpaceBatch.LEASE_VERSION, COMPACT, 0).writeVarint(revision).finish();
     };
@@ -257,6 +272,11 @@ public final class CommandCodec {
     return command.length() > 1 && command.at(1) == AUTO_COMPACT;
   }
 
+  /** Whether an encoded command is a {@link Command.OfAgreement}. */
+  public static boolean isOfAgreement(Bytes command) {
+    return command.length() > 1 && command.at(1) >= CHECK_STATE && command.at(1) <= FETCH_STATE;
+  }
+
   private static int versionOf(Bytes command) {
     return Byte.toUnsignedInt(command.at(0));
   }
@@ -318,6 +338,10 @@ public final class CommandCodec {
       case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));
       case AUTO_COMPACT -> new Command.AutoCompact(in.readNatural());
       case DISCARD_HISTORY -> new Command.DiscardHistory(in.readNatural());
+      case CHECK_STATE -> new Command.CheckState();
+      case REPORT_STATE ->
+          new Command.ReportState(new MemberId(in.readLong()), in.readNatural(), in.readLong());
+      case FETCH_STATE -> new Command.FetchState(new MemberId(in.readLong()), in.readNatural());
       case COMPACT -> new Command.Compact(in.readNatural());
       default -> throw new MalformedData("unknown kind of command " + kind);
     };

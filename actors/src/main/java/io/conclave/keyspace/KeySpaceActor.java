@@ -71,6 +71,11 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   public record Replace(KeySpace tree, LogPosition position, ActorRef<Applied> replyTo)
       implements Command {}
 
+  /** Ends the v1 and v2 watches, because the tree differs from that of the other members. */
+  public enum EndWatches implements Command {
+    NOW
+  }
+
   /** Stops the actor after it has handled all earlier messages. */
   public enum Stop implements Command {
     NOW
@@ -140,6 +145,10 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
       }
       case Apply apply -> onApply(apply, 0);
       case Replace replace -> onReplace(replace);
+      case EndWatches.NOW -> {
+        feed.breakOff();
+        yield this;
+      }
       case Stop.NOW -> Behaviors.stopped();
     };
   }
@@ -213,6 +222,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   private Behavior<Command> onReplace(Replace replace) {
     long lastSentIndex = applied.tree().index();
     applied.replace(replace.tree(), replace.position());
+    published.set(applied.tree()); // a tree that differed may have had a higher store index
     publishAndCatchUp(lastSentIndex);
     replace.replyTo().tell(new Applied(applied.tree(), applied.position()));
     return this;

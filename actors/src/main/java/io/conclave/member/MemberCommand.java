@@ -42,6 +42,9 @@ sealed interface MemberCommand {
 
   record FromKeySpace(KeySpaceActor.Applied applied) implements Common {}
 
+  /** A task of the {@link AgreementWorker} has ended; its callback needs the member's thread. */
+  record CheckTaskEnded(Runnable callback) implements Common {}
+
   /** An attempt to save the identities of the peers has ended. */
   record PinsSaved(boolean durable) implements Common {}
 

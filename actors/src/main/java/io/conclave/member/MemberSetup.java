@@ -4,6 +4,7 @@ import io.conclave.keyspace.KeySpaceSettings;
 import io.conclave.member.loop.Clocks;
 import io.conclave.member.loop.MemberIdentity;
 import io.conclave.member.peer.PeerStreams;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
@@ -15,6 +16,7 @@ import java.util.random.RandomGenerator;
  * @param published the state that it publishes for readers
  * @param access the entry point for the gateways' requests
  * @param random must be unpredictable, since it also generates the boot nonces
+ * @param difference empty for a member without files
  */
 public record MemberSetup(
     RaftSettings raft,
@@ -26,4 +28,5 @@ public record MemberSetup(
     Publications published,
     MemberAccess access,
     Clocks clocks,
-    RandomGenerator random) {}
+    RandomGenerator random,
+    Optional<DifferenceRecord> difference) {}

@@ -2,6 +2,7 @@ package io.conclave.member;
 
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.agreement.Agreement;
 import io.conclave.member.loop.ClusterNow;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
  * @param reachable the members that sent messages within the last seconds, and this one
  * @param silent the members that have sent nothing for several seconds. A member that this one has
  *     only just learned of is neither reachable nor silent
+ * @param agreement the result of the latest comparison with the other members
  * @param replication replication statistics
  * @param caughtUp completes once the tree holds everything that was known to be committed when the
  *     member started, or when it was added if it joins; before that, the tree lacks acknowledged
@@ -38,6 +40,7 @@ public record Publications(
     Published<List<PeerProgress>> progress,
     Published<NavigableSet<MemberId>> reachable,
     Published<Set<MemberId>> silent,
+    Published<Agreement> agreement,
     ReplicationStats replication,
     CompletableFuture<Void> caughtUp,
     CompletableFuture<Void> founded) {
@@ -53,6 +56,7 @@ public record Publications(
         new Published<>(List.of()),
         new Published<>(new TreeSet<>()),
         new Published<>(Set.of()),
+        new Published<>(Agreement.UNCHECKED),
         new ReplicationStats(),
         new CompletableFuture<>(),
         new CompletableFuture<>());

@@ -6,6 +6,7 @@ import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.agreement.AgreementPort;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
 import io.conclave.member.peer.PeerDirectory;
@@ -13,6 +14,7 @@ import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerHandshakes;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -177,6 +179,7 @@ final class RaftMember implements MemberPort {
       case MemberCommand.FromJournal(Journal.Reply reply) -> onJournal(reply);
       case MemberCommand.FromKeySpace(KeySpaceActor.Applied applied) ->
           loop.applied(applied.tree(), applied.position());
+      case MemberCommand.CheckTaskEnded(Runnable callback) -> callback.run();
       case MemberCommand.PinsSaved(boolean durable) -> loop.pinsSaved(durable);
       case MemberCommand.SnapshotReceived(SnapshotOffer offer) -> loop.snapshotReceived(offer);
       case MemberCommand.SnapshotFound found -> loop.snapshotFound(found.offer(), found.to());
@@ -353,6 +356,15 @@ final class RaftMember implements MemberPort {
   @Override
   public void send(MemberId to, RaftMessage message) {
     behavior.send(to, message);
+  }
+
+  @Override
+  public AgreementPort agreement() {
+    return new AgreementWorker(
+        setup,
+        Metrics.of(context.getSystem()),
+        callback -> self.tell(new MemberCommand.CheckTaskEnded(callback)),
+        () -> environment.keySpace().tell(KeySpaceActor.EndWatches.NOW));
   }
 
   @Override

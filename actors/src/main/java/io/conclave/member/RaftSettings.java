@@ -1,6 +1,7 @@
 package io.conclave.member;
 
 import com.typesafe.config.Config;
+import io.conclave.member.agreement.CheckSchedule;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftOptions;
@@ -15,13 +16,15 @@ import java.time.Duration;
  * @param core the core's options, with intervals in ticks
  * @param pending limits on pending requests at this member
  * @param noteInterval interval between two writes of the commit index to the witness note
+ * @param checks when the members compare their states
  */
 public record RaftSettings(
     Duration tick,
     RaftOptions core,
     MemberAccess.Limits pending,
     Restarts restarts,
-    Duration noteInterval) {
+    Duration noteInterval,
+    CheckSchedule checks) {
   private static final Duration TICK_MIN = Duration.ofMillis(10);
 
   /** Upper limit of a tick. Ticks are most of the work of an idle member. */
@@ -37,6 +40,9 @@ public record RaftSettings(
 
   /** Interval between two greetings to a silent peer. */
   private static final Duration PEERS_INTERVAL = Duration.ofSeconds(1);
+
+  /** The longest interval between two comparisons of the members: a century. */
+  public static final Duration CHECK_INTERVAL_MAX = Duration.ofDays(36_500);
 
   private static final String SECTION = "conclave.raft";
   private static final int ENTRIES_MAX = 1 << 20;
@@ -127,13 +133,15 @@ public record RaftSettings(
     Restarts restarts = restarts(reader);
     Duration noteInterval =
         reader.duration("note-interval", Duration.ofMillis(100), Duration.ofMinutes(1));
+    CheckSchedule checks = checks(reader);
     reader.finish();
     return new RaftSettings(
         tick,
         new RaftOptions(timing, batching, compaction, strict, standbysMax),
         pending,
         restarts,
-        noteInterval);
+        noteInterval,
+        checks);
   }
 
   private static RaftOptions.Timing timing(
@@ -161,5 +169,19 @@ public record RaftSettings(
         min,
         max,
         reader.duration("restarts.reset-after", least, most));
+  }
+
+  private static CheckSchedule checks(SettingsReader reader) {
+    boolean waits = reader.flag("state-check.before-serving");
+    boolean atStart = reader.flag("state-check.at-start");
+    reader.check(atStart || !waits, "state-check.before-serving", "needs state-check.at-start");
+    return new CheckSchedule(
+        waits
+            ? CheckSchedule.AtStart.WAIT
+            : atStart ? CheckSchedule.AtStart.BACKGROUND : CheckSchedule.AtStart.OFF,
+        reader.duration("state-check.interval", Duration.ZERO, CHECK_INTERVAL_MAX).toNanos(),
+        reader
+            .duration("state-check.compaction-interval", Duration.ZERO, CHECK_INTERVAL_MAX)
+            .toNanos());
   }
 }

@@ -98,8 +98,9 @@ final class ViewPublisher {
   private void publish(MemberLoop loop) {
     RaftCore core = loop.core();
     long appliedIndex = loop.applied().position().index();
-    boolean ready = loop.isReady();
-    if (joins ? ready : appliedIndex >= recoveredCommit) {
+    boolean isChecked = setup.published().caughtUp().isDone() || !loop.awaitsFirstCheck();
+    boolean ready = loop.isReady() && isChecked;
+    if (joins ? ready : appliedIndex >= recoveredCommit && isChecked) {
       setup.published().caughtUp().complete(null);
       if (!loop.isFounding()) {
         setup.published().founded().complete(null);

@@ -198,6 +198,22 @@ public final class Metrics extends Declarations implements Extension {
       gauge(
           "etcd_store_damaged_values",
           "Values that are damaged on disk and not repaired (alarm CORRUPT).");
+  public final Value stateCheckIndex =
+      gauge(
+          "etcd_server_state_check_index",
+          "Log index of the latest comparison with the other members that had a result.");
+  public final Value stateCorrupt =
+      gauge(
+          "etcd_server_state_corrupt",
+          "1 while this member differs from the majority, or no majority agrees (alarm CORRUPT).");
+  public final LongAdder stateMismatches =
+      adder(
+          "etcd_server_state_mismatches_total",
+          "Times that a comparison with the other members raised the alarm CORRUPT.");
+  public final Histogram stateHashes =
+      durations(
+          "etcd_server_state_hash_duration_seconds",
+          "Time to hash the data for a comparison with the other members.");
   public final Value historyBytes =
       gauge("etcd_store_history_bytes", "Bytes that the event history holds.");
   public final Histogram applies =

@@ -125,7 +125,8 @@ final class LoopbackMember implements AutoCloseable {
             published,
             access,
             new Clocks(System::nanoTime, System::currentTimeMillis),
-            random.split());
+            random.split(),
+            Optional.empty());
     system =
         ActorSystem.create(
             Behaviors.setup(

@@ -25,6 +25,7 @@ import io.conclave.watch.WatcherHub;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -73,7 +74,8 @@ final class SingleMember {
             published,
             access,
             clock.clocks(),
-            new SplittableRandom(42));
+            new SplittableRandom(42),
+            Optional.empty());
     this.hub = kit.createTestProbe();
     this.feed = new WatchFeed(hub.getRef(), new EventLog(1000, 40 << 20));
   }

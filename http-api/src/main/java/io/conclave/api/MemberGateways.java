@@ -6,6 +6,7 @@ import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.Publications;
+import io.conclave.member.agreement.Agreement;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.watch.WatchRequest;
 import io.conclave.watch.WatchStats;
@@ -70,6 +71,11 @@ public record MemberGateways(
     return space
         .exceeded(published.tree().get())
         .map(use -> "there is still no space for more keys: " + use.kind().remedy());
+  }
+
+  /** Returns the result of this member's latest comparison with the others. */
+  public Agreement agreement() {
+    return published.agreement().get();
   }
 
   /** Returns the deadline for a request that arrives now, for {@link MemberAccess}. */

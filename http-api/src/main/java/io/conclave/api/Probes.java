@@ -2,6 +2,7 @@ package io.conclave.api;
 
 import io.conclave.member.MemberReply;
 import io.conclave.member.Publications;
+import io.conclave.member.agreement.Agreement;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.RequestHandler;
@@ -62,7 +63,10 @@ public final class Probes implements RequestHandler {
   private enum Check {
     /** Always passes: a restart would not help a member that responds, even one that starts. */
     RUNNING,
-    /** Always passes: a damaged journal ends the member, and a damaged value raises an alarm. */
+    /**
+     * Fails while this member differs from the majority. If no majority agrees, it fails only when
+     * it is requested alone, because otherwise no member would be ready.
+     */
     DATA_CORRUPTION,
     SERIALIZABLE_READ,
     LINEARIZABLE_READ,
@@ -144,7 +148,7 @@ public final class Probes implements RequestHandler {
     StringBuilder list = new StringBuilder();
     Optional<String> firstProblem = Optional.empty();
     for (Check check : checks) {
-      String problem = problemOf(check, quorumProblem);
+      String problem = problemOf(check, quorumProblem, checks.size() == 1);
       if (problem.equals(PASSED)) {
         list.append("[+]%s ok\n".formatted(check.label()));
       } else {
@@ -158,10 +162,14 @@ public final class Probes implements RequestHandler {
     return Responses.plainError(503, (verbose || followsEtcd3 ? list : firstProblem.get()) + "\n");
   }
 
-  private String problemOf(Check check, String quorumProblem) {
+  private String problemOf(Check check, String quorumProblem, boolean isAlone) {
     return switch (check) {
-      case RUNNING, DATA_CORRUPTION -> PASSED;
-      case SERIALIZABLE_READ -> startProblem();
+      case RUNNING -> PASSED;
+      case DATA_CORRUPTION ->
+          isAlone || gateways.agreement().differs()
+              ? gateways.agreement().problem().orElse(PASSED)
+              : PASSED;
+      case SERIALIZABLE_READ -> localProblem();
       case LINEARIZABLE_READ -> quorumProblem;
       case NON_LEARNER ->
           membership().isVoter(published.view().get().self())
@@ -175,7 +183,10 @@ public final class Probes implements RequestHandler {
     };
   }
 
-  private String startProblem() {
+  private String localProblem() {
+    if (gateways.agreement().differs()) {
+      return Agreement.REFUSAL;
+    }
     return published.caughtUp().isDone()
         ? PASSED
         : "starting: the member is still recovering acknowledged writes";
@@ -186,8 +197,8 @@ public final class Probes implements RequestHandler {
    * (divergence 9). Completes also when the member's own thread is blocked by its disk.
    */
   private CompletionStage<String> quorumProblem() {
-    if (!startProblem().equals(PASSED)) {
-      return CompletableFuture.completedFuture(startProblem());
+    if (!localProblem().equals(PASSED)) {
+      return CompletableFuture.completedFuture(localProblem());
     }
     if (!published.view().get().hasLeader()) {
       return CompletableFuture.completedFuture(
@@ -214,6 +225,9 @@ public final class Probes implements RequestHandler {
     }
     if (query.contains("serializable=true")) {
       return CompletableFuture.completedFuture(PASSED);
+    }
+    if (gateways.agreement().differs()) {
+      return CompletableFuture.completedFuture("ALARM CORRUPT");
     }
     return published.view().get().hasLeader()
         ? quorumProblem()

@@ -45,7 +45,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   public enum State {
     /** The cluster tolerates the failure of another member, or consists of a single running one. */
     HEALTHY,
-    /** The cluster works, but one more failure loses the quorum. */
+    /** The cluster works, but one more failure loses the quorum, or its members differ. */
     AT_RISK,
     /** The cluster has no quorum or no leader, so writes fail. */
     DOWN
@@ -93,6 +93,10 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
       String text = "No leader: %s. Writes fail.".formatted(count);
       return new Diagnosis(State.DOWN, text, findings, notes);
     }
+    if (members.stream().anyMatch(Diagnosis::hasOtherData)) {
+      String text = "At risk: %s, but their data differs.".formatted(count);
+      return new Diagnosis(State.AT_RISK, text, findings, notes);
+    }
     if (mayFail == 0 && voters.size() > 1) {
       String text = "At risk: %s. No further member may fail.".formatted(count);
       return new Diagnosis(State.AT_RISK, text, findings, notes);
@@ -103,6 +107,11 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
             ? verdict + ": a single member, which may not fail."
             : verdict + ": %s, %d may fail.".formatted(count, mayFail);
     return new Diagnosis(State.HEALTHY, text, findings, notes);
+  }
+
+  private static boolean hasOtherData(MemberReport member) {
+    return member.current(Figure.DIFFERS).orElse(0) > 0
+        || member.current(Figure.NO_MAJORITY).orElse(0) > 0;
   }
 
   private static boolean lacksLeader(List<MemberReport> members) {
@@ -244,6 +253,19 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     if (isDiskFull(status)) {
       findings.add(
           "the disk of %s is full, so it refuses writes: free some space; no restart is needed."
+              .formatted(name));
+    }
+    if (status.get(Figure.DIFFERS).orElse(0) > 0) {
+      findings.add(
+          ("the data of %s differs from the majority's (alarm CORRUPT), so it serves no keys until"
+               + " it has fetched their data: keep the other members running, and check its"
+               + " hardware.")
+              .formatted(name));
+    }
+    if (status.get(Figure.NO_MAJORITY).orElse(0) > 0) {
+      findings.add(
+          ("%s has other data than another member, and no majority agrees (alarm CORRUPT): follow"
+                  + " \"Without a majority\" in docs/agreement.md.")
               .formatted(name));
     }
     long damaged = status.get(Figure.DAMAGED_VALUES).orElse(0);

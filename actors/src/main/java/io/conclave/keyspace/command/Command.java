@@ -175,4 +175,16 @@ public sealed interface Command {
 
   /** The leader sets or raises the version that all members support, such as {@code 2.3.0}. */
   record SetClusterVersion(String version) implements Command {}
+
+  /** A step of the comparison between members. It changes no key and takes no store index. */
+  sealed interface OfAgreement extends Command {}
+
+  /** Makes every member hash its state as of this entry. */
+  record CheckState() implements OfAgreement {}
+
+  /** Publishes a member's hash for the {@link CheckState} at the log index {@code index}. */
+  record ReportState(MemberId member, long index, long hash) implements OfAgreement {}
+
+  /** Asks the leader to offer a member a snapshot beyond {@code lastIndex}, where its log ends. */
+  record FetchState(MemberId member, long lastIndex) implements OfAgreement {}
 }

@@ -61,6 +61,7 @@ final class Growth {
       case Command.Delete delete -> 0;
       case Command.CompareAndDelete delete -> 0;
       case Command.Compact compact -> 0;
+      case Command.OfAgreement step -> 0;
       case Command.DiscardHistory discard -> 0;
       case Command.AutoCompact compact -> 0;
       case Command.Sync() -> 0;

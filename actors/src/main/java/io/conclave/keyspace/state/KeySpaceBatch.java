@@ -78,6 +78,9 @@ public final class KeySpaceBatch {
   /** From this command version on, both histories keep a large delete like any other change. */
   public static final int LARGE_DELETE_VERSION = 9;
 
+  /** The command version that introduced {@link Command.OfAgreement}. */
+  public static final int AGREEMENT_VERSION = 9;
+
   private final KeyWrites writes;
   private final V2Writes v2;
   private ClusterState cluster;
@@ -202,6 +205,7 @@ public final class KeySpaceBatch {
       case Command.AutoCompact(long revision) -> autoCompact(revision);
       case Command.DiscardHistory(long index) -> discardHistory(index);
       case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
+      case Command.OfAgreement step -> new Outcome.Done(writes.index());
       case Command.Publish publish -> publish(publish);
       case Command.RaiseVersion(int version) -> raiseVersion(version);
       case Command.SetClusterVersion(String version) -> setClusterVersion(version);

@@ -53,6 +53,7 @@ record Rights(AuthState auth, Leases leases, Directory root, int commandVersion)
                   : AccessRule.isRoot(auth, caller);
           case Command.ChangeAuth change -> AccessRule.isRoot(auth, caller);
           case Command.AutoCompact compact -> true;
+          case Command.OfAgreement step -> true;
           case Command.DiscardHistory discard -> true;
           case Command.Sync sync -> true;
           case Command.RaiseVersion raise -> true;

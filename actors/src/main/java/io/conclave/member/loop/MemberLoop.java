@@ -6,6 +6,7 @@ import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.agreement.AgreementCheck;
 import io.conclave.member.peer.BulkIntake;
 import io.conclave.member.peer.Introduction;
 import io.conclave.member.peer.PeerDirectory;
@@ -60,6 +61,7 @@ public final class MemberLoop {
   private final LeaseTiming leaseTiming;
   private final LeaseRequests leases;
   private final MemberSnapshots snapshots;
+  private final AgreementCheck agreement;
   private final HistoryLimits history;
   private final CompactionPolicy compaction;
   private final CompactionQuorum compactionQuorum;
@@ -159,6 +161,14 @@ public final class MemberLoop {
     this.leaseTiming = LeaseTiming.of(settings.core().timing(), intervals.tick());
     this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
+    this.agreement =
+        new AgreementCheck(
+            core,
+            new AgreementActions(
+                this::take, this::step, snapshots, clock, intervals.ownProposalTimeout()),
+            port.agreement(),
+            electionTicks * intervals.tick(),
+            clock.nanos());
     this.history = settings.history();
     this.compaction = settings.compaction();
     core.exemptFromOverload(CommandCodec::isUrgent);
@@ -288,7 +298,7 @@ public final class MemberLoop {
         handshakes.mergeKnownPeers(raft.knownPeers());
       }
       if (handshakes.admits(raft.message())) {
-        step(new Input.PeerMessage(envelope.origin().member(), raft.message()));
+        deliver(envelope.origin().member(), raft.message());
       }
     }
   }
@@ -305,8 +315,14 @@ public final class MemberLoop {
       return false;
     }
     Optional<RaftMessage> whole = bulk.add(envelope);
-    whole.ifPresent(message -> step(new Input.PeerMessage(envelope.origin().member(), message)));
+    whole.ifPresent(message -> deliver(envelope.origin().member(), message));
     return whole.isPresent();
+  }
+
+  private void deliver(MemberId from, RaftMessage message) {
+    if (agreement.admits(message)) {
+      step(new Input.PeerMessage(from, message));
+    }
   }
 
   /** Reports the result of {@link PeerHandshakes.Effects#save}. */
@@ -364,6 +380,7 @@ public final class MemberLoop {
     step(new Input.Applied(position.index()));
     updatePeers();
     requests.applied(tree);
+    agreement.applied(tree, position.index());
     introduce();
     expire(); // one Sync expires a limited number of keys; the rest follow at once
     leading().ifPresent(term -> term.advance(applied));
@@ -407,6 +424,7 @@ public final class MemberLoop {
     leading().ifPresent(term -> term.advance(applied));
     introduce();
     endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
+    agreement.tick(applied.tree(), isReady(), now);
     note(now);
     if (hasSpace) {
       compact(now);
@@ -421,7 +439,7 @@ public final class MemberLoop {
 
   /** Proposes a compaction of the history if one is due. */
   private void compact(long now) {
-    if (core.leader().isNone() || !own.mayCompact(applied)) {
+    if (core.leader().isNone() || !own.mayCompact(applied) || agreement.differs()) {
       return;
     }
     compaction
@@ -553,7 +571,8 @@ public final class MemberLoop {
     switch (effect) {
       case Effect.Persist(JournalEvent event) -> port.append(event);
       case Effect.Send(MemberId to, RaftMessage message) -> port.send(to, message);
-      case Effect.Apply(List<LogEntry> entries) -> port.apply(requests.attachReplies(entries));
+      case Effect.Apply(List<LogEntry> entries) ->
+          agreement.applying(entries).forEach(part -> port.apply(requests.attachReplies(part)));
       case Effect.RoleChanged change -> onRoleChanged(change);
       case Effect.MembershipChanged changed -> updatePeers();
       case Effect.ReadConfirmed confirmed -> requests.confirmed(confirmed);
@@ -565,7 +584,11 @@ public final class MemberLoop {
       }
       case Effect.InstallSnapshot(SnapshotMeta meta) -> install(meta);
       case Effect.DropSnapshot(SnapshotMeta meta) -> port.discard(meta);
-      case Effect.OfferSnapshot(MemberId peer, SnapshotMeta meta) -> snapshots.offer(meta, peer);
+      case Effect.OfferSnapshot(MemberId peer, SnapshotMeta meta) -> {
+        if (!agreement.differs()) {
+          snapshots.offer(meta, peer);
+        }
+      }
     }
   }
 
@@ -573,6 +596,7 @@ public final class MemberLoop {
     port.replace(port.receivedTree(meta).withHistory(history), meta.position());
     port.discard(meta);
     requests.snapshotInstalled();
+    agreement.snapshotInstalled();
   }
 
   private void onRoleChanged(Effect.RoleChanged change) {
@@ -614,6 +638,11 @@ public final class MemberLoop {
   /** The cluster is new, and waits for a quorum of its founders before it takes v3 commands. */
   public boolean isFounding() {
     return applied.tree().isFounding(CommandCodec.VERSION);
+  }
+
+  /** Whether clients still wait for this member's first comparison with the others. */
+  public boolean awaitsFirstCheck() {
+    return agreement.delaysStart(applied.tree());
   }
 
   /** Cluster time as far as this member knows. */

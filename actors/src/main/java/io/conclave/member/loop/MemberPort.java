@@ -3,6 +3,7 @@ package io.conclave.member.loop;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.agreement.AgreementPort;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -100,6 +101,11 @@ public interface MemberPort {
 
   /** Sends to the currently trusted boot of that member. The message may be lost. */
   void send(MemberId to, RaftMessage message);
+
+  /** Returns the port for the comparison between members. Called once, when the loop is created. */
+  default AgreementPort agreement() {
+    return AgreementPort.NONE;
+  }
 
   /** Reports that this member has applied its own removal. Called once. */
   void removed();

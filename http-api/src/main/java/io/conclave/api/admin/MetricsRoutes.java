@@ -10,6 +10,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.StoreStats;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.member.MemberView;
+import io.conclave.member.agreement.Agreement;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.RequestBodies;
@@ -125,6 +126,9 @@ public final class MetricsRoutes {
     metrics.storeExpires.read(() -> tree.get().stats().get(Counter.EXPIRE_COUNT));
     metrics.storeIndex.read(() -> tree.get().index());
     registerSpace();
+    Supplier<Agreement> agreement = gateways.published().agreement()::get;
+    metrics.stateCheckIndex.read(() -> agreement.get().index());
+    metrics.stateCorrupt.read(() -> agreement.get().problem().isPresent() ? 1 : 0);
     metrics.historyBytes.read(() -> tree.get().history().bytes());
     Supplier<WatchStats> watches = gateways.watchStats()::get;
     metrics.watchers.read(() -> watches.get().watchers());

@@ -27,6 +27,7 @@ import io.conclave.api.v2.AuthRoute;
 import io.conclave.api.v2.KeysRoute;
 import io.conclave.api.v2.MembersRoute;
 import io.conclave.api.v2.StatsRoute;
+import io.conclave.api.v3.AgreementGate;
 import io.conclave.api.v3.AuthCalls;
 import io.conclave.api.v3.BrowseCalls;
 import io.conclave.api.v3.ClusterCalls;
@@ -184,7 +185,7 @@ public final class Apis {
         Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
     this.probes =
         settings.v3Api().etcd3Conventions() ? monitoringProbes : Probes.ofEtcd2(gateways, metrics);
-    var calls =
+    var services =
         new EtcdCalls(
             gateways,
             keyCalls,
@@ -206,6 +207,7 @@ public final class Apis {
             new AuthCalls(gateways, v3Access, header),
             new HistoryCalls(gateway, v3Access, responseBudget, header),
             new ResponseValues(responseBudget, gateway::newest));
+    var calls = new AgreementGate(gateways, oldTrees, services);
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
     var callCounters = new CallCounters(metrics.grpc, settings.v3Api().extensiveMetrics());

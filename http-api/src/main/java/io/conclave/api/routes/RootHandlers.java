@@ -5,6 +5,7 @@ import io.conclave.api.Probes;
 import io.conclave.api.RecoveryGate;
 import io.conclave.api.v1.V1Route;
 import io.conclave.api.v2.KeysRoute;
+import io.conclave.member.agreement.Agreement;
 import io.conclave.net.http.CleanPaths;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.Cors;
@@ -42,6 +43,10 @@ public final class RootHandlers {
 
   private static final AttributeKey<RequestHandler> SELECTED =
       AttributeKey.create("selected-handler", RequestHandler.class);
+
+  /** The paths of v1 and v2 that serve the replicated data. */
+  private static final List<String> DATA_PATHS =
+      List.of("/v1/keys", "/v1/get", "/v1/watch", "/v2/keys", "/v2/auth", "/v2/backup");
 
   private final ActorSystem<?> system;
   private final HttpSettings settings;
@@ -107,12 +112,20 @@ public final class RootHandlers {
 
   private RequestHandler forClients(RequestHandler route) {
     RequestHandler handler =
-        forListedHosts(new Cors(settings.corsOrigins(), new CleanPaths(route)));
+        forListedHosts(new Cors(settings.corsOrigins(), new CleanPaths(unlessDiffering(route))));
     return (request, target) -> {
       CompletionStage<HttpResponse> pending =
           apis.responseBudget.counted(handler.handle(request, target));
       return V1Route.watches(target) ? pending : apis.slow.timed(request, target, pending);
     };
+  }
+
+  private RequestHandler unlessDiffering(RequestHandler handler) {
+    return (request, target) ->
+        gateways.agreement().differs()
+                && DATA_PATHS.stream().anyMatch(target.pathText()::startsWith)
+            ? Responses.now(Responses.plainError(503, Agreement.REFUSAL + "\n"))
+            : handler.handle(request, target);
   }
 
   private RequestHandler forListedHosts(RequestHandler handler) {

@@ -29,17 +29,17 @@ final class Alarms {
   private final MemberId self;
   private final StatusBoard statuses;
 
-  /** The values of AlarmType, with the figure of a status that is positive during the alarm. */
+  /** The values of AlarmType, with the figures of a status that raise the alarm if positive. */
   private enum Type {
     NOSPACE(1, Figure.NO_SPACE),
-    CORRUPT(2, Figure.DAMAGED_VALUES);
+    CORRUPT(2, Figure.DAMAGED_VALUES, Figure.DIFFERS, Figure.NO_MAJORITY);
 
     private final long number;
-    private final Figure figure;
+    private final List<Figure> figures;
 
-    Type(long number, Figure figure) {
+    Type(long number, Figure... figures) {
       this.number = number;
-      this.figure = figure;
+      this.figures = List.of(figures);
     }
 
     private boolean isNamedBy(Message request) {
@@ -137,7 +137,9 @@ final class Alarms {
     return statuses
         .of(member)
         .filter(KnownStatus::isCurrent)
-        .filter(known -> known.status().get(type.figure).orElse(0) > 0)
+        .filter(
+            known ->
+                type.figures.stream().anyMatch(figure -> known.status().get(figure).orElse(0) > 0))
         .isPresent();
   }
 
@@ -145,16 +147,19 @@ final class Alarms {
   private Optional<String> ownProblem(Type type) {
     return switch (type) {
       case NOSPACE -> gateways.spaceProblem();
-      case CORRUPT ->
-          Optional.of(gateways.values().usage().damagedValues())
-              .filter(damaged -> damaged > 0)
-              .map(
-                  damaged ->
-                      "damaged values on disk: "
-                          + damaged
-                          + "; unless a peer repairs them, write or delete the keys in"
-                          + " member/damaged-keys and then compact to the current revision, or"
-                          + " restore a backup");
+      case CORRUPT -> gateways.agreement().problem().or(this::damageProblem);
     };
+  }
+
+  private Optional<String> damageProblem() {
+    return Optional.of(gateways.values().usage().damagedValues())
+        .filter(damaged -> damaged > 0)
+        .map(
+            damaged ->
+                "damaged values on disk: "
+                    + damaged
+                    + "; unless a peer repairs them, write or delete the keys in"
+                    + " member/damaged-keys and then compact to the current revision, or"
+                    + " restore a backup");
   }
 }

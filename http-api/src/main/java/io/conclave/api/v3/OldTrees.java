@@ -170,4 +170,9 @@ public final class OldTrees {
     long now = nanoTime.getAsLong();
     cache.updateAndGet(entries -> entries.stream().filter(entry -> entry.isFresh(now)).toList());
   }
+
+  /** Drops all cached keys, because they may come from a tree that was wrong. */
+  void clear() {
+    cache.set(List.of());
+  }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.member.MemberView;
+import io.conclave.member.agreement.Agreement;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Role;
 import java.io.IOException;
@@ -130,6 +131,28 @@ final class ProbesTest {
           "200 {\"health\":\"true\",\"reason\":\"\"}", get(port, "/health?serializable=true"));
       assertEquals(
           "200 {\"health\": \"true\"}", get(alone.clientPort(), "/health?serializable=true"));
+    }
+  }
+
+  @Test
+  void onlyAMemberThatDiffersFromAMajorityStopsServing() throws IOException {
+    try (TestServer member = TestServer.start()) {
+      var agreement = member.gateways().published().agreement();
+      int port = member.clientPort();
+      agreement.set(new Agreement(Agreement.Verdict.NO_MAJORITY, 5));
+      assertEquals("200 ok\n", get(member.metricsPort(), "/readyz"));
+      assertTrue(get(port, "/readyz/data_corruption").contains("no majority agrees"));
+      assertTrue(get(port, "/v2/keys/").startsWith("200"));
+      assertEquals(1, member.metric("etcd_server_state_corrupt"));
+
+      agreement.set(new Agreement(Agreement.Verdict.DIFFERS, 6));
+      for (String target : List.of("/readyz", "/v2/keys/", "/v1/keys/a", "/v2/backup")) {
+        assertEquals("503 " + Agreement.REFUSAL + "\n", get(port, target), target);
+      }
+      assertTrue(Wire.ask(port, "POST", "/v3/lease/leases").body().contains("differs"));
+      assertTrue(Wire.ask(port, "POST", "/v3/maintenance/alarm").body().contains("CORRUPT"));
+      assertTrue(get(member.metricsPort(), "/readyz").contains("[-]data_corruption"));
+      assertEquals("200 ok\n", get(port, "/livez"));
     }
   }
 }

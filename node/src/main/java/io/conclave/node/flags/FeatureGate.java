@@ -3,19 +3,19 @@ package io.conclave.node.flags;
 import io.conclave.go.GoText;
 import io.conclave.node.log.StartupLog;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The feature gates of etcd 3.6, which kubeadm passes in {@code --feature-gates}. None of them
- * switches anything here, so the log states for each enabled gate what the member does instead.
+ * The feature gates of etcd 3.6, which kubeadm passes in {@code --feature-gates}. {@link
+ * CorruptionFlags} obeys the first two. For each other enabled gate, the log states what the member
+ * does instead.
  */
 enum FeatureGate {
-  INITIAL_CORRUPT_CHECK("InitialCorruptCheck", FeatureGate.START_CHECK_INSTEAD),
-  COMPACT_HASH_CHECK("CompactHashCheck", FeatureGate.HASH_CHECK_INSTEAD),
+  INITIAL_CORRUPT_CHECK("InitialCorruptCheck", ""),
+  COMPACT_HASH_CHECK("CompactHashCheck", ""),
   LEASE_CHECKPOINT("LeaseCheckpoint", FeatureGate.LEASES_INSTEAD),
   LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", FeatureGate.LEASES_INSTEAD),
   STOP_GRPC_SERVICE_ON_DEFRAG("StopGRPCServiceOnDefrag", "there is nothing to defragment"),
@@ -24,11 +24,6 @@ enum FeatureGate {
   SET_MEMBER_LOCAL_ADDR("SetMemberLocalAddr", FeatureGate.LOCAL_ADDRESS_INSTEAD);
 
   // These texts also describe the flags that the gates have replaced.
-  static final String START_CHECK_INSTEAD =
-      "every start verifies the checksums of the snapshot and the journal, but does not compare"
-          + " the keys with those of other members";
-  static final String HASH_CHECK_INSTEAD =
-      "members do not compare their keys; 'etcdctl endpoint hashkv' does";
   static final String LEASES_INSTEAD = "the deadlines of leases are always in the log";
   static final String LOCAL_ADDRESS_INSTEAD =
       "set pekko.remote.artery.advanced.tcp.outbound-client-hostname to the address from which"
@@ -56,15 +51,27 @@ enum FeatureGate {
     }
   }
 
-  /** Logs a line for each gate that the flags enable. */
+  /** Logs a line for each enabled gate that has no effect. */
   static void explain(FlagValues values, StartupLog log) {
     Set<FeatureGate> enabled = enabledIn(values.text(Flag.FEATURE_GATES));
+    enabled.removeIf(gate -> gate.instead.isEmpty());
     enabled.forEach(
         gate -> log.info("%s has no effect: %s".formatted(gate.gateName, gate.instead)));
   }
 
-  /** A gate that is named overrides AllAlpha and AllBeta, wherever it stands in the list. */
+  /** Returns whether the flags turn this gate on or off; empty if they leave it at its default. */
+  Optional<Boolean> choiceIn(FlagValues values) {
+    return Optional.ofNullable(choicesIn(values.text(Flag.FEATURE_GATES)).get(this));
+  }
+
   private static Set<FeatureGate> enabledIn(String list) {
+    Map<FeatureGate, Boolean> choices = choicesIn(list);
+    choices.values().removeIf(on -> !on);
+    return choices.keySet();
+  }
+
+  /** A gate that is named overrides AllAlpha and AllBeta, wherever it stands in the list. */
+  private static Map<FeatureGate, Boolean> choicesIn(String list) {
     Map<FeatureGate, Boolean> named = new EnumMap<>(FeatureGate.class);
     boolean allAlpha = false;
     boolean allBeta = false;
@@ -86,13 +93,12 @@ enum FeatureGate {
         default -> named.put(named(name), on);
       }
     }
-    Set<FeatureGate> enabled = EnumSet.noneOf(FeatureGate.class);
     for (FeatureGate gate : values()) {
-      if (named.getOrDefault(gate, gate == BETA ? allBeta : allAlpha)) {
-        enabled.add(gate);
+      if (gate == BETA ? allBeta : allAlpha) {
+        named.putIfAbsent(gate, true);
       }
     }
-    return enabled;
+    return named;
   }
 
   private static FeatureGate named(String name) {

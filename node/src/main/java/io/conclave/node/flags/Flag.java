@@ -532,7 +532,8 @@ public enum Flag {
       OBEYED,
       GATES,
       "",
-      "The feature gates of etcd 3.6. The log says what applies in their place."),
+      "The feature gates of etcd 3.6. InitialCorruptCheck and CompactHashCheck are obeyed. For"
+          + " the others, the log says what applies in their place."),
   EXPERIMENTAL_V3DEMO(
       Section.EXPERIMENTAL,
       OBEYED,
@@ -602,22 +603,31 @@ public enum Flag {
       "etcd's downgrade procedure does not apply",
       Defaults.EXPERIMENTAL),
   EXPERIMENTAL_INITIAL_CORRUPT_CHECK(
-      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.START_CHECK_INSTEAD),
-  CORRUPT_CHECK_TIME(
-      Section.INTERNALS,
-      NO_EFFECT,
-      DURATION,
+      Section.MEMBER,
+      OBEYED_IF_VALID,
+      BOOLEAN,
       "",
-      FeatureGate.HASH_CHECK_INSTEAD,
+      "true makes clients wait for the comparison with the other members after a start,"
+          + " and false omits it. By default it runs in the background."),
+  CORRUPT_CHECK_TIME(
+      Section.MEMBER,
+      OBEYED_IF_VALID,
+      DURATION,
+      "5m",
+      "The time between two comparisons of the members' data; 0s for no periodic ones.",
       Defaults.EXPERIMENTAL),
   EXPERIMENTAL_COMPACT_HASH_CHECK_ENABLED(
-      Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.HASH_CHECK_INSTEAD),
+      Section.MEMBER,
+      OBEYED_IF_VALID,
+      BOOLEAN,
+      "false",
+      "Also compare the members' data after compactions."),
   COMPACT_HASH_CHECK_TIME(
-      Section.INTERNALS,
-      NO_EFFECT,
+      Section.MEMBER,
+      OBEYED_IF_VALID,
       DURATION,
-      "",
-      FeatureGate.HASH_CHECK_INSTEAD,
+      "1m",
+      "The shortest time between two comparisons after compactions.",
       Defaults.EXPERIMENTAL),
   EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT(
       Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.LEASES_INSTEAD),
@@ -858,6 +868,10 @@ public enum Flag {
       default ->
           switch (this) {
             case CONFIG_FILE,
+                EXPERIMENTAL_INITIAL_CORRUPT_CHECK,
+                CORRUPT_CHECK_TIME,
+                EXPERIMENTAL_COMPACT_HASH_CHECK_ENABLED,
+                COMPACT_HASH_CHECK_TIME,
                 LISTEN_CLIENT_HTTP_URLS,
                 LISTEN_METRICS_URLS,
                 SOCKET_REUSE_PORT,

@@ -45,11 +45,11 @@ final class NodeSettingsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--feature-gates=InitialCorruptCheck=true | 1",
-        "--experimental-initial-corrupt-check | 1",
+        "--feature-gates=LeaseCheckpoint=true | 1",
+        "--experimental-initial-corrupt-check | 0",
         "--feature-gates=InitialCorruptCheck=false | 0",
         "--feature-gates= | 0",
-        "--feature-gates=SetMemberLocalAddr=false,AllAlpha=true, AllBeta = true | 6"
+        "--feature-gates=SetMemberLocalAddr=false,AllAlpha=true, AllBeta = true | 4"
       })
   void theLogExplainsEachEnabledFeatureGate(String flag, int lines) throws StartRefused {
     settings("--data-dir=d", flag);

@@ -1,0 +1,136 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.MemberGateways;
+import io.conclave.member.agreement.Agreement;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.StreamedCall;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Refuses the v3 calls for data while this member differs from the majority, and ends its open
+ * streams. The code is UNAVAILABLE, so that clients continue at another member.
+ */
+public final class AgreementGate implements Calls {
+  private static final Status REFUSED =
+      new Status(Code.UNAVAILABLE, "etcdserver: " + Agreement.REFUSAL);
+
+  /** Operators need the unary calls of these services to see and solve the problem. */
+  private static final Set<String> OPEN_SERVICES = Set.of("Cluster", "Maintenance", "Health");
+
+  private final MemberGateways gateways;
+  private final Calls calls;
+  private final Set<GatedStream> streams = ConcurrentHashMap.newKeySet();
+
+  /** Only the member's thread uses this field. */
+  private boolean hasDiffered;
+
+  public AgreementGate(MemberGateways gateways, OldTrees oldTrees, Calls calls) {
+    this.gateways = gateways;
+    this.calls = calls;
+    gateways.published().agreement().onChange(() -> resultChanged(oldTrees));
+  }
+
+  private void resultChanged(OldTrees oldTrees) {
+    boolean differs = gateways.agreement().differs();
+    if (differs || hasDiffered) {
+      oldTrees.clear();
+    }
+    if (differs) {
+      streams.forEach(GatedStream::refuse);
+    }
+    hasDiffered = differs;
+  }
+
+  @Override
+  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    return gateways.agreement().differs()
+            && !OPEN_SERVICES.contains(call.service())
+            && !call.name().equals("Authenticate")
+        ? Reply.now(Reply.failed(REFUSED.code(), REFUSED.message()))
+        : calls.handle(call, request, from);
+  }
+
+  @Override
+  public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+    if (gateways.agreement().differs()) {
+      return StreamedCall.failed(REFUSED.code(), REFUSED.message());
+    }
+    GatedStream stream = new GatedStream(calls.open(call, from, wakeUp), wakeUp);
+    streams.add(stream);
+    if (gateways.agreement().differs()) { // the result has changed meanwhile
+      stream.isRefused = true;
+    }
+    return stream;
+  }
+
+  private final class GatedStream implements StreamedCall {
+    private final StreamedCall call;
+    private final Runnable wakeUp;
+    private volatile boolean isRefused;
+
+    private GatedStream(StreamedCall call, Runnable wakeUp) {
+      this.call = call;
+      this.wakeUp = wakeUp;
+    }
+
+    private void refuse() {
+      isRefused = true;
+      wakeUp.run();
+    }
+
+    @Override
+    public void receive(Message request) {
+      call.receive(request);
+    }
+
+    @Override
+    public void clientEnds() {
+      call.clientEnds();
+    }
+
+    @Override
+    public CompletionStage<Void> decided() {
+      return call.decided();
+    }
+
+    @Override
+    public boolean isFinite() {
+      return call.isFinite();
+    }
+
+    @Override
+    public Optional<Message> next() {
+      return isRefused ? Optional.empty() : call.next();
+    }
+
+    @Override
+    public void takeBack() {
+      call.takeBack();
+    }
+
+    @Override
+    public boolean discardAsCompacted(Message response) {
+      return call.discardAsCompacted(response);
+    }
+
+    @Override
+    public Optional<Status> end() {
+      return isRefused ? Optional.of(REFUSED) : call.end();
+    }
+
+    @Override
+    public void close() {
+      streams.remove(this);
+      call.close();
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.conclave.persistence;
+
+import io.conclave.base.Bytes;
+import io.conclave.member.DifferenceRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+
+/**
+ * Stores the {@link DifferenceRecord}: the mark is the file {@code differs}, and the kept files are
+ * the data directory {@code inspection}. Snapshots and value files are hard links. The journal is
+ * copied, because its newest segment is still being written.
+ */
+public final class DifferenceFiles implements DifferenceRecord {
+  private final PersistenceSettings settings;
+  private final Path mark;
+  private final Path kept;
+  private final boolean wasMarked;
+
+  public DifferenceFiles(PersistenceSettings settings) {
+    this.settings = settings;
+    this.mark = settings.directory().resolve("differs");
+    this.kept = settings.directory().resolve("inspection");
+    this.wasMarked = Files.exists(mark);
+  }
+
+  @Override
+  public boolean wasMarked() {
+    return wasMarked;
+  }
+
+  @Override
+  public synchronized void mark() throws IOException {
+    if (Files.notExists(mark)) {
+      DurableFiles.write(
+          mark, Bytes.utf8("The data of this member differs from the majority's.\n"));
+      delete(kept); // the files of an earlier difference
+    }
+  }
+
+  @Override
+  public synchronized void unmark() throws IOException {
+    Files.deleteIfExists(mark);
+  }
+
+  @Override
+  public synchronized Path keepFiles() throws IOException {
+    if (Files.exists(kept)) {
+      return kept;
+    }
+    Path unfinished = kept.resolveSibling(kept.getFileName() + SnapshotName.TEMPORARY);
+    Path snapshots = settings.snapshotDirectory();
+    Path values = snapshots.resolveSibling("values");
+    delete(unfinished);
+    // The majority's state needs space twice: as a download, and in the value files.
+    long needed = 2 * (size(snapshots) + size(values)) + size(settings.journalDirectory());
+    if (!DiskReserve.of(settings.directory(), 0).fits(needed + 2 * settings.diskReserveBytes())) {
+      throw new NoSpace("the disk needs its free space for the majority's data");
+    }
+    try {
+      Path member = unfinished.resolve("member");
+      keep(snapshots, member.resolve(snapshots.getFileName()), true);
+      keep(values, member.resolve(values.getFileName()), true);
+      keep(settings.journalDirectory(), member.resolve("journal"), false);
+      Files.move(unfinished, kept);
+      DurableFiles.forceDirectory(settings.directory());
+    } finally {
+      delete(unfinished);
+    }
+    return kept;
+  }
+
+  private static void keep(Path from, Path to, boolean links) throws IOException {
+    try {
+      if (Files.isDirectory(from)) {
+        DurableFiles.createDirectories(to);
+        for (Path file : DurableFiles.list(from)) {
+          keep(file, to.resolve(file.getFileName()), links);
+        }
+        DurableFiles.forceDirectory(to);
+      } else if (links) {
+        Files.createLink(to, from);
+      } else if (Files.size(from) > 0) { // closing an empty lock file would release its lock
+        DurableFiles.force(Files.copy(from, to));
+      }
+    } catch (NoSuchFileException deleted) {
+      // The member keeps running, and no longer needs this file.
+    }
+  }
+
+  private static long size(Path path) throws IOException {
+    long bytes = path.toFile().length();
+    if (Files.isDirectory(path)) {
+      for (Path file : DurableFiles.list(path)) {
+        bytes += size(file);
+      }
+    }
+    return bytes;
+  }
+
+  private static void delete(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      DurableFiles.deleteTree(directory);
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.conclave.testkit.durability;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.keyspace.command.Lookup;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.persistence.Backup;
+import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WireResponse;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Gives a real member other data, with valid checksums, and watches the cluster correct it. */
+@Tag("campaign")
+class DifferingMemberTest {
+  private static final String KEY = "/v2/keys/balance";
+  private static final String RIGHT = "amount-1000";
+  private static final String WRONG = "amount-9000";
+  private static final String SNAPSHOTS = "--snapshot-count=10";
+
+  @TempDir private Path home;
+  private ProcessCluster cluster;
+
+  @Test
+  void aMemberThatDiffersGetsTheMajoritysDataAsFollowerAndAsLeader() throws Exception {
+    var command = LaunchCommand.member(List.of("-Dconclave.raft.snapshot.growth-max=0"));
+    cluster = ProcessCluster.prepare(command, 3, home);
+    try (var _ = cluster) {
+      cluster.form(SNAPSHOTS);
+      MemberProcess member = cluster.others(cluster.awaitLeader()).getFirst();
+      send(member, WireRequest.form("PUT", KEY, "value=" + RIGHT));
+
+      falsify(member);
+      cluster.start(member, SNAPSHOTS, "--feature-gates=InitialCorruptCheck=true");
+      awaitRefusal(member);
+      awaitCorrection(member);
+
+      falsify(member);
+      cluster.start(
+          member,
+          SNAPSHOTS,
+          "--feature-gates=InitialCorruptCheck=false",
+          "--corrupt-check-time=1s");
+      member.awaitReady();
+      assertTrue(ProcessCluster.ask(member, KEY).contains(WRONG));
+      makeLeader(member);
+      awaitRefusal(member);
+      awaitCorrection(member);
+
+      cluster.others(member).forEach(other -> assertFalse(other.log().contains("CORRUPT")));
+    }
+  }
+
+  private void awaitRefusal(MemberProcess member) throws Exception {
+    cluster.awaitFact(
+        "a refused read",
+        () -> ProcessCluster.ask(member, KEY).contains("differs from the majority"));
+  }
+
+  private void awaitCorrection(MemberProcess member) throws Exception {
+    Path files = member.dataDirectory().resolve("member");
+    cluster.awaitFact(
+        "the right value",
+        () -> {
+          String response = ProcessCluster.ask(member, KEY);
+          assertFalse(response.contains(WRONG));
+          return response.contains(RIGHT) && Files.notExists(files.resolve("differs"));
+        });
+    assertTrue(ProcessCluster.ask(member, "/metrics").contains("state_mismatches_total 1"));
+    Path kept = files.resolve("inspection/member");
+    Lookup old =
+        Backup.ofMember(kept, kept.resolve("journal"))
+            .tree()
+            .get(KeyPath.of("/balance"), false, false, 0);
+    assertEquals(WRONG, ((Lookup.Found) old).event().node().value().utf8());
+  }
+
+  private void makeLeader(MemberProcess member) throws Exception {
+    String hex = ProcessCluster.ask(member, "/v2/stats/self").split("\"id\":\"")[1].split("\"")[0];
+    String body =
+        "{\"targetID\":\"%s\"}".formatted(Long.toUnsignedString(Long.parseUnsignedLong(hex, 16)));
+    send(
+        cluster.awaitLeader(),
+        WireRequest.form("POST", "/v3/maintenance/transfer-leadership", body));
+  }
+
+  private static WireResponse send(MemberProcess member, WireRequest request) throws IOException {
+    return WireConnection.exchange(member.clientUrl(), request, ProcessCluster.PATIENCE);
+  }
+
+  /**
+   * Stops the member once it has a snapshot of its own with the key, and changes the value there.
+   */
+  private static void falsify(MemberProcess member) throws Exception {
+    for (int round = 0; round < 2; round++) {
+      List<Path> before = snapshots(member);
+      while (before.containsAll(snapshots(member))) {
+        send(member, WireRequest.form("PUT", "/v2/keys/other", "value=v"));
+      }
+    }
+    member.kill();
+    Path newest = snapshots(member).getLast();
+    String changed = Files.readString(newest, StandardCharsets.ISO_8859_1).replace(RIGHT, WRONG);
+    Files.write(newest, withChecksums(changed.getBytes(StandardCharsets.ISO_8859_1)));
+  }
+
+  private static List<Path> snapshots(MemberProcess member) {
+    Path directory = member.dataDirectory().resolve("member/snapshots");
+    return Stream.ofNullable(directory.toFile().list())
+        .flatMap(Stream::of)
+        .filter(name -> name.endsWith(".snapshot"))
+        .sorted()
+        .map(directory::resolve)
+        .toList();
+  }
+
+  /** Corrects the checksum in the manifest, which ends the file, and that of each piece. */
+  private static byte[] withChecksums(byte[] file) {
+    int magicBytes = 9;
+    int headerBytes = 9;
+    ByteBuffer buffer = ByteBuffer.wrap(file);
+    long ordinal = 0;
+    for (int at = magicBytes; at < file.length; ordinal++) {
+      int length = buffer.getInt(at + 1);
+      CRC32C crc = new CRC32C();
+      if (at + headerBytes + length == file.length) {
+        crc.update(file, magicBytes, (int) buffer.getLong(at + headerBytes + Long.BYTES));
+        buffer.putInt(file.length - Integer.BYTES, (int) crc.getValue());
+        crc.reset();
+      }
+      crc.update(ByteBuffer.allocate(Long.BYTES + 1).putLong(ordinal).put(file[at]).flip());
+      crc.update(file, at + headerBytes, length);
+      buffer.putInt(at + 1 + Integer.BYTES, (int) crc.getValue());
+      at += headerBytes + length;
+    }
+    return file;
+  }
+}
