@@ -7,8 +7,10 @@ import io.conclave.member.loop.ClusterNow;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.Role;
+import io.conclave.raft.core.Stall;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
  * @param silent the members that have sent nothing for several seconds. A member that this one has
  *     only just learned of is neither reachable nor silent
  * @param agreement the result of the latest comparison with the other members
+ * @param stall why this member makes no progress, if one of its disks is the cause
  * @param replication replication statistics
  * @param caughtUp completes once the tree holds everything that was known to be committed when the
  *     member started, or when it was added if it joins; before that, the tree lacks acknowledged
@@ -41,6 +44,7 @@ public record Publications(
     Published<NavigableSet<MemberId>> reachable,
     Published<Set<MemberId>> silent,
     Published<Agreement> agreement,
+    Published<Optional<Stall>> stall,
     ReplicationStats replication,
     CompletableFuture<Void> caughtUp,
     CompletableFuture<Void> founded) {
@@ -57,6 +61,7 @@ public record Publications(
         new Published<>(new TreeSet<>()),
         new Published<>(Set.of()),
         new Published<>(Agreement.UNCHECKED),
+        new Published<>(Optional.empty()),
         new ReplicationStats(),
         new CompletableFuture<>(),
         new CompletableFuture<>());

@@ -10,7 +10,9 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.Role;
+import io.conclave.raft.core.Stall;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
@@ -53,6 +55,24 @@ final class ViewPublisher {
     if (input instanceof Input.Tick && reachability.isCheckDue(nanos())) {
       setup.published().reachable().set(reachability.check(known(core), nanos()));
       setup.published().silent().set(reachability.silent());
+    }
+    if (input instanceof Input.Tick) {
+      publishStall(core);
+    }
+  }
+
+  private void publishStall(RaftCore core) {
+    Optional<Stall> stall = core.stall();
+    if (stall.equals(setup.published().stall().get())) {
+      return;
+    }
+    setup.published().stall().set(stall);
+    if (stall.isEmpty()) {
+      LOG.info("this member stores writes again");
+    } else if (core.role() == Role.LEADER && core.membership().voters().size() > 1) {
+      LOG.warn("this member hands over its leadership, because {}", stall.get().message());
+    } else {
+      LOG.warn("this member is stalled, because {}", stall.get().message());
     }
   }
 

@@ -9,6 +9,7 @@ import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Stall;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -199,6 +200,10 @@ public final class Probes implements RequestHandler {
   private CompletionStage<String> quorumProblem() {
     if (!localProblem().equals(PASSED)) {
       return CompletableFuture.completedFuture(localProblem());
+    }
+    Optional<Stall> stall = published.stall().get();
+    if (stall.isPresent()) {
+      return CompletableFuture.completedFuture(stall.get().message());
     }
     if (!published.view().get().hasLeader()) {
       return CompletableFuture.completedFuture(

@@ -78,7 +78,7 @@ final class Leader extends RoleRules {
       held.takeExpired(timing.heartbeatTicks())
           .ifPresent(request -> refuse(request, request.refusalAfterTimeout()));
     }
-    if (!member.diskHasSpace || member.disk.ticksWaited() >= timing.electionTicks()) {
+    if (!member.canStore()) {
       transfer.begin(MemberId.NONE); // a full or stalled disk must not stall the cluster
     }
   }

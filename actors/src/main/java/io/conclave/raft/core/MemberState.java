@@ -26,6 +26,7 @@ final class MemberState {
   final DiskQueue disk;
   final ClusterTime time;
   final Snapshots snapshots;
+  final StallDetector stalls = new StallDetector(this);
   final Set<MemberId> published = new HashSet<>();
   boolean diskHasSpace = true;
   Predicate<Bytes> isUrgent = command -> false;
@@ -103,9 +104,14 @@ final class MemberState {
         && configurations.at(log.commit()).isVoter(self);
   }
 
-  /** Whether this member may accept a leadership transfer. It may not if its own disk is full. */
+  /** Whether this member may accept a leadership transfer. */
   boolean mayTakeOver() {
-    return isPromotable() && diskHasSpace;
+    return isPromotable() && canStore();
+  }
+
+  /** Whether this member's disks are neither full nor stalled. */
+  boolean canStore() {
+    return diskHasSpace && stalls.current().isEmpty();
   }
 
   boolean isOnlyVoter() {

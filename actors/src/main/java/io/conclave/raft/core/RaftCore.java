@@ -63,7 +63,10 @@ public final class RaftCore {
       case Input.PeerMessage(MemberId from, RaftMessage message) -> receive(from, message);
       case Input.Persisted() -> onPersisted();
       case Input.Applied(long index) -> onApplied(index);
-      case Input.SnapshotSaved(SnapshotMeta meta, long size) -> member.snapshots.saved(meta, size);
+      case Input.SnapshotSaved(SnapshotMeta meta, long size) -> {
+        member.snapshots.saved(meta, size);
+        member.stalls.snapshotSaved();
+      }
       case Input.StoreSize(long bytes) -> member.snapshots.storeSize(bytes);
       case Input.SnapshotWanted() -> member.snapshots.takeIfPossible();
       case Input.SnapshotFailed() -> {
@@ -110,6 +113,7 @@ public final class RaftCore {
   private void onTick() {
     member.disk.tick();
     member.snapshots.tick();
+    member.stalls.tick();
     member.rules().tick();
   }
 
@@ -264,6 +268,11 @@ public final class RaftCore {
   /** The current leader, or {@link MemberId#NONE} if none is known. */
   public MemberId leader() {
     return member.leader();
+  }
+
+  /** Returns why this member makes no progress, if one of its disks is the cause. */
+  public Optional<Stall> stall() {
+    return member.stalls.current();
   }
 
   public long commitIndex() {

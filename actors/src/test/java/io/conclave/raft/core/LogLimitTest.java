@@ -9,6 +9,7 @@ import io.conclave.raft.core.RaftMessage.AppendEntries;
 import io.conclave.raft.core.RaftMessage.AppendEntriesResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The log is bounded in bytes of memory, and no request waits for ever because of that. */
@@ -210,6 +211,28 @@ final class LogLimitTest {
     core.step(new Input.SnapshotFailed());
     settle();
     assertEquals(List.of(OTHER), campaignOrders());
+  }
+
+  @Test
+  void aLeaderWithAFullLogHandsOverWhenItsSnapshotHangs() {
+    leadAnother();
+    for (int i = 0; i < 30; i++) {
+      propose(1);
+      acknowledge();
+    }
+    for (int i = 0; i < 3 * OPTIONS.timing().electionTicks(); i++) {
+      assertEquals(List.of(), campaignOrders());
+      tick(1);
+      acknowledge();
+    }
+    assertEquals(List.of(OTHER), campaignOrders());
+    assertEquals(Optional.of(Stall.SNAPSHOT), core.stall());
+
+    hear(new RaftMessage.Heartbeat(core.term() + 1, 1, core.commitIndex()));
+    hear(new RaftMessage.TimeoutNow(core.term()));
+    assertEquals(Role.FOLLOWER, core.role(), "it does not take the leadership back");
+    saved(core.appliedIndex());
+    assertEquals(Optional.empty(), core.stall());
   }
 
   /** Entries that wait for a dead follower do not use up the budget of the other followers. */

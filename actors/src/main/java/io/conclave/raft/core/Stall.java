@@ -1,0 +1,18 @@
+package io.conclave.raft.core;
+
+/** The reason why a member has been unable to store entries for some time. */
+public enum Stall {
+  JOURNAL("a write to the journal does not finish: check the disk of --wal-dir or --data-dir"),
+  SNAPSHOT("the log is full, and no snapshot gets saved: check the disk of --data-dir");
+
+  private final String message;
+
+  Stall(String message) {
+    this.message = message;
+  }
+
+  /** Returns the cause and the remedy, for the operator. */
+  public String message() {
+    return message;
+  }
+}

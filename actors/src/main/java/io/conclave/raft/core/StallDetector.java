@@ -1,0 +1,38 @@
+package io.conclave.raft.core;
+
+import java.util.Optional;
+
+/**
+ * Notices that a member makes no progress because of one of its disks. A disk that hangs reports no
+ * error, so only the time shows it. The result outlasts changes of the role.
+ */
+final class StallDetector {
+  /** A burst of writes can fill the log on a healthy disk too, but only briefly. */
+  private static final int FULL_ELECTION_TIMEOUTS = 3;
+
+  private final MemberState member;
+  private long ticksFull;
+
+  StallDetector(MemberState member) {
+    this.member = member;
+  }
+
+  void tick() {
+    ticksFull = member.snapshots.mustFollowerWait() ? ticksFull + 1 : 0;
+  }
+
+  /** Records progress, because waiting writes may fill the log again before the next tick. */
+  void snapshotSaved() {
+    ticksFull = 0;
+  }
+
+  Optional<Stall> current() {
+    long electionTicks = member.options.timing().electionTicks();
+    if (member.disk.ticksWaited() >= electionTicks) {
+      return Optional.of(Stall.JOURNAL);
+    }
+    return ticksFull >= FULL_ELECTION_TIMEOUTS * electionTicks
+        ? Optional.of(Stall.SNAPSHOT)
+        : Optional.empty();
+  }
+}
