@@ -44,17 +44,6 @@ public final class LentThreads extends ExecutorServiceConfigurator {
      * @throws RejectedExecutionException if this thread is shutting down
      */
     void runSoon(Runnable task);
-
-    /**
-     * Runs a task that may block on this thread, once the thread has no other work.
-     *
-     * @param elsewhere runs instead of {@code task} if the thread is needed for other work
-     *     meanwhile
-     * @throws RejectedExecutionException if this thread is shutting down
-     */
-    default void block(Runnable task, Runnable elsewhere) {
-      elsewhere.run();
-    }
   }
 
   /** Lends the calling thread for as long as it lives. */
@@ -124,20 +113,15 @@ public final class LentThreads extends ExecutorServiceConfigurator {
 
   /**
    * An executor that runs blocking tasks one at a time. Its own thread is lent: actor work
-   * scheduled there runs before its next task. If the submitting thread is lent and has no other
-   * work, the tasks run on that thread instead.
+   * scheduled there runs before its next task. The tasks never run on the submitting thread: an
+   * event loop that waited for a hung disk could not even tell its clients of their timeouts.
    */
   static final class Blocking extends ThreadPoolExecutor {
-    /**
-     * The queued tasks, which run in order on whichever thread. Its lock also guards {@link
-     * #running}.
-     */
+    /** The queued tasks. Its lock also guards {@link #running}. */
     private final Deque<Runnable> tasks = new ArrayDeque<>();
 
-    /** Whether a thread is working through the queue. */
+    /** Whether the thread is working through the queue. */
     private boolean running;
-
-    private final Loan own = this::addFirst;
 
     Blocking(ThreadFactory threads) {
       super(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
@@ -152,29 +136,20 @@ public final class LentThreads extends ExecutorServiceConfigurator {
         }
         running = true;
       }
-      Lent here = CURRENT.get();
-      scheduleNext(here == null ? own : here.loan);
+      scheduleNext();
     }
 
-    private void scheduleNext(Loan loan) {
-      try {
-        loan.block(() -> runNext(loan), this::scheduleOnOwnThread);
-      } catch (RejectedExecutionException ending) {
-        scheduleOnOwnThread();
-      }
-    }
-
-    private void scheduleOnOwnThread() {
+    private void scheduleNext() {
       super.execute(
           () -> {
             if (CURRENT.get() == null) {
-              lend(own);
+              lend(this::addFirst);
             }
-            runNext(own);
+            runNext();
           });
     }
 
-    private void runNext(Loan loan) {
+    private void runNext() {
       Runnable next;
       synchronized (tasks) {
         next = tasks.removeFirst();
@@ -183,7 +158,7 @@ public final class LentThreads extends ExecutorServiceConfigurator {
         next.run();
       } finally {
         if (keepRunning()) {
-          scheduleNext(loan);
+          scheduleNext();
         }
       }
     }

@@ -53,47 +53,20 @@ class LentThreadsTest {
     assertEquals(List.of("turn 1 on journal", "turn 2 on member", "turn 3 on member"), done(3));
   }
 
-  /**
-   * Like an event loop, the calling thread runs blocking work until other work needs the thread.
-   */
   @Test
-  void whoAsksRunsWhatBlocksIfNobodyElseNeedsHim() throws Exception {
+  void aSyncNeverRunsOnTheEventLoopThatAsksForIt() throws Exception {
     ExecutorService loop =
         Executors.newSingleThreadExecutor(Thread.ofPlatform().name("loop").factory());
-    BlockingQueue<Boolean> needed = new LinkedBlockingQueue<>(List.of(false, false, true));
     loop.execute(
         () -> {
-          LentThreads.lend(
-              new LentThreads.Loan() {
-                @Override
-                public void runSoon(Runnable task) {
-                  loop.execute(task);
-                }
-
-                @Override
-                public void block(Runnable task, Runnable elsewhere) {
-                  loop.execute(needed.remove() ? elsewhere : task);
-                }
+          LentThreads.lend(loop::execute);
+          member.execute(
+              () -> {
+                note("request");
+                journal.execute(() -> note("sync"));
               });
-          for (String sync : List.of("1", "2", "3", "4")) {
-            journal.execute(
-                () -> {
-                  note(sync);
-                  member.execute(() -> note("answer " + sync));
-                });
-          }
         });
-    assertEquals(
-        List.of(
-            "1 on loop",
-            "answer 1 on loop",
-            "2 on loop",
-            "answer 2 on loop",
-            "3 on journal",
-            "answer 3 on journal",
-            "4 on journal",
-            "answer 4 on journal"),
-        done(8));
+    assertEquals(List.of("request on loop", "sync on journal"), done(2));
     loop.shutdown();
   }
 

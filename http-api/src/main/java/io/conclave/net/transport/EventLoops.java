@@ -62,7 +62,7 @@ import java.util.function.Consumer;
 /**
  * The Netty event loops that serve sockets, one for each processor. Requests are handled on them
  * too, so a request goes from the kernel to its handler and back without a thread switch. Nothing
- * on a loop may block or take long, except for the disk sync of a loop's only client.
+ * on a loop may block or take long.
  */
 public final class EventLoops implements AutoCloseable {
   /**
@@ -113,8 +113,8 @@ public final class EventLoops implements AutoCloseable {
   }
 
   /**
-   * Waits until {@link #close} has closed all sockets, but at most five seconds, because a loop may
-   * hang in a sync. Must not be called on a loop.
+   * Waits until {@link #close} has closed all sockets, but at most five seconds. Must not be called
+   * on a loop.
    */
   void awaitClosed() {
     group.terminationFuture().awaitUninterruptibly(5, TimeUnit.SECONDS);
@@ -304,23 +304,12 @@ public final class EventLoops implements AutoCloseable {
    * few busy clients kept the others waiting. It also runs actors for {@link LentThreads}.
    */
   private static final class Loop extends SingleThreadIoEventLoop implements LentThreads.Loan {
-    /** After one blocking task took longer than this, such tasks run elsewhere for a minute. */
-    private static final long BLOCKED_NANOS_MAX = 100_000_000;
-
-    private static final long ELSEWHERE_NANOS = 60_000_000_000L;
-
     private long endNanos;
-    private long elsewhereUntilNanos = System.nanoTime();
 
     /** Actor runs that are queued on this thread. */
     private final Deque<Runnable> actorRuns = new ArrayDeque<>();
 
     private final SharedTaskQueue handshakes = new SharedTaskQueue(this, () -> {});
-
-    /** Whether the current loop iteration began with I/O on a socket. */
-    private boolean hadSocketIo;
-
-    private volatile boolean blocked;
 
     /** Whether a first connection has been assigned to this loop, but is not registered yet. */
     private volatile boolean connectionAssigned;
@@ -384,50 +373,11 @@ public final class EventLoops implements AutoCloseable {
     private int channels() {
       return getNumOfRegisteredChannels();
     }
-
-    @Override
-    protected int runIo() {
-      int handled = super.runIo();
-      hadSocketIo = handled > 0;
-      return handled;
-    }
-
-    /**
-     * Runs a blocking task on this loop only if the loop has exactly one connection, no listener
-     * and no pending tasks, and that connection's input started this iteration. Otherwise its
-     * client would also wait for the writes of all other clients, so {@code elsewhere} runs
-     * instead.
-     */
-    @Override
-    public void block(Runnable task, Runnable elsewhere) {
-      executeAfterEventLoopIteration(
-          () -> {
-            long begun = System.nanoTime();
-            if (!hadSocketIo
-                || channels() != 1
-                || pendingTasks() > 0
-                || begun - elsewhereUntilNanos < 0) {
-              elsewhere.run();
-              return;
-            }
-            blocked = true;
-            try {
-              task.run();
-            } finally {
-              blocked = false;
-              long ended = System.nanoTime();
-              if (ended - begun > BLOCKED_NANOS_MAX) {
-                elsewhereUntilNanos = ended + ELSEWHERE_NANOS;
-              }
-            }
-          });
-    }
   }
 
   /**
    * The group of loops, one for each processor. Connections are assigned round-robin, but first to
-   * a loop that has none, and never to one that is blocked on the disk. All listeners are on the
-   * first loop.
+   * a loop that has none. All listeners are on the first loop.
    */
   private static final class Loops extends MultiThreadIoEventLoopGroup {
     private final List<Loop> all = new ArrayList<>();
@@ -449,14 +399,13 @@ public final class EventLoops implements AutoCloseable {
 
     @Override
     public IoEventLoop next() {
-      List<Loop> free = all.stream().filter(loop -> !loop.blocked).toList();
-      for (Loop loop : free) {
+      for (Loop loop : all) {
         if (loop.channels() == 0 && !loop.connectionAssigned) {
           loop.connectionAssigned = true;
           return loop;
         }
       }
-      return free.get(Math.floorMod(turn.getAndIncrement(), free.size()));
+      return all.get(Math.floorMod(turn.getAndIncrement(), all.size()));
     }
   }
 
