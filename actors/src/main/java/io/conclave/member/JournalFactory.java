@@ -38,7 +38,10 @@ public interface JournalFactory {
    */
   boolean hasSpace();
 
-  /** Returns the free disk space beyond what {@link #hasSpace} requires, as quickly as that. */
+  /**
+   * Returns the free disk space beyond the reserve at the last {@link #hasSpace}. It may be
+   * negative, because appends may use most of the reserve.
+   */
   default long spareBytes() {
     return Long.MAX_VALUE;
   }

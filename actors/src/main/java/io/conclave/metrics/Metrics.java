@@ -247,7 +247,7 @@ public final class Metrics extends Declarations implements Extension {
   public final Value diskReserveBytes =
       gauge(
           "etcd_disk_reserve_bytes",
-          "Disk reserve in bytes; writes are refused when less is free.");
+          "Disk reserve plus the space for two snapshots; puts are refused when less is free.");
 
   // The other members. Only the leader knows how far behind they are.
   public final Value peerLag =

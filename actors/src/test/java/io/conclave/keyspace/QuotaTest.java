@@ -13,6 +13,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Membership;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -108,5 +109,18 @@ final class QuotaTest {
     assertEquals(Level.FULL, alarm.logChange(new StoreRig().fill(9, 500_000).tree, 2));
     assertEquals(Level.FULL, alarm.logChange(half, 3));
     assertEquals(Level.NORMAL, alarm.logChange(half, Duration.ofMinutes(1).toNanos()));
+  }
+
+  @Test
+  void aFullDiskRefusesOnlyWhatStoresData() {
+    for (DiskLimit full :
+        List.of(new DiskLimit(() -> -1, () -> false), new DiskLimit(() -> MIB, () -> true))) {
+      assertTrue(full.refuses(put("/new", 1), 0));
+      assertFalse(full.refuses(new Command.Delete(KeyPath.of("/0"), false, false), 0));
+      assertFalse(full.refuses(new Command.AutoCompact(1), 0));
+    }
+    DiskLimit nearlyFull = new DiskLimit(() -> MIB, () -> false);
+    assertFalse(nearlyFull.refuses(put("/new", 1), 0));
+    assertTrue(nearlyFull.refuses(put("/new", 1), 20 * MIB));
   }
 }

@@ -1,5 +1,6 @@
 package io.conclave.api;
 
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.SpaceAlarm;
 import io.conclave.keyspace.ValueStore;
@@ -15,7 +16,6 @@ import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.event.Level;
@@ -37,7 +37,7 @@ import org.slf4j.event.Level;
  * @param name the name of this member
  * @param startedAt when the process started
  * @param logLevels sets the log level, for {@code /config/local/log}
- * @param hasDiskSpace false while writes are refused for lack of disk space
+ * @param disk the limit that the free disk space sets
  * @param backups creates the files that {@code /v2/backup} sends
  * @param snapshots creates the files that the v3 call {@code Snapshot} sends
  */
@@ -54,7 +54,7 @@ public record MemberGateways(
     String name,
     Instant startedAt,
     Consumer<Level> logLevels,
-    BooleanSupplier hasDiskSpace,
+    DiskLimit disk,
     Backups backups,
     SnapshotFile.Source snapshots) {
 
@@ -65,8 +65,9 @@ public record MemberGateways(
 
   /** Returns the cause and the remedy while the alarm NOSPACE is raised on this member. */
   public Optional<String> spaceProblem() {
-    if (!hasDiskSpace.getAsBoolean()) {
-      return Optional.of("there is still no space on the disk: free some");
+    if (disk.isReached()) {
+      return Optional.of(
+          "there is still no space on the disk: delete keys and compact, or enlarge it");
     }
     return space
         .exceeded(published.tree().get())

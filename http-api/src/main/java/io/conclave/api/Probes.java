@@ -177,10 +177,9 @@ public final class Probes implements RequestHandler {
               ? PASSED
               : "this member is a learner and does not vote";
       case DISK_SPACE ->
-          gateways.hasDiskSpace().getAsBoolean()
+          !gateways.disk().isReached()
               ? PASSED
-              : "only reads are served: the disk is nearly full, or the data directory is"
-                  + " gone";
+              : "no data can be added: the disk is nearly full, or the data directory is" + " gone";
     };
   }
 

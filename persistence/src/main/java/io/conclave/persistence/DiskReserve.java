@@ -42,6 +42,15 @@ public final class DiskReserve {
     }
   }
 
+  /**
+   * Returns the last quarter of this reserve, below which the journal takes no commands. The rest
+   * is for emptying a full store. Snapshots and the values of accepted writes may use half of the
+   * floor too, because only they let the journal shrink.
+   */
+  DiskReserve floor() {
+    return new DiskReserve(stores, reserveBytes / 4);
+  }
+
   public long reserveBytes() {
     return reserveBytes;
   }

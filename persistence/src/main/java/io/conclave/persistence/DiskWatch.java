@@ -2,6 +2,7 @@ package io.conclave.persistence;
 
 import io.conclave.metrics.Metrics;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,22 +15,41 @@ final class DiskWatch {
 
   private final DiskReserve reserve;
   private final AtomicBoolean low = new AtomicBoolean();
+  private final long floorBytes;
+  private final LongSupplier workBytes;
+  private volatile long usableBytes;
 
-  DiskWatch(DiskReserve reserve) {
+  DiskWatch(DiskReserve reserve, LongSupplier workBytes) {
     this.reserve = reserve;
+    this.floorBytes = reserve.floor().reserveBytes();
+    this.workBytes = workBytes;
+    this.usableBytes = reserve.usableBytes();
   }
 
   void registerMetrics(Metrics metrics) {
     metrics.diskFreeBytes.read(reserve::usableBytes);
-    metrics.diskReserveBytes.read(reserve::reserveBytes);
+    metrics.diskReserveBytes.read(() -> reserve.reserveBytes() + workBytes.getAsLong());
   }
 
   long spareBytes() {
-    return reserve.usableBytes() - reserve.reserveBytes();
+    return usableBytes - reserve.reserveBytes();
   }
 
+  /** Measures the free space, and returns whether the journal may take any commands. */
   boolean hasSpace() {
-    boolean isLow = reserve.isLow();
+    measure();
+    return usableBytes >= floorBytes;
+  }
+
+  /** Measures the free space, and returns whether it is too little for more data. */
+  boolean isLow() {
+    measure();
+    return low.get();
+  }
+
+  private void measure() {
+    usableBytes = reserve.usableBytes();
+    boolean isLow = spareBytes() < workBytes.getAsLong();
     if (low.compareAndSet(!isLow, isLow)) {
       if (isLow) {
         reserve
@@ -39,7 +59,6 @@ final class DiskWatch {
         LOG.info("the disk has free space again: writes are accepted");
       }
     }
-    return !isLow;
   }
 
   private static void logDeletedDirectory(String directory) {
@@ -52,7 +71,9 @@ final class DiskWatch {
 
   private void logFullDisk() {
     LOG.atWarn()
-        .addKeyValue("reserve", reserve.reserveBytes())
-        .log("the disk is nearly full: writes are refused until space is freed");
+        .addKeyValue("reserve", reserve.reserveBytes() + workBytes.getAsLong())
+        .log(
+            "the disk is nearly full: writes that store data are refused; delete keys and"
+                + " compact, or enlarge the disk");
   }
 }

@@ -92,8 +92,9 @@ final class SegmentedLog implements Closeable {
     }
     JournalFiles files = JournalFileCheck.read(journal, EventVisitor.NONE);
     JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.witnessFile()));
-    if (reserve.isLow() || !reserve.fits(GROWTH_BYTES)) {
-      long needed = Math.max(reserve.reserveBytes(), GROWTH_BYTES);
+    // A member with data starts within the reserve, so that the data can be read and deleted.
+    long needed = Math.max(files.last() == 0 ? reserve.reserveBytes() : 0, 2 * GROWTH_BYTES);
+    if (!reserve.fits(needed)) {
       throw new IOException(
           "No space: " + journal + " must have " + needed + " bytes free to start");
     }

@@ -24,17 +24,20 @@ import org.slf4j.LoggerFactory;
  * Saves, loads and deletes the snapshot files of a member. A file gets its final name only after it
  * has been synced and verified, so a failed save does no harm. Only one save may run at a time.
  *
- * <p>A save never uses the disk space that is reserved for the journal. It deletes older snapshots
- * first, and fails if that does not free enough.
+ * <p>A save may use most of the disk reserve; see {@link DiskReserve#floor}. It deletes older
+ * snapshots first, and fails if that does not free enough.
  */
 final class SnapshotDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotDirectory.class);
 
   /**
-   * Space that a save leaves free in addition to the reserve, for a segment that the journal fills
-   * meanwhile. Without it, writes would be refused until the save is over.
+   * Space that a backup leaves free in addition to the reserve, for a segment that the journal
+   * fills meanwhile. Without it, writes would be refused until the backup is over.
    */
   static final long MARGIN_BYTES = 20 << 20;
+
+  /** A disk with space for this many more snapshots is not tight. */
+  private static final int AMPLE_SNAPSHOTS = 8;
 
   private final Path directory;
   private final int kept;
@@ -120,7 +123,15 @@ final class SnapshotDirectory {
       throw failed;
     }
     tryDeleting(this::dropOld);
-    tryDeleting(this::reclaim);
+    tryDeleting(isTight() ? this::dropUnneeded : this::reclaim);
+  }
+
+  /** Whether the snapshots that no recovery needs take space that writes may soon lack. */
+  private boolean isTight() {
+    long largest =
+        verified.values().stream().mapToLong(file -> file.offer().sizeBytes()).max().orElse(0);
+    return reserve.usableBytes() - reserve.reserveBytes()
+        < MARGIN_BYTES + AMPLE_SNAPSHOTS * largest;
   }
 
   private void write(SnapshotHandle handle) throws IOException {
@@ -131,7 +142,7 @@ final class SnapshotDirectory {
         SnapshotWriter.save(
             name.in(directory),
             handle,
-            bytes -> requireSpace(bytes + MARGIN_BYTES + reserve.reserveBytes()),
+            bytes -> requireSpace(bytes + reserve.floor().reserveBytes() / 2),
             Optional.of(ofValues));
     verified.put(name, file);
     ofValues.saved();

@@ -42,7 +42,7 @@ final class ValueWorker implements Extension {
 
   private ValueWorker(PersistenceSettings settings) throws IOException {
     PersistenceSettings.Values values = settings.values();
-    DiskReserve reserve = DiskReserve.of(settings.directory(), settings.diskReserveBytes());
+    DiskReserve reserve = DiskReserve.of(settings.directory(), settings.diskReserveBytes()).floor();
     this.rewriteBytesPerSecond = values.rewriteBytesPerSecond();
     this.log =
         new ValueLog(

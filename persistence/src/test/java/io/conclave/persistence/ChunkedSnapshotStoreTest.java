@@ -188,11 +188,11 @@ final class ChunkedSnapshotStoreTest {
     Files.createFile(arrived);
     Files.createFile(arriving);
     snapshots = reopened(5);
-    disk.usable = RESERVE + 1_000;
+    disk.usable = RESERVE / 8;
     assertThrows(NoSpace.class, () -> save(7));
     assertTrue(Files.notExists(arrived) && Files.deleteIfExists(arriving));
     assertEquals(List.of(5L), kept(), "the newest that is right");
-    disk.usable = 2 * RESERVE;
+    disk.usable = RESERVE / 2;
     save(9);
     assertEquals(9, loaded());
   }

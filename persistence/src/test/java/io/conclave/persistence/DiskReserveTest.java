@@ -55,7 +55,7 @@ final class DiskReserveTest {
   }
 
   @Test
-  void journalDoesNotStartBelowTheReserve() throws IOException {
+  void aNewJournalDoesNotStartBelowTheReserve() throws IOException {
     IOException refused =
         assertThrows(IOException.class, () -> JournalFixture.open(settings(Long.MAX_VALUE)));
     assertTrue(refused.getMessage().startsWith("No space: "), refused.getMessage());
@@ -69,6 +69,18 @@ final class DiskReserveTest {
     var disk = new FreeSpace(1 << 20);
     IOException refused = assertThrows(IOException.class, () -> open(none, disk));
     assertTrue(refused.getMessage().startsWith("No space: "), refused.getMessage());
+  }
+
+  @Test
+  void aJournalWithDataStartsWithinTheReserve() throws IOException {
+    PersistenceSettings usual = settings(64 << 20);
+    DurableFiles.createDirectories(usual.journalDirectory());
+    for (long free : List.of(1L << 30, 8L << 20)) {
+      try (SegmentedLog log = open(usual, new FreeSpace(free))) {
+        JournalFixture.write(log, 1, 1, 100);
+      }
+    }
+    assertEquals(2, JournalFixture.read(usual));
   }
 
   @Test

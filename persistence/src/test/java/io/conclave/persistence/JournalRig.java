@@ -68,7 +68,7 @@ abstract class JournalRig {
     settings = chosen;
     system = PersistenceKit.system(settings);
     member = probe(Journal.Reply.class);
-    JournalFactory factory = RaftJournal.factory(system);
+    JournalFactory factory = RaftJournal.factory(system, () -> 0);
     snapshots = factory.snapshots();
     Props props = factory.create(member.ref(), (code, reason) -> exits.add(new Exit(code, reason)));
     journal = system.actorOf(props, "journal");

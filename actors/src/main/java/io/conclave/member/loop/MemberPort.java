@@ -81,7 +81,10 @@ public interface MemberPort {
   /** Whether the disk has enough free space for appends. Returns within microseconds. */
   boolean diskHasSpace();
 
-  /** Returns the free disk space beyond what appends need. Returns within microseconds. */
+  /**
+   * Returns the free disk space beyond the reserve, which may be negative. Returns within
+   * microseconds.
+   */
   long diskSpareBytes();
 
   /** Observes a compaction that this member is about to propose. */

@@ -2,6 +2,7 @@ package io.conclave.member.loop;
 
 import static io.conclave.base.Require.require;
 
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerLane;
@@ -27,6 +28,7 @@ final class MemberSnapshots {
   private final MemberPort port;
   private final RaftCore core;
   private final PeerDirectory directory;
+  private final SpaceRecovery recovery = new SpaceRecovery();
   private Optional<SnapshotMeta> saving = Optional.empty();
 
   /** Whether the snapshot that a follower needs could not be read, so that a new one may help. */
@@ -69,6 +71,7 @@ final class MemberSnapshots {
     SnapshotMeta done = saving.orElseThrow();
     saving = Optional.empty();
     unreadable = false;
+    recovery.snapshotEnded();
     intervalsUntilCheck = CHECK_INTERVALS;
     return done;
   }
@@ -79,7 +82,11 @@ final class MemberSnapshots {
       return false;
     }
     intervalsUntilCheck = CHECK_INTERVALS;
-    return port.wantsSnapshot(tree) || unreadable;
+    boolean freesSpace =
+        recovery.wantsSnapshot(
+            port.diskSpareBytes() - DiskLimit.workBytes(tree),
+            tree.treeBytes() + tree.changes().bytes());
+    return port.wantsSnapshot(tree) || freesSpace || unreadable;
   }
 
   /** Starts to offer a snapshot, unless the follower is fetching or its lookup is still running. */

@@ -288,12 +288,14 @@ public final class KeyGateway {
 
   private CompletionStage<MemberReply<Outcome>> propose(
       Command command, BooleanSupplier clientHasGone) {
-    Optional<String> refusal =
-        gateways.space().refusal(newest(), command, gateways.member().proposalBytes());
+    long pendingBytes = gateways.member().proposalBytes();
+    Optional<Failure> refusal =
+        gateways.disk().refuses(command, pendingBytes)
+            ? Optional.of(new Failure.Refused(Refusal.NO_SPACE))
+            : gateways.space().refusal(newest(), command, pendingBytes).map(Failure.NoRoom::new);
     if (refusal.isPresent()) {
       metrics.proposalsFailed.inc();
-      return CompletableFuture.completedFuture(
-          new MemberReply.Failed<>(new Failure.NoRoom(refusal.get())));
+      return CompletableFuture.completedFuture(new MemberReply.Failed<>(refusal.get()));
     }
     Bytes encoded = CommandCodec.encode(command);
     if (encoded.length() > SHORT_COMMAND_BYTES && budget.isOverdrawn()) {

@@ -7,6 +7,7 @@ import io.conclave.api.MemberGateways;
 import io.conclave.api.SnapshotFile;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.cluster.StatusSampler;
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.keyspace.KeySpaceSettings;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.SpaceAlarm;
@@ -95,7 +96,7 @@ public final class TestServer implements AutoCloseable {
             "golden",
             Instant.now(),
             levels::add,
-            () -> true,
+            new DiskLimit(() -> Long.MAX_VALUE, () -> false),
             (tree, position) -> {
               throw new IOException("not in this test");
             },

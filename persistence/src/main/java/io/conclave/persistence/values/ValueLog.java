@@ -51,8 +51,8 @@ public final class ValueLog implements ValueStore {
    *
    * @param fileBytes the size at which a file is complete
    * @param cacheBytes the limit on the values that stay in the heap after they were written or read
-   * @param reserveBytes the journal's disk reserve. Values of accepted writes may use half of it,
-   *     and rewriting leaves as much again
+   * @param reserveBytes the free space that the journal needs. Values of accepted writes may use
+   *     half of it, and rewriting leaves as much again
    */
   public record Options(long fileBytes, long cacheBytes, long reserveBytes) {}
 

@@ -88,13 +88,11 @@ class DiskFullTest {
     assertEquals(143, member.terminate());
     disk.fill(BELOW_THE_RESERVE);
     member.start(List.of());
-    assertEquals(OptionalInt.of(1), member.awaitExit(EXIT), member::logTail);
-    assertTrue(member.log().contains("The journal can't be opened: No space"), member::logTail);
-    disk.free();
-    member.start(List.of());
     member.awaitReady();
+    assertRefusesAndReads();
     assertEquals(200, get("before").head().status());
     assertEquals(200, get("after").head().status());
+    assertEquals(200, exchange(WireRequest.form("DELETE", "/v2/keys/after", "")).head().status());
   }
 
   @Test

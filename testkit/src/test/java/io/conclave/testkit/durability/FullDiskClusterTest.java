@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 class FullDiskClusterTest {
   private static final int DISK_MEBIBYTES = 160;
-  private static final long BELOW_THE_RESERVE = 40L << 20;
+  private static final long BELOW_THE_FLOOR = 12L << 20;
   private static final int STOPPED = 143;
 
   /** Another leader could send it what the first one kept from it. */
@@ -53,7 +53,7 @@ class FullDiskClusterTest {
       full.awaitReady();
     }
     put(full, "before");
-    disk.fill(BELOW_THE_RESERVE);
+    disk.fill(BELOW_THE_FLOOR);
   }
 
   @AfterEach

@@ -1,0 +1,35 @@
+package io.conclave.cluster;
+
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.member.Publications;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import java.util.List;
+
+/**
+ * Finds out from the statuses whether other members' disks are full. A minority may fill up and
+ * fall behind. Members that the quorum needs must not, because no delete could be committed then.
+ */
+public final class FullDisks {
+  private FullDisks() {}
+
+  /** Whether every quorum of running members includes a peer whose disk is full. */
+  public static boolean blockQuorum(Publications raft, StatusBoard statuses) {
+    Membership membership = raft.tree().get().membership();
+    List<MemberId> running =
+        membership.voters().stream().filter(id -> !raft.silent().get().contains(id)).toList();
+    long full =
+        running.stream()
+            .filter(id -> !id.equals(statuses.self()))
+            .flatMap(id -> statuses.of(id).stream())
+            .filter(known -> known.isCurrent() && isFull(known.status()))
+            .count();
+    return full > 0 && running.size() - full < membership.quorum();
+  }
+
+  /** Whether the member refuses to store data for lack of disk space. */
+  public static boolean isFull(MemberStatus status) {
+    return status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
+        < status.get(Figure.DISK_RESERVE).orElse(0);
+  }
+}
