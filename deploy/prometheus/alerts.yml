@@ -95,7 +95,7 @@ groups:
           summary: "the keys take more than 80 % of their memory limit on {{ $labels.instance }}"
       - alert: ConclaveQuotaNearlyFull
         # The quota is -1 if there is none.
-        expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8 and on (job, instance) conclave_build_info
+        expr: etcd_mvcc_db_total_size_in_bytes / etcd_store_quota_bytes > 0.8 and on (job, instance) conclave_build_info
         for: 5m
         labels:
           severity: warning

@@ -95,6 +95,17 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
     return Math.max(QUOTA_DEFAULT, 2 * inherited);
   }
 
+  /**
+   * Returns the live data at which writes will be refused, whichever limit comes first. The heap
+   * and the disk count once they are half used, because a smaller store says little about them.
+   */
+  public long capacityBytes(KeySpace tree, DiskLimit disk) {
+    long data = Math.max(1, tree.treeBytes());
+    long byHeap = (long) (data / use(Kind.HEAP, tree).share());
+    long first = Math.max(1, Math.min(byHeap, disk.capacityBytes(tree)));
+    return Math.min(quotaBytes(tree), first <= 2 * data ? first : Long.MAX_VALUE);
+  }
+
   public Use use(Kind kind, KeySpace tree) {
     return switch (kind) {
       case QUOTA -> new Use(kind, tree.treeBytes(), quotaBytes(tree));

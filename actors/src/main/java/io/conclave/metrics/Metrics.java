@@ -178,7 +178,11 @@ public final class Metrics extends Declarations implements Extension {
       gauge("etcd_store_tree_limit_bytes", "Limit on the bytes of heap that the keys use.");
   public final Value dataBytes = gauge("etcd_mvcc_db_total_size_in_bytes", DATA_HELP);
   public final Value quotaBytes =
-      gauge("etcd_server_quota_backend_bytes", "Limit on the live data; -1 if there is none.");
+      gauge("etcd_store_quota_bytes", "Quota on the live data; -1 if there is none.");
+  public final Value capacityBytes =
+      gauge(
+          "etcd_server_quota_backend_bytes",
+          "Live data at which the quota, the heap or the disk is full; -1 if no limit is near.");
   public final Value noSpace =
       gauge(
           "etcd_store_no_space",

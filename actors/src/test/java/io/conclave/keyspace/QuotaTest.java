@@ -123,4 +123,15 @@ final class QuotaTest {
     assertFalse(nearlyFull.refuses(put("/new", 1), 0));
     assertTrue(nearlyFull.refuses(put("/new", 1), 20 * MIB));
   }
+
+  @Test
+  void theCapacityFollowsTheLimitThatComesFirst() {
+    KeySpace tree = new StoreRig().fill(110, 900).tree;
+    DiskLimit ample = new DiskLimit(() -> Long.MAX_VALUE, () -> false);
+    TreeLimit far = new TreeLimit(4 * MIB, MIB);
+    assertEquals(4 * MIB, far.capacityBytes(tree, ample));
+    assertEquals(tree.treeBytes(), far.capacityBytes(tree, new DiskLimit(() -> -1, () -> false)));
+    assertEquals(
+        tree.treeBytes(), new TreeLimit(-1, tree.treeHeapBytes()).capacityBytes(tree, ample));
+  }
 }

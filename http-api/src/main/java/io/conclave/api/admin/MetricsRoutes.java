@@ -143,6 +143,11 @@ public final class MetricsRoutes {
     metrics.treeLimitBytes.read(limit::heapBytesMax);
     metrics.dataBytes.read(() -> tree.get().treeBytes());
     metrics.quotaBytes.read(() -> limit.quotaSetting() < 0 ? -1 : limit.quotaBytes(tree.get()));
+    metrics.capacityBytes.read(
+        () -> {
+          long bytes = limit.capacityBytes(tree.get(), gateways.disk());
+          return bytes == Long.MAX_VALUE ? -1 : bytes;
+        });
     metrics.noSpace.read(() -> gateways.spaceProblem().isPresent() ? 1 : 0);
     metrics.changeBytes.read(() -> tree.get().changes().bytes());
     metrics.changeHeapBytes.read(() -> tree.get().changes().heapBytes());
