@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.EtcdTokens;
+import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.persistence.ClusterOrigin;
+import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,6 +59,20 @@ final class V3RecoveryTest {
   @CsvSource({"auth", "users"})
   void anImportRevokesEtcdsTokens(String sample) throws IOException {
     assertEquals(100_000_000, EtcdTokens.revisionMin(read(sample).tree().auth()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0", "true, 100000000"})
+  void aSnapshotOfConclaveRevokesTokensOnlyAfterAMove(boolean moved, long revisionMin)
+      throws IOException {
+    Path own = samples.resolve("own.db");
+    var origin = new ClusterOrigin(moved, false);
+    try (var export = EtcdExport.of(read("auth").tree(), new LogPosition(1, 1), origin, samples);
+        var out = Files.newOutputStream(own)) {
+      export.writeTo(out);
+    }
+    EtcdData restored = EtcdData.ofSnapshotFile(own, Samples.options(samples));
+    assertEquals(revisionMin, EtcdTokens.revisionMin(restored.tree().auth()));
   }
 
   @Test

@@ -41,6 +41,7 @@ public final class V3Import {
   private AuthRecords auth = new AuthRecords();
   private Optional<ConclaveBucket> bucket = Optional.empty();
   private String clusterVersion = "";
+  private boolean isFromEtcd = true;
 
   /**
    * The result of an import.
@@ -78,6 +79,7 @@ public final class V3Import {
             orphans + " keys name a lease that no longer exists; they are kept without a lease");
       }
       read.bucket = ConclaveBucket.read(database);
+      read.isFromEtcd = ConclaveBucket.clusterOrigin(database).fromEtcd3();
       read.clusterVersion = database.get("cluster", "clusterVersion").map(Bytes::utf8).orElse("");
       read.auth = AuthRecords.read(database);
       read.store.setAuth(V3Auth.state(read.auth, warning -> {})); // This detects malformed records.
@@ -176,7 +178,7 @@ public final class V3Import {
       if (v2.isPresent()) {
         merge(v2.get());
       }
-      if (!auth.users.isEmpty()) {
+      if (isFromEtcd && !auth.users.isEmpty()) {
         store.setAuth(EtcdTokens.revoke(store.auth()));
       }
       MessageDigest digest = SnapshotHash.newDigest();
