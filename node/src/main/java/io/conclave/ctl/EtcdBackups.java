@@ -63,7 +63,7 @@ final class EtcdBackups {
     EtcdDirectory etcd = EtcdDirectory.at(source, log).orElseThrow();
     EtcdLockProbe use = new EtcdLockProbe(etcd);
     boolean runs = use.isUsed();
-    EtcdImport imported = EtcdImport.of(etcd, options);
+    EtcdImport imported = EtcdImport.ofOnlySource(etcd, options);
     Optional<String> survivor =
         runs || use.isUsed()
             ? Optional.of("etcd")

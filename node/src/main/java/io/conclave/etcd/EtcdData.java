@@ -11,6 +11,7 @@ import io.conclave.etcd.EtcdStore.Event;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.etcd.EtcdStore.View;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.etcd.v3.V3Import;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
@@ -49,6 +50,7 @@ import java.util.TreeMap;
  * @param fingerprint with v3 data, a digest of {@code tree} that is equal for all members with the
  *     same content; otherwise the member and its log position
  * @param warnings sentences for the operator about what did not arrive unchanged
+ * @param digest present if there are other members with whose v3 stores this one can be compared
  */
 public record EtcdData(
     KeySpace tree,
@@ -60,7 +62,8 @@ public record EtcdData(
     Counts counts,
     boolean hasV3Data,
     String fingerprint,
-    List<String> warnings) {
+    List<String> warnings,
+    Optional<StoreDigest> digest) {
 
   /** A member of the old cluster, with its unsigned id. */
   public record Member(long id, String name, List<String> peerUrls, boolean learner) {}
@@ -115,14 +118,33 @@ public record EtcdData(
         counts,
         true,
         imported.fingerprint(),
-        imported.warnings());
+        imported.warnings(),
+        Optional.empty());
   }
 
   EtcdData withWarning(String warning) {
     List<String> all = new ArrayList<>(warnings);
     all.add(warning);
+    return with(all, digest);
+  }
+
+  EtcdData withDigest(Optional<StoreDigest> ofV3) {
+    return with(warnings, ofV3);
+  }
+
+  private EtcdData with(List<String> allWarnings, Optional<StoreDigest> ofV3) {
     return new EtcdData(
-        tree, position, version, clusterId, memberId, members, counts, hasV3Data, fingerprint, all);
+        tree,
+        position,
+        version,
+        clusterId,
+        memberId,
+        members,
+        counts,
+        hasV3Data,
+        fingerprint,
+        allWarnings,
+        ofV3);
   }
 
   /** Whether there are neither keys nor users. */
@@ -185,7 +207,8 @@ public record EtcdData(
         counts,
         false,
         fingerprint,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 
   /** Returns how many of the latest indexes the event history covers. */

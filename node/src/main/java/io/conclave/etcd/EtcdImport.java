@@ -1,6 +1,7 @@
 package io.conclave.etcd;
 
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.ImportRefused;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.Backup;
 import io.conclave.persistence.ClusterOrigin;
@@ -47,6 +48,22 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
 
   public static EtcdImport of(EtcdDirectory directory, ImportOptions options) throws IOException {
     return new EtcdImport(directory.read(options), options);
+  }
+
+  /**
+   * Reads a directory that is the only source of a new cluster, so that no other member checks it.
+   *
+   * @throws IOException also if etcd has found that this member differs from the others
+   */
+  public static EtcdImport ofOnlySource(EtcdDirectory directory, ImportOptions options)
+      throws IOException {
+    EtcdImport imported = of(directory, options);
+    if (imported.data.digest().filter(own -> own.accused().contains(own.member())).isPresent()) {
+      throw new ImportRefused(
+          "etcd has raised the alarm CORRUPT for the member of %s: use another member's directory, or, if this one has the right data, run 'etcdctl alarm disarm' or give the file %s"
+              .formatted(directory.root(), directory.snapshots().resolve("db")));
+    }
+    return imported;
   }
 
   /** Reads a {@link SourceFile#ETCD_DATABASE}. */

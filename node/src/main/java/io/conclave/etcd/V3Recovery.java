@@ -4,6 +4,7 @@ import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
+import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.etcd.v3.V3Import;
 import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.history.EventHistory;
@@ -104,7 +105,8 @@ final class V3Recovery {
         }
       }
     }
-    EtcdData both = v3.hasData() ? join(v3, v2) : v2;
+    Optional<StoreDigest> digest = digest(v3, v2, 0);
+    EtcdData both = (v3.hasData() ? join(v3, v2) : v2).withDigest(digest);
     // Even a complete log lacks the data with which etcdctl snapshot restore began.
     return isOfEtcd3
         ? both.withWarning(file + " is missing, so v3 data that is not in the log is left out")
@@ -158,7 +160,26 @@ final class V3Recovery {
       }
       replay(v3, applied, log);
     }
-    return join(v3, v2);
+    Optional<StoreDigest> digest = digest(v3, v2, applied);
+    return join(v3, v2).withDigest(digest);
+  }
+
+  /**
+   * Summarizes the store. A killed member's database may be ahead of its log, at {@code applied}.
+   */
+  private static Optional<StoreDigest> digest(V3Import v3, EtcdData v2, long applied)
+      throws IOException {
+    if (v2.members().size() < 2 || EtcdImport.isFreshRestore(v2.position())) {
+      return Optional.empty();
+    }
+    String label =
+        v2.members().stream()
+            .filter(member -> member.id() == v2.memberId())
+            .map(member -> member.name() + "=" + String.join(",", member.peerUrls()))
+            .findFirst()
+            .orElse(Long.toHexString(v2.memberId()));
+    var end = new LogPosition(v2.position().term(), Math.max(v2.position().index(), applied));
+    return Optional.of(v3.digest(v2.memberId(), label, end));
   }
 
   private static ImportRefused refusal(IOException cause) {

@@ -26,6 +26,7 @@ final class SuccessionWatch implements Runnable {
   private final NodeSettings settings;
   private final DataDirectory directory;
   private final Set<String> warnings = new HashSet<>();
+  private final long startNanos = System.nanoTime();
   private boolean hasEntries;
 
   SuccessionWatch(RunningMember member, NodeSettings settings, DataDirectory directory) {
@@ -44,7 +45,8 @@ final class SuccessionWatch implements Runnable {
           return;
         }
         if (formed.isPresent()) {
-          Succession.find(settings, directory, hasEntries, this::warnOnce)
+          Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
+          Succession.find(settings, directory, hasEntries, waited, this::warnOnce)
               .ifPresent(source -> member.restart(() -> follow(source)));
         }
         Thread.sleep(INTERVAL);

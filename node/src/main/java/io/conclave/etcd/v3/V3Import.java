@@ -12,6 +12,7 @@ import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.keyspace.state.V2Merge;
+import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ public final class V3Import {
 
   private final ImportOptions options;
   private final KeySpaceImport store;
+  private final long databaseRevision;
   private final List<String> warnings = new ArrayList<>();
   private final Set<V3Replay.Alarm> alarms = new HashSet<>();
   private AuthRecords auth = new AuthRecords();
@@ -53,6 +55,7 @@ public final class V3Import {
 
   private V3Import(KeySpaceImport store, ImportOptions options) {
     this.store = store;
+    this.databaseRevision = store.revision();
     this.options = options;
   }
 
@@ -158,6 +161,25 @@ public final class V3Import {
         || !auth.users.isEmpty()
         || !auth.roles.isEmpty()
         || bucket.isPresent();
+  }
+
+  /** Summarizes the store after the replay. It must be called before {@link #finish}. */
+  public StoreDigest digest(long member, String label, LogPosition end) throws IOException {
+    KeySpace tree = store.current();
+    try {
+      return new StoreDigest(
+          member,
+          label,
+          end,
+          databaseRevision,
+          auth.revision,
+          StoreHashes.auth(auth),
+          StoreHashes.rest(tree, auth),
+          V3Replay.accused(alarms),
+          StoreHashes.keys(tree));
+    } catch (UnreadableValue unreadable) {
+      throw new IOException(unreadable.getMessage(), unreadable);
+    }
   }
 
   /**

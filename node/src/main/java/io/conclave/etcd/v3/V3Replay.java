@@ -104,6 +104,11 @@ public final class V3Replay {
     return has(alarms, CORRUPT);
   }
 
+  /** Returns the members that the alarm CORRUPT names. */
+  static List<Long> accused(Set<Alarm> alarms) {
+    return alarms.stream().filter(alarm -> alarm.type == CORRUPT).map(Alarm::member).toList();
+  }
+
   private static boolean has(Set<Alarm> alarms, long type) {
     return alarms.stream().anyMatch(alarm -> alarm.type == type);
   }

@@ -55,7 +55,7 @@ final class EtcdTakeover {
   static Backup from(EtcdDirectory directory, NodeSettings settings, StartupLog log)
       throws IOException, StartRefused {
     awaitStop(directory, settings, log);
-    EtcdImport imported = EtcdImport.of(directory, options(settings, log));
+    EtcdImport imported = EtcdImport.ofOnlySource(directory, options(settings, log));
     EtcdData data = imported.data();
     if (!data.hasV3Data() || !EtcdImport.isFreshRestore(data.position())) {
       refuseSurvivors(data, settings);

@@ -66,7 +66,9 @@ final class InPlaceTakeover {
     String options = settings.importFlags().text();
     // A learner cannot be elected, so no cluster could begin from its data alone.
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();
-    var note = new TakeoverNote(files, token(data, founders, options), rank, options);
+    var note =
+        new TakeoverNote(
+            files, token(data, founders, options), rank, options, data.digest().stream().toList());
     Bootstrap own = bootstrap(founders, note.token(), data.clusterId());
     var succession = new Succession(settings, note, own.clusterId(), self.peerUrls());
     List<List<MemberUrl>> others =

@@ -1,6 +1,7 @@
 package io.conclave.node.bootstrap;
 
 import io.conclave.etcd.EtcdImport;
+import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Decides whose data a cluster continues from when each member takes over its own directory of etcd
@@ -35,9 +37,15 @@ import java.util.random.RandomGenerator;
  * <p>So the members of the first majority had etcd logs that were at most as up to date as that of
  * their data. This is the condition of a Raft election (§5.4.1): the data has every write that etcd
  * acknowledged.
+ *
+ * <p>Data that may be damaged is never followed ({@link StoreVote}). A member that sees such data
+ * keeps running, because the others need its vote.
  */
 public final class Succession {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** How long a member waits for the votes of all others before it follows one of them. */
+  static final Duration PATIENCE = Duration.ofSeconds(10);
 
   /** Orders logs as Raft does. The token breaks ties in the same way on all members. */
   private static final Comparator<TakeoverNote> UP_TO_DATE =
@@ -65,6 +73,11 @@ public final class Succession {
    */
   public record Source(
       List<MemberUrl> urls, TakeoverNote note, RemoteCluster cluster, MemberId self) {
+    /** A member's entries may be committed, unless this other cluster has formed. */
+    boolean admits(boolean hasEntries) {
+      return !hasEntries || cluster.hasFormed();
+    }
+
     Bootstrap joining() {
       return new Bootstrap(self, cluster.clusterId(), Optional.empty(), cluster.peerUrls());
     }
@@ -82,12 +95,17 @@ public final class Succession {
    * Asks the other members of a running member. Blocks while they respond.
    *
    * @param hasEntries whether this member is known to have stored an entry
+   * @param waited the time since this member began to ask
    * @param warnings receives the reason for each waiting member that can't form a cluster with this
    *     one
    * @throws StartRefused if a cluster has formed that this member cannot join
    */
   public static Optional<Source> find(
-      NodeSettings settings, DataDirectory directory, boolean hasEntries, Consumer<String> warnings)
+      NodeSettings settings,
+      DataDirectory directory,
+      boolean hasEntries,
+      Duration waited,
+      Consumer<String> warnings)
       throws IOException, StartRefused {
     PeerUrls known = PeerUrls.read(directory).orElse(PeerUrls.NONE);
     MemberId self = directory.identity().orElseThrow().member();
@@ -95,8 +113,8 @@ public final class Succession {
     List<List<MemberUrl>> others =
         known.byMember().keySet().stream().filter(id -> !id.equals(self)).map(known::of).toList();
     return succession
-        .choose(succession.ask(others), warnings)
-        .filter(source -> !hasEntries || source.cluster().hasFormed());
+        .choose(succession.ask(others), others.size(), waited, warnings)
+        .filter(source -> source.admits(hasEntries));
   }
 
   /**
@@ -156,7 +174,9 @@ public final class Succession {
         Joining.refuseStarted(peer.cluster().member(idWith(own)));
       }
     }
-    return settings.forceNewCluster() ? Optional.empty() : choose(peers, message -> {});
+    return settings.forceNewCluster()
+        ? Optional.empty()
+        : choose(peers, others.size(), Duration.ZERO, message -> {});
   }
 
   private List<Peer> ask(List<List<MemberUrl>> others) {
@@ -174,12 +194,15 @@ public final class Succession {
   /**
    * Returns the member to follow, or empty if this one keeps its data.
    *
+   * @param others the number of other members, of which {@code peers} have responded
    * @throws StartRefused if a cluster has formed that this member cannot join
    */
-  Optional<Source> choose(List<Peer> peers, Consumer<String> warnings) throws StartRefused {
+  Optional<Source> choose(List<Peer> peers, int others, Duration waited, Consumer<String> warnings)
+      throws StartRefused {
     if (peers.stream().anyMatch(peer -> hasOwnData(peer) && peer.cluster().hasFormed())) {
       return Optional.empty();
     }
+    StoreVote vote = vote(peers);
     List<Source> sources = new ArrayList<>();
     for (Peer peer : peers) {
       if (peer.note().isEmpty() || peer.cluster().members().isEmpty()) {
@@ -193,19 +216,99 @@ public final class Succession {
           throw refusal(source, obstacle.get());
         }
         Joining.refuseStarted(peer.cluster().member(source.self()));
-        return Optional.of(source);
+        return mayJoin(note, vote, warnings) ? Optional.of(source) : Optional.empty();
       }
       if (obstacle.isPresent()) {
         warnings.accept(
             "this member can't form a cluster with the one at %s, because %s"
                 .formatted(MemberUrl.join(peer.urls()), obstacle.get()));
-      } else if (UP_TO_DATE.compare(note, own) > 0) {
+      } else if (mayFollow(note, vote, warnings)
+          && (UP_TO_DATE.compare(note, own) > 0
+              || contradicts(note) && peers.size() == others && isNewestOf(peers, note))) {
         sources.add(source);
       }
+    }
+    boolean expectsVotes =
+        !own.stores().isEmpty() && peers.size() < others && waited.compareTo(PATIENCE) < 0;
+    if (expectsVotes || hasMajority(peers, others)) {
+      return Optional.empty();
     }
     return sources.stream()
         .max(Comparator.comparing(Source::note, UP_TO_DATE))
         .filter(best -> !best.note().token().equals(own.token()));
+  }
+
+  private StoreVote vote(List<Peer> peers) {
+    List<StoreDigest> stores = new ArrayList<>(own.stores());
+    peers.stream()
+        .filter(peer -> peer.cluster().clusterId() == clusterId)
+        .flatMap(peer -> peer.note().stream())
+        .forEach(note -> stores.addAll(note.stores()));
+    return new StoreVote(stores);
+  }
+
+  /** Whether a formed cluster with this note may replace this member's data. */
+  private boolean mayJoin(TakeoverNote note, StoreVote vote, Consumer<String> warnings) {
+    Optional<String> objection =
+        dataOf(note)
+            .filter(data -> !own.stores().isEmpty())
+            .flatMap(data -> vote.objection(data, own.stores().getFirst()));
+    objection.ifPresent(
+        cause ->
+            warnings.accept(
+                "this member refuses to join the running cluster, because "
+                    + cause
+                    + ": start all other members, so that a majority decides. If they run already,"
+                    + " keep this directory, check the cluster's keys, and add the member again"
+                    + " with an empty --data-dir"));
+    return objection.isEmpty();
+  }
+
+  private static boolean mayFollow(TakeoverNote note, StoreVote vote, Consumer<String> warnings) {
+    Optional<String> objection = dataOf(note).flatMap(vote::objection);
+    objection.ifPresent(
+        cause ->
+            warnings.accept(
+                "this member refuses another member's data, because "
+                    + cause
+                    + ": start all other members, so that a majority decides. If no cluster forms"
+                    + " then, stop the damaged member. If no majority is left, stop all, and start"
+                    + " the one with the right data with --force-new-cluster"));
+    return objection.isEmpty();
+  }
+
+  /** Whether this member's own store of etcd contradicts the data of {@code note}. */
+  private boolean contradicts(TakeoverNote note) {
+    return !own.stores().isEmpty()
+        && dataOf(note).filter(own.stores().getFirst()::contradicts).isPresent();
+  }
+
+  /**
+   * Whether {@code note} has a voter's log that no peer's log exceeds. Every quorum of etcd
+   * included another member, so a damaged member may give up even a longer log for the best of all
+   * others.
+   */
+  private static boolean isNewestOf(List<Peer> peers, TakeoverNote note) {
+    return !note.position().equals(LogPosition.ORIGIN)
+        && peers.stream()
+            .allMatch(
+                peer ->
+                    peer.note().filter(other -> UP_TO_DATE.compare(other, note) <= 0).isPresent());
+  }
+
+  private static Optional<StoreDigest> dataOf(TakeoverNote note) {
+    return note.stores().reversed().stream().findFirst();
+  }
+
+  /** Whether enough voters have exactly this member's data to form the cluster by themselves. */
+  private boolean hasMajority(List<Peer> peers, int others) {
+    long voters =
+        Stream.concat(
+                Stream.of(own),
+                peers.stream().filter(this::hasOwnData).flatMap(peer -> peer.note().stream()))
+            .filter(note -> !note.position().equals(LogPosition.ORIGIN))
+            .count();
+    return voters > (others + 1) / 2;
   }
 
   /** Returns why this member cannot continue from the data of {@code source}. */
@@ -251,8 +354,12 @@ public final class Succession {
 
   String explanation(Source source) {
     LogPosition theirs = source.note().position();
+
     return ("the cluster continues from the etcd data of the member at %s (log %d/%d), which"
-            + " differs from this member's: this member joins it and receives that data")
-        .formatted(MemberUrl.join(source.urls()), theirs.term(), theirs.index());
+                + " differs from this member's: this member joins it and receives that data")
+            .formatted(MemberUrl.join(source.urls()), theirs.term(), theirs.index())
+        + (contradicts(source.note())
+            ? ". The majority shows that this member's etcd data is damaged: check its disk"
+            : "");
   }
 }

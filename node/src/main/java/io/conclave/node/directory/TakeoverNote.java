@@ -1,12 +1,14 @@
 package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
+import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.persistence.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -19,8 +21,15 @@ import java.util.Optional;
  * @param token identifies the data and the founders; the member ids are derived from it
  * @param position the end of the etcd log that the data comes from; the origin for a learner's log
  * @param options the flags that changed the data on import, which all founders must share
+ * @param stores first this member's own store of etcd, and last the one that the data comes from;
+ *     empty if there is nothing to compare, and in notes of 1.0.0
  */
-public record TakeoverNote(String etcdFiles, String token, LogPosition position, String options) {
+public record TakeoverNote(
+    String etcdFiles,
+    String token,
+    LogPosition position,
+    String options,
+    List<StoreDigest> stores) {
   public static final String PATH = "/takeover";
 
   static final String FILE = "takeover";
@@ -28,6 +37,11 @@ public record TakeoverNote(String etcdFiles, String token, LogPosition position,
   private static final String VERSION = "conclave-takeover 1";
   private static final int LINES = 6;
   private static final int DIGEST_BYTES = 16;
+
+  /** Creates a note without stores. */
+  public TakeoverNote(String etcdFiles, String token, LogPosition position, String options) {
+    this(etcdFiles, token, position, options, List.of());
+  }
 
   /** Returns a short hash of {@code content}, in hex digits. */
   public static String digest(Bytes content) {
@@ -56,18 +70,25 @@ public record TakeoverNote(String etcdFiles, String token, LogPosition position,
                     values.get(1),
                     values.get(2),
                     new LogPosition(Long.parseLong(values.get(3)), Long.parseLong(values.get(4))),
-                    values.get(5)));
+                    values.get(5),
+                    values.stream()
+                        .skip(LINES)
+                        .flatMap(line -> StoreDigest.decode(line).stream())
+                        .toList()));
   }
 
   public String encode() {
-    return CheckedLines.seal(
-        List.of(
-            VERSION,
-            "etcd-files " + etcdFiles,
-            "token " + token,
-            "term " + position.term(),
-            "index " + position.index(),
-            "options " + options));
+    List<String> lines =
+        new ArrayList<>(
+            List.of(
+                VERSION,
+                "etcd-files " + etcdFiles,
+                "token " + token,
+                "term " + position.term(),
+                "index " + position.index(),
+                "options " + options));
+    stores.forEach(store -> lines.add("store " + store.encode()));
+    return CheckedLines.seal(lines);
   }
 
   /** Saves the note in a {@code member} directory. It is durable when the method returns. */
@@ -77,6 +98,10 @@ public record TakeoverNote(String etcdFiles, String token, LogPosition position,
 
   /** Returns this member's note for when it continues from the data of {@code source}. */
   public TakeoverNote following(TakeoverNote source) {
-    return new TakeoverNote(etcdFiles, source.token, source.position, options);
+    List<StoreDigest> both =
+        stores.isEmpty() || source.stores.isEmpty()
+            ? List.of()
+            : List.of(stores.getFirst(), source.stores.getLast());
+    return new TakeoverNote(etcdFiles, source.token, source.position, options, both);
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.Succession.Peer;
 import io.conclave.node.directory.TakeoverNote;
@@ -14,10 +15,12 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 final class SuccessionTest {
@@ -27,6 +30,8 @@ final class SuccessionTest {
 
   private final List<String> warnings = new ArrayList<>();
   private TakeoverNote own = note("own", 3, 100);
+  private int others = 4;
+  private Duration waited = Succession.PATIENCE;
 
   @Test
   void theMostUpToDateLogIsFollowed() throws Exception {
@@ -85,7 +90,53 @@ final class SuccessionTest {
   }
 
   @Test
+  void oneAgainstOneIsRefusedWithBothNames() throws Exception {
+    own = stored("a", List.of(), 1, 2);
+    TakeoverNote longer = stored("z", List.of(), 1, 9, 10);
+    assertEquals("none", choice(waiting(longer)));
+    assertEquals("none", choice(formed(longer, OTHER)));
+    assertEquals(
+        2, warnings.stream().filter(one -> one.contains("of z differs from that of a")).count());
+    assertEquals("z", choice(formed(longer, OTHER), waiting(stored("y", List.of(), 1, 9))));
+  }
+
+  @Test
+  void anOutvotedMemberGivesUpALongerLogOnlyIfItKnowsAllOthers() throws Exception {
+    own = stored("a", List.of(), 9, 10, 11);
+    Peer[] peers = {waiting(stored("y", List.of(), 1, 2)), waiting(stored("z", List.of(), 1))};
+    assertEquals("none", choice(peers));
+    others = 2;
+    assertEquals("y", choice(peers));
+  }
+
+  @Test
+  void aMemberThatEtcdAccusesNeedsAConfirmation() throws Exception {
+    own = stored("a", List.of(), 1);
+    Peer accused = waiting(stored("z", List.of((long) 'z'), 1, 2));
+    assertEquals("none", choice(accused));
+    assertTrue(warnings.getFirst().contains("CORRUPT"), warnings::toString);
+    assertEquals("z", choice(accused, waiting(stored("y", List.of(), 1, 2))));
+  }
+
+  @Test
+  void aMemberWaitsForTheVotesOfAllOthersAtFirst() throws Exception {
+    own = stored("a", List.of(), 1);
+    waited = Duration.ZERO;
+    assertEquals("none", choice(waiting(stored("z", List.of(), 1, 2))));
+    others = 1;
+    assertEquals("z", choice(waiting(stored("z", List.of(), 1, 2))));
+  }
+
+  @Test
+  void aMajorityWithEqualDataKeepsIt() throws Exception {
+    others = 2;
+    assertEquals("none", choice(waiting(own), waiting(note("z", 3, 100))));
+  }
+
+  @Test
   void aNoteSurvivesItsEncoding() {
+    assertEquals(Optional.of(own), TakeoverNote.decode(own.encode()));
+    own = stored("a\n b", List.of(-1L), 1, -2).following(stored("z", List.of(), 3));
     assertEquals(Optional.of(own), TakeoverNote.decode(own.encode()));
     assertEquals(Optional.empty(), TakeoverNote.decode("404 page not found"));
   }
@@ -99,13 +150,24 @@ final class SuccessionTest {
     var log = new CapturedLog().log();
     var start = (Request.Start) CommandLine.read(List.of(), Map.of(), log);
     return new Succession(NodeSettings.from(start.values(), log), own, CLUSTER, urls(OWN))
-        .choose(List.of(peers), warnings::add)
+        .choose(List.of(peers), others, waited, warnings::add)
         .map(source -> source.note().token())
         .orElse("none");
   }
 
   private static TakeoverNote note(String token, long term, long index) {
     return new TakeoverNote("files", token, new LogPosition(term, index), "");
+  }
+
+  /** Returns the note of a member that has these hashes from revision 1 on. */
+  private static TakeoverNote stored(String name, List<Long> accused, long... hashes) {
+    var keys = new TreeMap<Long, Long>();
+    for (long hash : hashes) {
+      keys.put(keys.size() + 1L, hash);
+    }
+    var end = new LogPosition(3, hashes.length);
+    var store = new StoreDigest(name.charAt(0), name, end, hashes.length, 1, 0, 0, accused, keys);
+    return new TakeoverNote("files", name, end, "", List.of(store));
   }
 
   private static Peer waiting(TakeoverNote note) {

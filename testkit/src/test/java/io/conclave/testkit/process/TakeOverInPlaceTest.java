@@ -1,5 +1,6 @@
 package io.conclave.testkit.process;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -57,6 +58,36 @@ class TakeOverInPlaceTest {
         behind.start(List.of());
         behind.awaitReady();
         assertEquals(keys(ahead), keys(behind));
+      }
+    }
+  }
+
+  @Test
+  void aDamagedMemberWithALongerLogReceivesTheMajoritysData() throws Exception {
+    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
+    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 3, home)) {
+      etcd.form("--enable-v2");
+      etcdctl(etcd.member(1), "put", "balance", "amount=100");
+      etcd.member(1).terminate();
+      etcdctl(etcd.member(2), "put", "late", "1");
+      String expected = keys(etcd.member(3));
+      etcd.member(2).terminate();
+      etcd.member(3).terminate();
+      Path database = etcd.member(3).dataDirectory().resolve("member/snap/db");
+      String bytes = Files.readString(database, ISO_8859_1);
+      Files.writeString(database, bytes.replace("amount=1", "amount=9"), ISO_8859_1);
+
+      try (MemberProcess behind = successor(etcd.member(1));
+          MemberProcess healthy = successor(etcd.member(2));
+          MemberProcess damaged = successor(etcd.member(3))) {
+        behind.start(List.of());
+        damaged.start(List.of());
+        etcd.awaitFact("the refusal", () -> behind.log().contains("so one side is damaged"));
+        healthy.start(List.of());
+        for (MemberProcess member : List.of(behind, healthy, damaged)) {
+          member.awaitReady();
+          assertEquals(expected, keys(member));
+        }
       }
     }
   }
