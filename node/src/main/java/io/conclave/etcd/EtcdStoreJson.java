@@ -282,7 +282,7 @@ final class EtcdStoreJson {
    */
   private void events() throws IOException {
     long newest = tree.index();
-    long oldest = Math.max(tree.history().oldestIndex(), newest - EtcdStore.HISTORY + 1);
+    long oldest = Math.max(tree.history().oldestCompleteIndex(), newest - EtcdStore.HISTORY + 1);
     int size = (int) (newest - oldest + 1);
     json.writeObjectFieldStart("WatcherHub");
     json.writeObjectFieldStart("EventHistory");
