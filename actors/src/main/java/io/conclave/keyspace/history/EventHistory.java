@@ -6,7 +6,7 @@ import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.command.V2Error.Code;
-import io.conclave.keyspace.tree.DeletedPaths;
+import io.conclave.keyspace.key.DeletedPaths;
 import java.util.Collections;
 import java.util.NavigableMap;
 import java.util.Objects;

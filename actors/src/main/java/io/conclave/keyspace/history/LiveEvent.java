@@ -4,8 +4,8 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
+import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.KeyPath;
-import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.Node;
 import java.util.List;
 

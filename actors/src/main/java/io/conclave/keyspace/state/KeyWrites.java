@@ -17,6 +17,7 @@ import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
@@ -26,11 +27,11 @@ import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.keyspace.tree.BulkDelete;
-import io.conclave.keyspace.tree.DeletedPaths;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.Leases;
 import io.conclave.keyspace.tree.Node;
+import io.conclave.keyspace.tree.PathSpans;
 import io.conclave.keyspace.tree.TreeEdit;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
@@ -407,7 +408,7 @@ final class KeyWrites {
     if (bare != null && bare.keys() == split.deleted().keys()) {
       history = history.append(null); // v2 sees no key without a leading slash
     } else {
-      DeletedPaths paths = DeletedPaths.of(split.deleted());
+      DeletedPaths paths = PathSpans.of(split.deleted());
       history =
           keepsLargeDeletes()
               ? history.appendOmitted(paths)

@@ -3,8 +3,8 @@ package io.conclave.keyspace.state;
 import io.conclave.auth.AuthState;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.StoredChanges;
+import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.lease.LeaseClock;
-import io.conclave.keyspace.tree.DeletedPaths;
 import java.util.Optional;
 
 /** Receives the parts of a snapshot that follow its header, in the order of the snapshot. */

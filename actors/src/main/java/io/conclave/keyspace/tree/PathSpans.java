@@ -1,46 +1,21 @@
 package io.conclave.keyspace.tree;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.DeletedPaths;
+import io.conclave.keyspace.key.DeletedPaths.Span;
 import io.conclave.keyspace.key.FlatKey;
-import io.conclave.keyspace.key.KeyPath;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 
-/**
- * A short description of the v2 paths that a {@link BulkDelete} removed. It covers all of them, and
- * may also cover keys that lie between them.
- */
-public record DeletedPaths(List<Span> spans) {
+/** Summarizes the subtree of a {@link BulkDelete} in a few spans, which its directories share. */
+public final class PathSpans {
   private static final int SPANS_MAX = 32;
   private static final int PREFIX_BYTES_MAX = 256;
-  private static final int NAME_BYTES_MAX = 64;
   private static final Bytes SLASH = Bytes.utf8("/");
 
-  public DeletedPaths {
-    spans = List.copyOf(spans);
-  }
-
-  /**
-   * The children of one directory from {@code first} to {@code last}, with all below them.
-   *
-   * @param prefix the path of the directory, ending with a slash
-   */
-  public record Span(Bytes prefix, Bytes first, Bytes last) {
-    /** The path must end with a slash. */
-    private boolean covers(Bytes path) {
-      if (path.length() == prefix.length() || !path.startsWith(prefix)) {
-        return false;
-      }
-      int end = prefix.length();
-      while (path.at(end) != '/') {
-        end++;
-      }
-      Bytes name = shortened(path.slice(prefix.length(), end));
-      return first.compareTo(name) <= 0 && name.compareTo(last) <= 0;
-    }
-  }
+  private PathSpans() {}
 
   /** Describes the keys of a tree, except for those without a leading slash. */
   public static DeletedPaths of(Directory deleted) {
@@ -80,18 +55,6 @@ public record DeletedPaths(List<Span> spans) {
   }
 
   private static Span span(Bytes prefix, Node first, Node last) {
-    return new Span(
-        prefix, shortened(Bytes.adopt(first.name())), shortened(Bytes.adopt(last.name())));
-  }
-
-  private static Bytes shortened(Bytes name) {
-    return name.slice(0, Math.min(name.length(), NAME_BYTES_MAX));
-  }
-
-  /** Whether the key may be deleted, or if {@code recursive}, a key below it. */
-  public boolean mayInclude(KeyPath key, boolean recursive) {
-    Bytes path = key.isRoot() ? SLASH : key.bytes().concat(SLASH);
-    return spans.stream()
-        .anyMatch(span -> span.covers(path) || recursive && span.prefix.startsWith(path));
+    return new Span(prefix, Bytes.adopt(first.name()), Bytes.adopt(last.name()));
   }
 }
