@@ -11,8 +11,8 @@ import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.node.bootstrap.DatabaseOrigin;
-import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
+import io.conclave.node.directory.MemberFiles;
 import io.conclave.node.directory.NestedLayout;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
@@ -146,7 +146,7 @@ final class Backups {
         DataLayout layout = layout(data);
         Backup.ofDirectory(layout.home(), layout.separateJournal(), origin(layout), path(copy));
       }
-      DataDirectory.keepEtcdOut(path(copy));
+      MemberFiles.keepEtcdOut(path(copy));
     } catch (IOException failed) {
       throw refused(failed);
     }

@@ -82,7 +82,7 @@ public final class MoveReversal {
 
   private FileChannel lock() throws IOException, StartRefused {
     try {
-      return DataDirectory.lock(layout.member().resolve(LOCK));
+      return MemberFiles.lock(layout.member().resolve(LOCK));
     } catch (StartRefused locked) {
       throw StartRefused.because("a member runs on %s: stop all members first", layout.root());
     }
@@ -98,7 +98,7 @@ public final class MoveReversal {
       steps.createFile(member.resolve(DataLayout.SNAP));
       steps.moveInto(member, FileSteps.list(layout.member()).stream().filter(this::moves).toList());
       if (journal.isPresent()) {
-        steps.moveInto(journal.get(), DataDirectory.journalFiles(layout.journal()));
+        steps.moveInto(journal.get(), MemberFiles.journalFiles(layout.journal()));
         steps.delete(layout.journal().resolve(LOCK));
       }
       etcd.putBack();

@@ -11,6 +11,7 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -42,9 +43,10 @@ public final class NestedLayout {
   boolean migrate() throws IOException, StartRefused {
     boolean moves = isLive();
     if (moves) {
-      try (DataDirectory old = DataDirectory.open(nested)) {
+      FileChannel held = MemberFiles.lock(nested.member().resolve(LOCK));
+      try (held) {
         if (isLive()) { // another process may have held the lock until now
-          duplicate(old);
+          duplicate();
         }
       }
     }
@@ -58,14 +60,18 @@ public final class NestedLayout {
     return DataLayout.of(flat.root(), flat.walDirectory()).isNested();
   }
 
-  private void duplicate(DataDirectory old) throws IOException, StartRefused {
-    if (DataDirectory.hasFormedOrJoined(old.identity())) {
+  private void duplicate() throws IOException, StartRefused {
+    Optional<Identity> identity = MemberFiles.readIdentity(nested.member());
+    if (identity.isPresent()) {
+      MemberFiles.refuseAnothersJournal(nested.journal(), identity.get());
+    }
+    if (MemberFiles.hasFormedOrJoined(identity)) {
       requireEtcdUnchanged(nested);
     }
-    DataDirectory.refuseOccupiedNames(flat);
-    Optional<String> owner = DataDirectory.ownerOf(flat.journal());
+    MemberFiles.refuseOccupiedNames(flat);
+    Optional<String> owner = MemberFiles.ownerOf(flat.journal());
     if (owner.filter(text -> !text.isEmpty()).isPresent()
-        && !owner.equals(old.identity().map(Identity::incarnation))) {
+        && !owner.equals(identity.map(Identity::incarnation))) {
       throw StartRefused.because(
           "%s and %s hold the journals of different members: check --data-dir and --wal-dir",
           flat.journal(), nested.journal());
@@ -74,10 +80,10 @@ public final class NestedLayout {
     new KeptEtcdFiles(flat, steps).setAside();
     if (flat.separateJournal().isPresent()) {
       steps.createDirectory(flat.journal());
-      for (Path ofEarlierAttempt : DataDirectory.journalFiles(flat.journal())) {
+      for (Path ofEarlierAttempt : MemberFiles.journalFiles(flat.journal())) {
         steps.delete(ofEarlierAttempt);
       }
-      duplicateInto(flat.journal(), DataDirectory.journalFiles(nested.journal()));
+      duplicateInto(flat.journal(), MemberFiles.journalFiles(nested.journal()));
       duplicateInto(flat.member(), entriesExcept(Set.of(LOCK, "journal")));
     } else {
       duplicateInto(flat.member(), entriesExcept(Set.of(LOCK)));

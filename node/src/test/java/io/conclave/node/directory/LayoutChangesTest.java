@@ -207,7 +207,7 @@ final class LayoutChangesTest {
     assertEquals("database", Files.readString(layout.etcdDatabase()));
     assertEquals(2, layout.etcdLogFiles().size());
     assertFalse(layout.hasMember());
-    assertEquals(List.of(), DataDirectory.journalFiles(layout.journal()));
+    assertEquals(List.of(), MemberFiles.journalFiles(layout.journal()));
   }
 
   private static void assertMemberIsIn(DataLayout place) throws Exception {
