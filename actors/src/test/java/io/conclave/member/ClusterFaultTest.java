@@ -158,7 +158,7 @@ final class ClusterFaultTest {
       Adapter.toClassic(failing.system())
           .actorSelection("/user/raft/member")
           .tell(
-              new MemberCommand.SnapshotReceived(new SnapshotOffer(null, 0, 0)),
+              new MemberCommand.SnapshotReceived(new SnapshotOffer(null, 0, 0, 0)),
               org.apache.pekko.actor.ActorRef.noSender());
       await("restart", () -> failing.disk.recoveries() == 2);
       cluster.awaitReady();

@@ -354,7 +354,7 @@ public final class MemberLoop {
 
   /** A snapshot from another member is on disk and checked. */
   public void snapshotReceived(SnapshotOffer offer) {
-    step(new Input.SnapshotReceived(offer.meta(), offer.sizeBytes()));
+    step(new Input.SnapshotReceived(offer.meta(), offer.sizeBytes(), offer.term()));
   }
 
   /** Reports that a peer requested a chunk of a snapshot. */

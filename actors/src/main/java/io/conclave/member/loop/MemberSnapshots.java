@@ -101,7 +101,10 @@ final class MemberSnapshots {
     unreadable = offer.isEmpty();
     offer.ifPresent(
         found ->
-            directory.peer(to).ifPresent(peer -> peer.send(PeerLane.SNAPSHOT_RECEIVER, found)));
+            directory
+                .peer(to)
+                .ifPresent(
+                    peer -> peer.send(PeerLane.SNAPSHOT_RECEIVER, found.inTerm(core.term()))));
   }
 
   void fetched(MemberId by) {

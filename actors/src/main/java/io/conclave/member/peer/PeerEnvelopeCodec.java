@@ -22,6 +22,7 @@ import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.codec.PeerMessageCodec;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.SnapshotMeta;
 
 /**
  * The binary form of {@link PeerEnvelope}: a version, a byte for the kind, the sender and receiver,
@@ -152,10 +153,7 @@ public final class PeerEnvelopeCodec {
               .writeVarint(piece.part())
               .writeVarint(piece.parts())
               .writeBytes(piece.bytes());
-      case SnapshotOffer offer ->
-          out.writeBytes(EntryCodec.encode(offer.meta()))
-              .writeVarint(offer.sizeBytes())
-              .writeLong(Integer.toUnsignedLong(offer.crc32c()));
+      case SnapshotOffer offer -> writeOffer(out, offer);
       case FetchChunk(LogPosition snapshot, long offset) ->
           EntryCodec.write(out, snapshot).writeVarint(offset);
       case Chunk(LogPosition snapshot, long offset, Bytes bytes) ->
@@ -189,9 +187,7 @@ public final class PeerEnvelopeCodec {
       case REFUSED ->
           new Refused(readIncarnation(in), readBoot(in), readRefusal(in), in.readText());
       case PIECE -> readPiece(in);
-      case SNAPSHOT_OFFER ->
-          new SnapshotOffer(
-              EntryCodec.decodeSnapshotMeta(in.readBytes()), in.readNatural(), (int) in.readLong());
+      case SNAPSHOT_OFFER -> readOffer(in);
       case FETCH_CHUNK -> new FetchChunk(EntryCodec.readPosition(in), in.readNatural());
       case CHUNK -> new Chunk(EntryCodec.readPosition(in), in.readNatural(), in.readBytes());
       case SNAPSHOT_GONE -> new SnapshotGone(EntryCodec.readPosition(in));
@@ -206,6 +202,25 @@ public final class PeerEnvelopeCodec {
       case VALUE_RESPONSE -> ValueMessageCodec.readResponse(in);
       default -> throw new MalformedData("unknown kind of envelope " + kind);
     };
+  }
+
+  /**
+   * The number of terms since the snapshot's last entry shares a field with the checksum. Release
+   * 1.0.0 writes zero into that half of the field and ignores it, so all releases read this form.
+   */
+  private static void writeOffer(BinaryWriter out, SnapshotOffer offer) {
+    long termsSince = offer.term() - offer.meta().position().term();
+    out.writeBytes(EntryCodec.encode(offer.meta()))
+        .writeVarint(offer.sizeBytes())
+        .writeLong(termsSince << Integer.SIZE | Integer.toUnsignedLong(offer.crc32c()));
+  }
+
+  private static SnapshotOffer readOffer(BinaryReader in) {
+    SnapshotMeta meta = EntryCodec.decodeSnapshotMeta(in.readBytes());
+    long sizeBytes = in.readNatural();
+    long shared = in.readLong();
+    return new SnapshotOffer(
+        meta, sizeBytes, (int) shared, meta.position().term() + (shared >>> Integer.SIZE));
   }
 
   private static Piece readPiece(BinaryReader in) {

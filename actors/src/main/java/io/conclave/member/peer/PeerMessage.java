@@ -59,8 +59,24 @@ public sealed interface PeerMessage {
    *
    * @param sizeBytes size of the transferable part of its file
    * @param crc32c checksum of those bytes
+   * @param term the term of the sender, in which everything in the snapshot is committed
    */
-  record SnapshotOffer(SnapshotMeta meta, long sizeBytes, int crc32c) implements PeerMessage {}
+  record SnapshotOffer(SnapshotMeta meta, long sizeBytes, int crc32c, long term)
+      implements PeerMessage {
+    /** Describes a file, whichever member sends it. The term is that of its last entry. */
+    public SnapshotOffer(SnapshotMeta meta, long sizeBytes, int crc32c) {
+      this(meta, sizeBytes, crc32c, meta.position().term());
+    }
+
+    /** Returns this offer as a member in {@code senderTerm} sends it. */
+    public SnapshotOffer inTerm(long senderTerm) {
+      return new SnapshotOffer(meta, sizeBytes, crc32c, Math.max(term, senderTerm));
+    }
+
+    SnapshotOffer withoutSender() {
+      return new SnapshotOffer(meta, sizeBytes, crc32c);
+    }
+  }
 
   /** Asks for the bytes of a snapshot from {@code offset} on, at most a chunk. */
   record FetchChunk(LogPosition snapshot, long offset) implements PeerMessage {}

@@ -46,6 +46,9 @@ public final class SnapshotTransfer {
     /** Whether a chunk arrived since the last offer. */
     private boolean progressed;
 
+    /** Whether a probe was sent since the last chunk. */
+    private boolean probing;
+
     private Incoming(MemberId from, SnapshotOffer offer, SnapshotFiles.Incoming file) {
       this.from = from;
       this.offer = offer;
@@ -96,8 +99,14 @@ public final class SnapshotTransfer {
       case Chunk chunk when incoming != null && incoming.awaits(from, chunk) -> {
         incoming.file.append(chunk.bytes());
         incoming.progressed = true;
+        incoming.probing = false;
         progress();
       }
+      case Chunk chunk
+          when incoming != null
+              && incoming.probing
+              && chunk.offset() == incoming.offer.sizeBytes() - 1 ->
+          requestAgain();
       default -> {}
     }
   }
@@ -105,11 +114,32 @@ public final class SnapshotTransfer {
   private void offered(MemberId from, SnapshotOffer offer) throws IOException {
     if (incoming != null && incoming.progressed) {
       incoming.progressed = false;
+    } else if (incoming != null && incoming.from.equals(from) && incoming.offer.equals(offer)) {
+      probe();
     } else if (files.wants(offer)) {
       end();
-      incoming = new Incoming(from, offer, files.open(offer));
+      incoming = new Incoming(from, offer, files.open(offer.withoutSender()));
       progress();
     }
+  }
+
+  /**
+   * Requests the last byte. Its response follows the chunks that are under way, so it proves that
+   * the missing ones are lost. Requesting those at once would fill a slow link with duplicates.
+   */
+  private void probe() {
+    incoming.probing = true;
+    SnapshotOffer offer = incoming.offer;
+    send(
+        incoming.from,
+        PeerLane.SNAPSHOT_SENDER,
+        new FetchChunk(offer.meta().position(), offer.sizeBytes() - 1));
+  }
+
+  private void requestAgain() throws IOException {
+    incoming.probing = false;
+    incoming.next = incoming.file.length();
+    progress();
   }
 
   private void progress() throws IOException {

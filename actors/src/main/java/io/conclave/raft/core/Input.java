@@ -55,8 +55,10 @@ public sealed interface Input {
   /**
    * A snapshot from another member is synced here and was checked. One of {@link
    * Effect.InstallSnapshot} and {@link Effect.DropSnapshot} follows.
+   *
+   * @param term the term in which the sender offered it
    */
-  record SnapshotReceived(SnapshotMeta meta, long sizeBytes) implements Input {}
+  record SnapshotReceived(SnapshotMeta meta, long sizeBytes, long term) implements Input {}
 
   /** The file of the snapshot named by {@link Effect.OfferSnapshot} no longer exists. */
   record SnapshotGone(MemberId peer) implements Input {}

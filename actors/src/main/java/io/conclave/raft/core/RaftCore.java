@@ -73,8 +73,8 @@ public final class RaftCore {
         member.snapshots.failed();
         member.rules().snapshotFailed();
       }
-      case Input.SnapshotReceived(SnapshotMeta meta, long size) ->
-          member.snapshots.received(meta, size);
+      case Input.SnapshotReceived(SnapshotMeta meta, long size, long term) ->
+          member.snapshots.received(meta, size, term);
       case Input.SnapshotGone(MemberId peer) -> member.rules().snapshotGone(peer);
       case Input.PeerUnreachable(MemberId peer) -> member.rules().peerUnreachable(peer);
       case Input.TransferLeadership(MemberId target) -> member.rules().transferLeadership(target);

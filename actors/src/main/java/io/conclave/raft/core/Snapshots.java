@@ -250,11 +250,16 @@ final class Snapshots {
 
   /**
    * Installs or drops a snapshot from another member. The next one may arrive only after that has
-   * finished. A candidate that installs it becomes a follower again. A leader always drops it.
+   * finished. A candidate that installs it becomes a follower again. A leader drops it, unless the
+   * sender has a later term.
    */
-  void received(SnapshotMeta meta, long sizeBytes) {
+  void received(SnapshotMeta meta, long sizeBytes, long senderTerm) {
     Require.require(
         installing.isEmpty(), "snapshot %s arrived while %s is being installed", meta, installing);
+    if (senderTerm > member.term()) {
+      // The leader that this member knows is deposed, and its log may lack these entries.
+      member.becomeFollower(senderTerm, MemberId.NONE);
+    }
     LogPosition position = meta.position();
     boolean leads = member.rules().role() == Role.LEADER;
     if (!leads && member.log.matches(position)) {
@@ -265,10 +270,7 @@ final class Snapshots {
       acknowledge(member.log.commit());
       return;
     }
-    if (position.term() > member.term()) {
-      // The leader that this member knows is deposed, and its log does not have these entries.
-      member.becomeFollower(position.term(), MemberId.NONE);
-    } else if (member.rules().role() != Role.FOLLOWER) {
+    if (member.rules().role() != Role.FOLLOWER) {
       member.becomeFollower(member.term(), MemberId.NONE);
     }
     installing = Optional.of(meta);

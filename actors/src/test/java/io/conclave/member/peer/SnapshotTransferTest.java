@@ -98,6 +98,28 @@ final class SnapshotTransferTest {
   }
 
   @Test
+  void offersThatQueueUpOnASlowLinkDoNotRepeatTheChunks() {
+    SnapshotOffer offer = offer(10, 2 * WINDOW * CHUNK);
+    for (int i = 0; i < 4; i++) {
+      toFollower.send(PeerLane.SNAPSHOT_RECEIVER, offer);
+    }
+    exchange(5);
+    received.expectMessage(new SnapshotTransferActor.Received(offer));
+    assertEquals(2 * WINDOW + 3, fetched.getAllReceived().size());
+  }
+
+  @Test
+  void theSendersTermReachesTheMemberButDoesNotIdentifyTheFile() {
+    SnapshotOffer file = offer(10, CHUNK);
+    toFollower.send(PeerLane.SNAPSHOT_RECEIVER, file.inTerm(8));
+    PeerEnvelope sent = follower.received(PeerLane.SNAPSHOT_RECEIVER).getFirst();
+    receiver.run(PeerEnvelopeCodec.decode(PeerEnvelopeCodec.encode(sent)));
+    exchange(2);
+    received.expectMessage(new SnapshotTransferActor.Received(file.inTerm(8)));
+    assertEquals(file, disk.offer);
+  }
+
+  @Test
   void anotherLeadersOfferEndsATransferThatStandsStill() {
     toFollower.send(PeerLane.SNAPSHOT_RECEIVER, offer(20, 9 * CHUNK));
     deliverToReceiver();

@@ -56,7 +56,7 @@ final class SnapshotsTest {
   }
 
   private void received(SnapshotMeta meta) {
-    core.step(new Input.SnapshotReceived(meta, 1));
+    core.step(new Input.SnapshotReceived(meta, 1, meta.position().term()));
   }
 
   private void persisted() {
@@ -117,6 +117,16 @@ final class SnapshotsTest {
     persisted();
     assertEquals(List.of(), acknowledged());
     assertEquals(3, core.term());
+  }
+
+  @Test
+  void aSnapshotFromALaterLeaderIsNotAcknowledgedToTheEarlierOne() {
+    core.step(new Input.SnapshotReceived(meta(10, 100), 1, 4));
+    persisted();
+    assertEquals(List.of(), acknowledged());
+    persisted();
+    assertEquals(List.of(), acknowledged());
+    assertEquals(4, core.term());
   }
 
   private List<Long> acknowledged() {

@@ -200,7 +200,9 @@ final class CoreCluster {
     if (!lost) {
       wire.message()
           .ifPresent(message -> receiver.step(new Input.PeerMessage(wire.link().from(), message)));
-      wire.snapshot().ifPresent(meta -> receiver.step(new Input.SnapshotReceived(meta, 0)));
+      wire.snapshot()
+          .ifPresent(
+              meta -> receiver.step(new Input.SnapshotReceived(meta, 0, meta.position().term())));
     }
   }
 }
