@@ -6,6 +6,7 @@ import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotTransferActor;
+import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
 import java.util.Optional;
 
@@ -61,6 +62,9 @@ sealed interface MemberCommand {
    * @param offer empty if the file is missing or damaged
    */
   record SnapshotFound(Optional<SnapshotOffer> offer, MemberId to) implements Common {}
+
+  /** A part of the backlog was read, or is lost. */
+  record FromBacklog(Input.BacklogRead result) implements Common {}
 
   /** A follower has fetched a chunk of a snapshot, so the offer need not be repeated. */
   record ChunkFetched(MemberId by) implements ForLeader {}

@@ -9,6 +9,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.AgreementPort;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
+import io.conclave.member.peer.BacklogStore;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerHandshakes;
@@ -28,6 +29,7 @@ import io.conclave.raft.core.SnapshotMeta;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -72,6 +74,7 @@ final class RaftMember implements MemberPort {
   private boolean begun;
   private long tickedNanos = System.nanoTime();
   private boolean flushQueued;
+  private CompletableFuture<Void> lastBacklogTask = CompletableFuture.completedFuture(null);
 
   /**
    * The collaborators of one start of the member.
@@ -182,6 +185,7 @@ final class RaftMember implements MemberPort {
       case MemberCommand.CheckTaskEnded(Runnable callback) -> callback.run();
       case MemberCommand.PinsSaved(boolean durable) -> loop.pinsSaved(durable);
       case MemberCommand.SnapshotReceived(SnapshotOffer offer) -> loop.snapshotReceived(offer);
+      case MemberCommand.FromBacklog(Input.BacklogRead result) -> loop.backlogRead(result);
       case MemberCommand.SnapshotFound found -> loop.snapshotFound(found.offer(), found.to());
       // The supervisor ends the process, so that unreadable data does not reach the log.
       case MemberCommand.SnapshotUnusable(MemberUnfit cause) -> throw cause;
@@ -317,6 +321,16 @@ final class RaftMember implements MemberPort {
                     .log("could not delete a received snapshot");
               }
             });
+  }
+
+  @Override
+  public void backlog(Effect.OnBacklog task) {
+    BacklogStore store = environment.journals().snapshots().backlog();
+    lastBacklogTask =
+        lastBacklogTask.whenCompleteAsync(
+            (done, failure) ->
+                store.carryOut(task).map(MemberCommand.FromBacklog::new).ifPresent(self::tell),
+            environment.files());
   }
 
   @Override

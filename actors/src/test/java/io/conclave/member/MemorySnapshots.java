@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.BacklogStore;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
 import io.conclave.raft.core.LogPosition;
@@ -17,6 +18,8 @@ import java.util.zip.CRC32C;
 
 /** Snapshot files in memory, and the one that comes from another member. */
 final class MemorySnapshots implements SnapshotFiles {
+  private final BacklogStore backlog = BacklogStore.inHeap();
+
   private final Map<LogPosition, File> saved = new HashMap<>();
   private final Map<LogPosition, KeySpace> trees = new HashMap<>();
   private SnapshotOffer offer;
@@ -55,6 +58,11 @@ final class MemorySnapshots implements SnapshotFiles {
   /** Returns how often a transfer was started or resumed. */
   synchronized int opened() {
     return opened;
+  }
+
+  @Override
+  public BacklogStore backlog() {
+    return backlog;
   }
 
   @Override

@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.BacklogStore;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
 import io.conclave.persistence.values.ValueLog;
@@ -37,6 +38,7 @@ final class TransferredSnapshots implements SnapshotFiles {
   private final DiskReserve reserve;
   private final ValueLog values;
   private final ServedSnapshots served;
+  private final BacklogStore backlog;
 
   /**
    * The fully received snapshot that waits for the Raft core's decision or the journal, or null.
@@ -54,7 +56,13 @@ final class TransferredSnapshots implements SnapshotFiles {
     this.values = values;
     this.directory = directory;
     this.reserve = reserve;
+    this.backlog = new BacklogFiles(directory, reserve);
     this.served = new ServedSnapshots(directory, values);
+  }
+
+  @Override
+  public BacklogStore backlog() {
+    return backlog;
   }
 
   @Override

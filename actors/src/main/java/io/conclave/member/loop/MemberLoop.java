@@ -357,6 +357,11 @@ public final class MemberLoop {
     step(new Input.SnapshotReceived(offer.meta(), offer.sizeBytes(), offer.term()));
   }
 
+  /** Reports a result of {@link MemberPort#backlog}. */
+  public void backlogRead(Input.BacklogRead result) {
+    step(result);
+  }
+
   /** Reports that a peer requested a chunk of a snapshot. */
   public void snapshotChunkFetched(MemberId by) {
     snapshots.fetched(by);
@@ -583,6 +588,7 @@ public final class MemberLoop {
         }
       }
       case Effect.InstallSnapshot(SnapshotMeta meta) -> install(meta);
+      case Effect.OnBacklog task -> port.backlog(task);
       case Effect.DropSnapshot(SnapshotMeta meta) -> port.discard(meta);
       case Effect.OfferSnapshot(MemberId peer, SnapshotMeta meta) -> {
         if (!agreement.differs()) {

@@ -65,6 +65,15 @@ public interface MemberPort {
   void discard(SnapshotMeta arrived);
 
   /**
+   * Passes a task to the store of the backlog, after the earlier ones; {@link
+   * MemberLoop#backlogRead} follows if it has a result. A member whose options allow no backlog
+   * never calls this.
+   */
+  default void backlog(Effect.OnBacklog task) {
+    throw new UnsupportedOperationException("this member has no store for a backlog");
+  }
+
+  /**
    * Finds and checks the file of a saved snapshot, which may take long; {@link
    * MemberLoop#snapshotFound} follows.
    *

@@ -47,6 +47,9 @@ public interface SnapshotFiles {
    */
   void discard(SnapshotMeta arrived) throws IOException;
 
+  /** Returns the store of the entries that follow the snapshots that peers fetch. */
+  BacklogStore backlog();
+
   /** The file of a snapshot that is being received. */
   interface Incoming {
     /** Number of bytes received so far. */

@@ -59,4 +59,20 @@ public sealed interface Effect {
    * the peer has the snapshot. Step {@link Input.SnapshotGone} if it can't be offered.
    */
   record OfferSnapshot(MemberId peer, SnapshotMeta meta) implements Effect {}
+
+  /** Work on the files of the {@link Backlog}. It keeps its order, and need not be durable. */
+  sealed interface OnBacklog extends Effect {}
+
+  /** Store these entries as one part. Step {@link Input.BacklogRead} only if that fails. */
+  record WriteBacklog(LogPosition before, List<LogEntry> entries) implements OnBacklog {
+    public long first() {
+      return before.index() + 1;
+    }
+  }
+
+  /** Read the part that begins at {@code first}, then step {@link Input.BacklogRead}. */
+  record ReadBacklog(long first) implements OnBacklog {}
+
+  /** Delete the parts that begin before {@code firstKept}. */
+  record DeleteBacklog(long firstKept) implements OnBacklog {}
 }

@@ -1,5 +1,7 @@
 package io.conclave.raft.core;
 
+import java.util.List;
+
 /** Everything that can happen to a {@link RaftCore}. */
 public sealed interface Input {
   /**
@@ -62,6 +64,9 @@ public sealed interface Input {
 
   /** The file of the snapshot named by {@link Effect.OfferSnapshot} no longer exists. */
   record SnapshotGone(MemberId peer) implements Input {}
+
+  /** The entries of the backlog's part that begins at {@code first}; none if that part is lost. */
+  record BacklogRead(long first, List<LogEntry> entries) implements Input {}
 
   /** Messages to this peer may have been lost, so the leader probes it. This is only a hint. */
   record PeerUnreachable(MemberId peer) implements Input {}

@@ -27,6 +27,7 @@ final class MemberState {
   final ClusterTime time;
   final Snapshots snapshots;
   final StallDetector stalls = new StallDetector(this);
+  final Backlog backlog = new Backlog(this);
   final Set<MemberId> published = new HashSet<>();
   boolean diskHasSpace = true;
   Predicate<Bytes> isUrgent = command -> false;

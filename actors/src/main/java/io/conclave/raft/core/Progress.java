@@ -35,6 +35,7 @@ final class Progress {
   private long round;
   private boolean recentlyActive;
   private boolean activeBefore;
+  private boolean catchingUp;
   private Optional<SnapshotMeta> offer = Optional.empty();
 
   /** Index of the entry that removed the peer, 0 while it is a member. */
@@ -185,7 +186,20 @@ final class Progress {
   void offered(SnapshotMeta snapshot) {
     enter(State.SNAPSHOT);
     offer = Optional.of(snapshot);
+    catchingUp = true;
     next = snapshot.position().index() + 1;
+  }
+
+  /** Whether the peer was offered a snapshot, and has not come close to the log's end since. */
+  boolean isCatchingUp() {
+    return catchingUp;
+  }
+
+  /** Ends the catching up if the peer needs only entries of {@code log}, and all are under way. */
+  void compareWith(RaftLog log) {
+    if (state == State.REPLICATE && next > log.lastIndex() && log.holds(match)) {
+      catchingUp = false;
+    }
   }
 
   /** The snapshot that the peer was offered last. */

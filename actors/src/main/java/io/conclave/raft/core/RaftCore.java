@@ -67,7 +67,8 @@ public final class RaftCore {
         member.snapshots.saved(meta, size);
         member.stalls.snapshotSaved();
       }
-      case Input.StoreSize(long bytes) -> member.snapshots.storeSize(bytes);
+      case Input.StoreSize(long bytes) -> member.backlog.storeSize(bytes);
+      case Input.BacklogRead result -> member.backlog.read(result);
       case Input.SnapshotWanted() -> member.snapshots.takeIfPossible();
       case Input.SnapshotFailed() -> {
         member.snapshots.failed();
@@ -114,6 +115,7 @@ public final class RaftCore {
     member.disk.tick();
     member.snapshots.tick();
     member.stalls.tick();
+    member.backlog.tick();
     member.rules().tick();
   }
 

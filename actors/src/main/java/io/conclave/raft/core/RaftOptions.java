@@ -113,8 +113,7 @@ public record RaftOptions(
    * @param catchUpBytesMax limit on the heap size of those entries; at most a quarter of {@code
    *     logBytesMax} is used
    * @param logBytesMax limit on the heap size of the log; a snapshot is due at half of it
-   * @param laggingBytesMax limit on the heap size of further entries that the leader of a large
-   *     store retains for a follower that lacks them; they do not count toward {@code logBytesMax}
+   * @param laggingBytesMax limit on the size of the {@link Backlog}, which is on the disk
    */
   public record Compaction(
       int snapshotEntries,
@@ -133,7 +132,7 @@ public record RaftOptions(
           catchUpEntries >= 0 && catchUpBytesMax >= 0, "the catch-up limits must not be negative");
     }
 
-    /** Retains no further entries in a large store. */
+    /** Keeps no backlog. */
     public Compaction(
         int snapshotEntries,
         long growthBytesMax,

@@ -153,6 +153,7 @@ final class Replication {
 
   void sendAll() {
     peers.forEach(this::send);
+    member.backlog.unloadUnused(peers.values());
   }
 
   private void send(MemberId id, Progress progress) {
@@ -163,12 +164,17 @@ final class Replication {
       return;
     }
     while (progress.mayAppend()) {
-      List<LogEntry> entries = next(progress, sendBudget(progress.inflight()));
+      Optional<RaftLog> log = member.backlog.logAt(progress.next());
+      if (log.isEmpty()) {
+        break;
+      }
+      List<LogEntry> entries = next(log.get(), progress, sendBudget(progress.inflight()));
       if (entries.isEmpty() && progress.state() != Progress.State.PROBE) {
         break;
       }
-      append(id, progress, entries);
+      append(id, progress, log.get(), entries);
     }
+    progress.compareWith(member.log);
     if (knownCommit(progress) > progress.sentCommit()) {
       heartbeat(id, 0);
     }
@@ -194,28 +200,28 @@ final class Replication {
    * nothing else is in flight to this peer. It is then sent regardless of the other peers, because
    * otherwise one stalled peer could block all.
    */
-  private List<LogEntry> next(Progress progress, long budget) {
+  private List<LogEntry> next(RaftLog log, Progress progress, long budget) {
     boolean alone = progress.inflight().bytes() == 0;
-    if (progress.next() > member.log.lastIndex() || budget == 0 && !alone) {
+    if (progress.next() > log.lastIndex() || budget == 0 && !alone) {
       return List.of();
     }
     RaftOptions.Batching limits = member.options.batching();
     List<LogEntry> entries =
-        member.log.slice(
+        log.slice(
             progress.next(),
-            member.log.lastIndex(),
+            log.lastIndex(),
             limits.messageEntriesMax(),
             (int) Math.min(limits.messageBytesMax(), budget));
     return alone || RaftLog.sizeOf(entries.getFirst()) <= budget ? entries : List.of();
   }
 
-  /** Whether the peer's next entry has been compacted, so that the peer can't even be probed. */
+  /** Whether the peer's next entry is gone, so that the peer can't even be probed. */
   private boolean isBehindLog(Progress progress) {
-    return progress.next() <= member.log.before().index();
+    return progress.next() < member.backlog.firstIndex();
   }
 
-  private void append(MemberId id, Progress progress, List<LogEntry> entries) {
-    LogPosition before = member.log.positionAt(progress.next() - 1);
+  private void append(MemberId id, Progress progress, RaftLog log, List<LogEntry> entries) {
+    LogPosition before = log.positionAt(progress.next() - 1);
     long commit = member.log.commit();
     long number = progress.sent(entries, commit);
     member.send(id, new AppendEntries(member.term(), number, before, entries, commit));
@@ -258,9 +264,7 @@ final class Replication {
 
   /** See {@link RoleRules#firstLacking}. */
   LongStream firstLacking() {
-    return peers.values().stream()
-        .mapToLong(
-            peer -> peer.state() == Progress.State.REPLICATE ? peer.match() + 1 : peer.next());
+    return peers.values().stream().flatMapToLong(member.backlog::firstKeptFor);
   }
 
   /**
@@ -269,9 +273,7 @@ final class Replication {
    * resent until then.
    */
   void probe(MemberId id, Progress progress) {
-    if (!isBehindLog(progress)) {
-      append(id, progress, List.of());
-    }
+    member.backlog.logAt(progress.next()).ifPresent(log -> append(id, progress, log, List.of()));
   }
 
   void rejected(Progress progress, AppendEntriesRejected rejection) {
@@ -279,7 +281,9 @@ final class Replication {
     LogPosition agreed = member.log.latestWithTermAtMost(hint.index(), hint.term());
     boolean compacted = agreed.term() > hint.term(); // they match in the compacted part
     long index = compacted ? agreed.index() - 1 : agreed.index();
-    progress.rejected(rejection.number(), Math.min(index, hint.index()));
+    progress.rejected(
+        rejection.number(),
+        member.backlog.latestWithTermAtMost(Math.min(index, hint.index()), hint.term()));
   }
 
   /**

@@ -44,7 +44,7 @@ abstract sealed class RoleRules permits Follower, Candidate, Leader {
     return Long.MAX_VALUE;
   }
 
-  /** For each peer, the first index that it lacks, or will lack after its snapshot transfer. */
+  /** The first index that each peer lacks, if the {@link Backlog} keeps entries for it. */
   LongStream firstLacking() {
     return LongStream.empty();
   }

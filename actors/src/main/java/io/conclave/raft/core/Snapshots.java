@@ -9,8 +9,7 @@ import java.util.Optional;
  * Decides when to take a snapshot and how far to compact the log, and installs snapshots received
  * from other members.
  *
- * <p>The entries that a follower needs after a snapshot are retained while it is transferred and
- * installed, up to a limit. If more is written meanwhile, the follower needs another snapshot.
+ * <p>Compacted entries that a follower still needs go to the {@link Backlog}.
  */
 final class Snapshots {
   /** Delay before a failed snapshot is retried, in election timeouts. */
@@ -19,20 +18,12 @@ final class Snapshots {
   /** The cost of writing a snapshot of this size does not matter. */
   private static final long SMALL_BYTES = 1 << 20;
 
-  /** A smaller store is sent within a second or so, and needs no long log for its followers. */
-  private static final long LARGE_STORE_BYTES = 64 << 20;
-
   /** A log that takes this much heap is worth a snapshot, however few entries it has. */
   private static final long LARGE_LOG_BYTES = 32 << 20;
 
   private final MemberState member;
   private Optional<SnapshotMeta> newest;
   private long newestBytes;
-  private long storeBytes;
-
-  /** The heap size of the entries that only {@link #firstKeptForLagging} retains. */
-  private long laggingBytes;
-
   private long bytesSince;
   private long heapBytesSince;
   private long bootstrapHash;
@@ -113,7 +104,7 @@ final class Snapshots {
   }
 
   private boolean isOverLimit() {
-    return member.log.heapBytes() - laggingBytes >= member.options.compaction().logBytesMax();
+    return member.log.heapBytes() >= member.options.compaction().logBytesMax();
   }
 
   /**
@@ -140,11 +131,7 @@ final class Snapshots {
     if (!isOverLimit()) {
       return false;
     }
-    // The snapshot that is due frees memory too, and spares a lagging follower a long transfer.
-    if (laggingBytes == 0 || member.log.applied() <= covered()) {
-      compactTo(Math.min(covered(), member.log.applied()));
-      laggingBytes = 0;
-    }
+    compactTo(Math.min(covered(), member.log.applied()));
     takeIfDue();
     return isOverLimit();
   }
@@ -209,35 +196,13 @@ final class Snapshots {
       heapBytesSince = member.log.heapBytes(index + 1, member.log.applying());
       long wanted = index - member.options.compaction().catchUpEntries() + 1;
       long first = firstKept(index, Math.min(wanted, member.rules().firstNeeded()));
-      long lagging = firstKeptForLagging(first);
-      laggingBytes = member.log.heapBytes(lagging, first - 1);
-      compactTo(Math.min(lagging - 1, member.log.applied()));
+      compactTo(Math.min(first - 1, member.log.applied()));
     }
     takeIfDue(); // more entries may have been applied meanwhile
   }
 
-  void storeSize(long bytes) {
-    storeBytes = bytes;
-  }
-
-  /**
-   * Returns the lowest index, at most {@code first}, that a peer lacks and the limit allows to
-   * retain.
-   */
-  private long firstKeptForLagging(long first) {
-    long bytesMax = Math.min(member.options.compaction().laggingBytesMax(), storeBytes / 2);
-    return storeBytes < LARGE_STORE_BYTES
-        ? first
-        : member
-            .rules()
-            .firstLacking()
-            .filter(index -> index >= member.log.firstIndex() && index < first)
-            .filter(index -> member.log.heapBytes(index, first - 1) <= bytesMax)
-            .min()
-            .orElse(first);
-  }
-
   private void compactTo(long index) {
+    member.backlog.keepUpTo(index);
     member.log.compactTo(index);
     member.configurations.compactedTo(member.log.before().index());
   }
@@ -273,6 +238,7 @@ final class Snapshots {
     if (member.rules().role() != Role.FOLLOWER) {
       member.becomeFollower(member.term(), MemberId.NONE);
     }
+    member.backlog.dropBefore(Long.MAX_VALUE);
     installing = Optional.of(meta);
     member.disk.restored(meta);
     member.log.restore(position, meta.stamp());
@@ -284,7 +250,6 @@ final class Snapshots {
     newestBytes = Math.min(newestBytes, sizeBytes);
     bytesSince = 0;
     heapBytesSince = 0;
-    laggingBytes = 0;
     acknowledge(position.index());
   }
 

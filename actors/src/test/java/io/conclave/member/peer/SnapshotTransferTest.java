@@ -189,6 +189,11 @@ final class SnapshotTransferTest {
     private int opened;
 
     @Override
+    public BacklogStore backlog() {
+      throw new AssertionError("a transfer needs no backlog");
+    }
+
+    @Override
     public Optional<SnapshotOffer> offer(SnapshotMeta saved) {
       return Optional.empty();
     }

@@ -24,8 +24,7 @@ final class LogLimitTest {
       new RaftOptions(
           RaftOptions.Timing.DEFAULT,
           RaftOptions.Batching.DEFAULT,
-          new RaftOptions.Compaction(
-              10_000, 64 << 20, 5_000, 64 << 20, LOG_BYTES_MAX, 3 * LOG_BYTES_MAX),
+          new RaftOptions.Compaction(10_000, 64 << 20, 5_000, 64 << 20, LOG_BYTES_MAX),
           true);
 
   private final List<Effect.ProposalRefused> refused = new ArrayList<>();
@@ -344,34 +343,6 @@ final class LogLimitTest {
         .mapToLong(send -> ((AppendEntriesResponse) send.message()).matchIndex())
         .max()
         .orElseThrow();
-  }
-
-  /**
-   * Writes and saves snapshots while the third member is silent, and returns what the log holds.
-   */
-  private boolean holdsFirstEntryAfter(int rounds, long storeBytes) {
-    start(SELF, OTHER, new MemberId(3));
-    while (core.role() == Role.FOLLOWER) {
-      tick(1);
-    }
-    hear(new RaftMessage.PreVoteResponse(core.term() + 1, true));
-    hear(new RaftMessage.RequestVoteResponse(core.term(), true));
-    core.step(new Input.StoreSize(storeBytes));
-    long first = core.lastPosition().index();
-    for (int round = 0; round < rounds; round++) {
-      propose(10);
-      acknowledge();
-      saved(core.appliedIndex());
-    }
-    assertEquals(List.of(), refused, "the retained entries must not fill the log");
-    return core.describeSnapshot(first).isPresent();
-  }
-
-  @Test
-  void theLeaderOfALargeStoreRetainsWhatAFollowerLacksUpToALimit() {
-    assertTrue(holdsFirstEntryAfter(5, 1 << 30));
-    assertFalse(holdsFirstEntryAfter(8, 1 << 30));
-    assertFalse(holdsFirstEntryAfter(5, 1 << 20));
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.BacklogStore;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
 import io.conclave.persistence.SnapshotOwner;
@@ -48,6 +49,8 @@ final class SimSnapshotFiles implements SnapshotFiles {
   }
 
   private final int kept;
+  private final BacklogStore backlog = BacklogStore.inHeap();
+
   private final Tally tally;
 
   /** The complete files, oldest first. */
@@ -193,6 +196,11 @@ final class SimSnapshotFiles implements SnapshotFiles {
 
   Optional<File> find(SnapshotMeta meta) {
     return files.stream().filter(file -> file.meta().equals(meta)).findFirst();
+  }
+
+  @Override
+  public BacklogStore backlog() {
+    return backlog;
   }
 
   @Override

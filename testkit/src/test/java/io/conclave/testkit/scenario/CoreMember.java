@@ -147,6 +147,7 @@ final class CoreMember {
           say("refused request %d of term %d: %s".formatted(request.counter(), term, why));
       case Effect.TakeSnapshot() -> takeSnapshot();
       case Effect.InstallSnapshot(var meta) -> say("installed snapshot " + meta.position());
+      case Effect.OnBacklog _ -> throw new AssertionError("scenarios have no backlog");
       case Effect.DropSnapshot(var meta) -> say("dropped snapshot " + meta.position());
       case Effect.OfferSnapshot(var peer, var meta) -> cluster.offer(id, peer, meta);
     }
