@@ -138,6 +138,7 @@ final class TransferredSnapshots implements SnapshotFiles {
    * snapshot saves none of its own, so nothing else would delete them.
    */
   private void requireSpace(long bytes) throws IOException {
+    values.makeRoomFor(bytes);
     try {
       new SnapshotDirectory(directory, 0, reserve, values)
           .requireSpace(bytes + reserve.reserveBytes());
@@ -186,8 +187,13 @@ final class TransferredSnapshots implements SnapshotFiles {
   public synchronized void discard(SnapshotMeta meta) throws IOException {
     ReceivedSnapshot over = completed.get();
     if (over != null && over.is(meta)) {
-      Files.deleteIfExists(over.sent().path()); // an installed file has been renamed
+      boolean isInstalled = !Files.deleteIfExists(over.sent().path()); // then it has been renamed
       completed.set(null);
+      if (isInstalled) {
+        // A member that needs one snapshot after another saves none of its own, which would do
+        // this.
+        new SnapshotDirectory(directory, 0, reserve, values).dropUnneeded();
+      }
     }
   }
 
@@ -206,6 +212,7 @@ final class TransferredSnapshots implements SnapshotFiles {
     SnapshotWriter.finish(named.sent(), owner);
     SnapshotName name = SnapshotName.of(named.sent().offer().meta(), owner);
     DurableFiles.replace(named.sent().path(), name.in(directory));
+    values.installed(name.position().index());
     values.copiedInSnapshots(named.sent().values().containedBytes());
   }
 

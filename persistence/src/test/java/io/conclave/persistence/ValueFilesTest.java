@@ -351,6 +351,25 @@ final class ValueFilesTest {
     assertTrue(restarted.values.usage().diskBytes() < offer.sizeBytes(), "there is one copy");
   }
 
+  @Test
+  void eachInstalledSnapshotFreesTheCopiesOfTheEarlierOnes() throws IOException {
+    member.upgraded();
+    Member follower = new Member("b");
+    for (int round = 1; round <= 4; round++) {
+      member.fill(200);
+      SnapshotOffer offer = member.transferred.offer(member.save()).orElseThrow();
+      assertTrue(fetch(follower, offer, offer.sizeBytes()).finish());
+      follower.transferred.adopt(SnapshotFixture.owner(round, true));
+      KeySpace installed = follower.transferred.receivedTree(offer.meta());
+      follower.transferred.discard(offer.meta());
+      follower.values.makeRoomFor(Long.MAX_VALUE);
+
+      assertTrue(follower.values.usage().diskBytes() < offer.sizeBytes(), "there is one copy");
+      assertTrue(SnapshotDirectory.names(follower.snapshots).size() <= 2);
+      assertEquals(member.tree.keysHash(), installed.keysHash());
+    }
+  }
+
   private Incoming fetch(Member follower, SnapshotOffer offer, long until) throws IOException {
     Incoming incoming = follower.transferred.open(offer);
     while (incoming.length() < until) {

@@ -43,7 +43,8 @@ public interface SnapshotFiles {
   KeySpace receivedTree(SnapshotMeta meta);
 
   /**
-   * Frees the tree of a received snapshot, and deletes its file unless the journal refers to it.
+   * Frees the tree of a received snapshot, and deletes its file unless the journal refers to it. In
+   * that case it deletes the data that the snapshot has replaced.
    */
   void discard(SnapshotMeta arrived) throws IOException;
 

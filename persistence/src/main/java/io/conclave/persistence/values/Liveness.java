@@ -83,6 +83,12 @@ final class Liveness {
     forgetMoves();
   }
 
+  /** Records that a tree from another member has replaced all trees that used these files. */
+  synchronized void replaced(List<ValueFile> files) {
+    dead.addAll(files);
+    forgetMoves();
+  }
+
   synchronized void forgetMoves() {
     moves = new ArrayDeque<>();
   }

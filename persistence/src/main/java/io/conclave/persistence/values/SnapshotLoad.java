@@ -59,6 +59,7 @@ public final class SnapshotLoad implements ValueKeeper {
       return;
     }
     try {
+      log.makeRoomFor(unwrittenBytes);
       written.add(appender.append(unwritten, 0));
       unwritten.forEach(item -> item.value().cache(null));
       unwritten.clear();

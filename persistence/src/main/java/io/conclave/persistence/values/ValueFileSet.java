@@ -159,9 +159,12 @@ final class ValueFileSet {
   /** Closes the deleted files whose grace period has ended, unless they are held. */
   void closeDeleted() throws IOException {
     long openBytes = deleted.values().stream().mapToLong(each -> each.file.size()).sum();
-    long grace = openBytes > disk.spareBytes() / 4 ? SHORT_GRACE_NANOS : GRACE_NANOS;
+    closeDeleted(openBytes > disk.spareBytes() / 4 ? SHORT_GRACE_NANOS : GRACE_NANOS);
+  }
+
+  void closeDeleted(long graceNanos) throws IOException {
     for (Deleted each : deleted.values()) {
-      long due = each.atNanos + grace;
+      long due = each.atNanos + graceNanos;
       if (nanos.getAsLong() - due >= 0
           && holds.values().stream().noneMatch(held -> held.contains(each.file.number()))) {
         deleted.remove(each.file.number());

@@ -202,6 +202,25 @@ public final class ValueLog implements ValueStore {
     }
   }
 
+  /**
+   * Reports that a snapshot from another member is durable and has replaced the log up to {@code
+   * logIndex}. Its tree has copies of all values, so the files of earlier entries are dead.
+   */
+  public void installed(long logIndex) {
+    liveness.replaced(filesBefore(logIndex));
+  }
+
+  /** Returns the size of the files that {@link #installed} would free. */
+  public long bytesBefore(long logIndex) {
+    return filesBefore(logIndex).stream().mapToLong(ValueFile::size).sum();
+  }
+
+  private List<ValueFile> filesBefore(long index) {
+    return files.all().stream()
+        .filter(each -> each.isComplete() && each.lastIndex() < index)
+        .toList();
+  }
+
   /** Forgets the trees of this process, because the member starts again from its disk. */
   public void restart() {
     liveness.restart();
@@ -260,6 +279,7 @@ public final class ValueLog implements ValueStore {
     for (ValueFile file : liveness.dead()) {
       if (numbers.contains(file.number())) {
         files.delete(file);
+        damagedIn(file).forEach(damage::remove);
         liveness.remove(file);
       }
     }
@@ -278,6 +298,13 @@ public final class ValueLog implements ValueStore {
   /** Returns the space of deleted files that no reader needs any more. */
   public void closeDeleted() throws IOException {
     files.closeDeleted();
+  }
+
+  /** Closes the deleted files without waiting for slow readers, unless {@code bytes} fit anyway. */
+  public void makeRoomFor(long bytes) throws IOException {
+    if (disk.spareBytes() < bytes + options.reserveBytes) {
+      files.closeDeleted(0);
+    }
   }
 
   public void close() throws IOException {

@@ -173,6 +173,10 @@ final class SimSnapshotFiles implements SnapshotFiles {
 
   void save(SnapshotMeta meta, Bytes part, SnapshotOwner owner) {
     File file = new File(meta, part, owner, false);
+    if (files.stream()
+        .anyMatch(other -> other.owner().installed() && BY_INDEX.compare(other, file) > 0)) {
+      return; // no recovery reads it, and its value files may be gone
+    }
     files.add(file);
     verified.add(file);
     files.sort(BY_INDEX); // a fetched snapshot may be newer
@@ -299,6 +303,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
             .orElseThrow(() -> new JournalDamage("snapshot %s is missing", meta.position()));
     arriving = Optional.empty();
     save(meta, named.bytes, owner);
+    values.ifPresent(present -> present.log.installed(meta.position().index()));
     values.ifPresent(
         present ->
             present.log.copiedInSnapshots(SimValueSnapshot.decode(named.bytes).containedBytes()));

@@ -105,6 +105,7 @@ final class SimValues {
   /** Builds the tree of a snapshot from a peer; empty if its values can't be stored. */
   Optional<KeySpace> receive(SnapshotMeta meta, Bytes part) {
     host.count(CountedEvent.VALUES_RECEIVED);
+    reclaim(); // what the previous snapshot has replaced
     return load(meta, SimValueSnapshot.decode(part), UNWRITTEN_BYTES_MAX);
   }
 
