@@ -16,6 +16,7 @@ import io.conclave.member.peer.PeerHandshakes;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.metrics.Metrics;
+import io.conclave.member.peer.TreeNotLoaded;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -156,8 +157,7 @@ final class RaftMember implements MemberPort {
     switch (command) {
       case MemberCommand.Flush() -> {
         flushQueued = false;
-        loop.flush();
-        return behavior;
+        return flush();
       }
       case MemberCommand.Stop() -> {
         return Behaviors.stopped();
@@ -191,6 +191,16 @@ final class RaftMember implements MemberPort {
       case MemberCommand.SnapshotUnusable(MemberUnfit cause) -> throw cause;
     }
     return afterInput();
+  }
+
+  private Behavior<MemberCommand> flush() {
+    try {
+      loop.flush();
+      return behavior;
+    } catch (TreeNotLoaded installed) {
+      environment.supervisor().tell(new RaftSupervisor.Reload());
+      return Behaviors.stopped();
+    }
   }
 
   /**

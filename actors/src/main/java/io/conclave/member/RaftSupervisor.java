@@ -59,6 +59,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   private Optional<RecoveryOutcome.Run> founded = Optional.empty();
 
   private boolean failed;
+  private boolean reloading;
   private int failures;
 
   /** A message to the supervisor. */
@@ -89,6 +90,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
 
   /** The member has applied its own removal. */
   record SelfRemoved() implements Command {}
+
+  /** The member has installed a snapshot, which can be loaded only in place of its old tree. */
+  record Reload() implements Command {}
 
   private RaftSupervisor(
       ActorContext<Command> context,
@@ -123,6 +127,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
       case Timer.START -> start();
       case SelfRefused(PeerTransport.SelfRefused refusal) -> onSelfRefused(refusal);
       case SelfRemoved() -> onSelfRemoved();
+      case Reload() -> onReload();
       case Timer.LEAVE -> leave();
       case Timer.FORGIVE -> failures = 0;
       case Stop(ActorRef<Stopped> replyTo) -> {
@@ -304,6 +309,18 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
     return this;
   }
 
+  private void onReload() {
+    if (stopping.isEmpty()) {
+      log(LOG.atInfo())
+          .log(
+              "installed a snapshot of the leader that does not fit beside the old data; no keys"
+                  + " are served while it loads");
+      reloading = true;
+      failed = true;
+      alive.forEach(getContext()::stop);
+    }
+  }
+
   private void fail() {
     failed = true;
     failures++;
@@ -332,7 +349,11 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
       return;
     }
     setup.access().disconnect(new Failure.NotYet(MemberAccess.STARTING));
-    Duration wait = restarts.backoff(failures);
+    if (reloading) {
+      reloading = false;
+      setup.published().tree().set(setup.published().tree().get().withoutKeys());
+    }
+    Duration wait = restarts.backoff(Math.max(1, failures));
     timers.startSingleTimer(Timer.START, wait);
   }
 

@@ -187,7 +187,7 @@ public final class Probes implements RequestHandler {
     if (gateways.agreement().differs()) {
       return Agreement.REFUSAL;
     }
-    return published.caughtUp().isDone()
+    return published.caughtUp().isDone() && !published.tree().get().isPlaceholder()
         ? PASSED
         : "starting: the member is still recovering acknowledged writes";
   }

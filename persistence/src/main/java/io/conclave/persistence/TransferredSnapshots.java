@@ -3,11 +3,13 @@ package io.conclave.persistence;
 import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.HeapTooSmall;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.BacklogStore;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
+import io.conclave.member.peer.TreeNotLoaded;
 import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.SnapshotMeta;
@@ -17,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,8 +46,12 @@ final class TransferredSnapshots implements SnapshotFiles {
    */
   private final AtomicReference<ReceivedSnapshot> completed = new AtomicReference<>();
 
-  /** A fully received snapshot, still without its owner section. */
-  record ReceivedSnapshot(KeySpace tree, SnapshotReader.TransferablePart sent) {
+  /**
+   * A fully received snapshot, still without its owner section.
+   *
+   * @param tree empty if it does not fit beside the old one
+   */
+  private record ReceivedSnapshot(Optional<KeySpace> tree, SnapshotReader.TransferablePart sent) {
     private boolean is(SnapshotMeta meta) {
       return sent.offer().meta().equals(meta);
     }
@@ -149,18 +154,19 @@ final class TransferredSnapshots implements SnapshotFiles {
     }
   }
 
-  /** Fails early if the large values of a complete download can't be copied into value files. */
-  private void requireSpaceForValues(Path path, SnapshotOffer offer) throws IOException {
+  /**
+   * Whether the large values of a complete download fit beside those of the old tree.
+   *
+   * @throws IOException if they do not even fit in their place
+   */
+  private boolean hasSpaceForBoth(Path path, SnapshotOffer offer) throws IOException {
     if (reserve.fits(offer.sizeBytes() + reserve.reserveBytes())) {
-      return;
+      return true;
     }
-    new SnapshotDirectory(directory, 0, reserve, values).reclaimCopies();
-    try {
-      requireSpace(
-          SnapshotReader.readTransferablePart(path, piece -> {}).values().containedBytes());
-    } catch (DamagedData damaged) {
-      // The check that follows reports it and deletes the file.
-    }
+    long bytes = readOffered(path, offer, piece -> {}).values().containedBytes();
+    requireSpace(bytes - values.bytesBefore(offer.meta().position().index()));
+    values.makeRoomFor(bytes);
+    return reserve.fits(bytes + reserve.reserveBytes());
   }
 
   /** Returns the tree of the received snapshot. Unlike the other methods, it does no file I/O. */
@@ -171,7 +177,7 @@ final class TransferredSnapshots implements SnapshotFiles {
         received != null && received.is(meta),
         "snapshot %s has not been received",
         meta.position());
-    return received.tree();
+    return received.tree().orElseThrow(TreeNotLoaded::new);
   }
 
   /**
@@ -201,32 +207,32 @@ final class TransferredSnapshots implements SnapshotFiles {
    * Makes the received snapshot a regular one of this member, now that the journal refers to it.
    */
   void adopt(SnapshotOwner owner) throws IOException {
-    adopt(completed.get(), owner);
+    adopt(completed.get().sent(), owner);
   }
 
-  /**
-   * Makes {@code named} a regular snapshot. Recovery passes the result of {@link
-   * #read(SnapshotMeta)}.
-   */
-  void adopt(ReceivedSnapshot named, SnapshotOwner owner) throws IOException {
-    SnapshotWriter.finish(named.sent(), owner);
-    SnapshotName name = SnapshotName.of(named.sent().offer().meta(), owner);
-    DurableFiles.replace(named.sent().path(), name.in(directory));
+  private void adopt(SnapshotReader.TransferablePart sent, SnapshotOwner owner) throws IOException {
+    SnapshotWriter.finish(sent, owner);
+    SnapshotName name = SnapshotName.of(sent.offer().meta(), owner);
+    DurableFiles.replace(sent.path(), name.in(directory));
     values.installed(name.position().index());
-    values.copiedInSnapshots(named.sent().values().containedBytes());
+    values.copiedInSnapshots(sent.values().containedBytes());
   }
 
   /**
-   * Reads a received snapshot that the journal refers to, but that was not adopted before the
-   * member stopped.
+   * Adopts and loads a received snapshot that the journal refers to, but that was not adopted
+   * before the member stopped.
    *
    * @throws DamagedData if it is missing or damaged, because no other snapshot can replace it
    */
-  ReceivedSnapshot read(SnapshotMeta meta) throws IOException {
-    return load(find(directory, meta), any -> true);
+  KeySpace recover(SnapshotMeta meta, SnapshotOwner owner) throws IOException {
+    adopt(SnapshotReader.readTransferablePart(find(directory, meta), piece -> {}), owner);
+    return new SnapshotDirectory(directory, 0, reserve, values)
+        .load(Long.MAX_VALUE)
+        .orElseThrow()
+        .tree();
   }
 
-  /** Returns the file that {@link #read(SnapshotMeta)} reads. */
+  /** Returns the file that {@link #recover} reads. */
   static Path find(Path directory, SnapshotMeta meta) throws IOException {
     for (Path file : DurableFiles.list(directory)) {
       String name = file.getFileName().toString();
@@ -238,19 +244,26 @@ final class TransferredSnapshots implements SnapshotFiles {
         "The snapshot at " + meta.position() + " that came from another member is missing.");
   }
 
-  private ReceivedSnapshot load(Path file, Predicate<SnapshotOffer> isExpected) throws IOException {
+  private ReceivedSnapshot load(Path file, SnapshotOffer offer) throws IOException {
     new SnapshotDirectory(directory, 0, reserve, values).reclaimCopies();
-    var loaded =
-        TreeLoader.load(
-            values,
-            parts -> {
-              var sent = SnapshotReader.readTransferablePart(file, parts);
-              if (!isExpected.test(sent.offer()) || !sent.values().files().isEmpty()) {
-                throw new DamagedData("The received file does not match the offer.");
-              }
-              return sent;
-            });
-    return new ReceivedSnapshot(loaded.tree(), loaded.file());
+    try {
+      if (hasSpaceForBoth(file, offer)) {
+        var loaded = TreeLoader.loadWhileServing(values, parts -> readOffered(file, offer, parts));
+        return new ReceivedSnapshot(Optional.of(loaded.tree()), loaded.file());
+      }
+    } catch (HeapTooSmall besideTheOldTree) {
+      // The restart that follows the installation refuses a tree that does not fit alone.
+    }
+    return new ReceivedSnapshot(Optional.empty(), readOffered(file, offer, piece -> {}));
+  }
+
+  private static SnapshotReader.TransferablePart readOffered(
+      Path file, SnapshotOffer offer, SnapshotReader.Parts parts) throws IOException {
+    var sent = SnapshotReader.readTransferablePart(file, parts);
+    if (!sent.offer().equals(offer) || !sent.values().files().isEmpty()) {
+      throw new DamagedData("The received file does not match the offer.");
+    }
+    return sent;
   }
 
   /**
@@ -258,7 +271,7 @@ final class TransferredSnapshots implements SnapshotFiles {
    */
   private Optional<ReceivedSnapshot> check(SnapshotOffer offer, Path path) throws IOException {
     try {
-      return Optional.of(load(path, offer::equals));
+      return Optional.of(load(path, offer));
     } catch (DamagedData | MalformedData unusable) {
       LOG.atWarn()
           .addKeyValue("snapshot", offer.meta().position())
@@ -299,7 +312,6 @@ final class TransferredSnapshots implements SnapshotFiles {
       channel.force(true);
       channel.close();
       DurableFiles.forceDirectory(directory);
-      requireSpaceForValues(path, offer);
       Optional<ReceivedSnapshot> checked = check(offer, path);
       checked.ifPresentOrElse(completed::set, () -> path.toFile().delete());
       return checked.isPresent();

@@ -17,7 +17,11 @@ import java.io.UncheckedIOException;
  * files, and the values that the snapshot contains are copied there.
  */
 final class TreeLoader implements SnapshotReader.Parts {
+  /** A member that serves keeps this part of its heap free for requests and entries. */
+  private static final int SERVING_DIVISOR = 8;
+
   private final ValueLog values;
+  private final long freeBytesMin;
   private SnapshotLoad copies;
   private TreeCodec.Reader reader;
 
@@ -28,7 +32,8 @@ final class TreeLoader implements SnapshotReader.Parts {
    */
   record Result<T>(T file, KeySpace tree, Closeable copies) {}
 
-  private TreeLoader(ValueLog values) {
+  private TreeLoader(ValueLog values, long freeBytesMin) {
+    this.freeBytesMin = freeBytesMin;
     this.values = values;
   }
 
@@ -39,8 +44,19 @@ final class TreeLoader implements SnapshotReader.Parts {
    * @throws HeapTooSmall if the keys do not fit the heap
    */
   static <T> Result<T> load(ValueLog values, SnapshotReader.Source<T> source) throws IOException {
+    return load(values, 0, source);
+  }
+
+  /** Like {@link #load(ValueLog, SnapshotReader.Source)}, beside the work of a started member. */
+  static <T> Result<T> loadWhileServing(ValueLog values, SnapshotReader.Source<T> source)
+      throws IOException {
+    return load(values, Runtime.getRuntime().maxMemory() / SERVING_DIVISOR, source);
+  }
+
+  private static <T> Result<T> load(
+      ValueLog values, long freeBytesMin, SnapshotReader.Source<T> source) throws IOException {
     try {
-      return build(new TreeLoader(values), source);
+      return build(new TreeLoader(values, freeBytesMin), source);
     } catch (HeapRoom.Exhausted full) {
       throw HeapRoom.refusal(source, false);
     }
@@ -75,7 +91,7 @@ final class TreeLoader implements SnapshotReader.Parts {
 
   @Override
   public void tree(Bytes piece) {
-    HeapRoom.require(reader.unbuiltBytes());
+    HeapRoom.require(reader.unbuiltBytes() + freeBytesMin);
     reader.accept(piece);
   }
 

@@ -89,6 +89,7 @@ public final class KeySpace {
   private final StoreStats stats;
   private final ClusterState cluster;
   private final AuthState auth;
+  private final boolean hasKeys;
 
   KeySpace(
       long index,
@@ -109,6 +110,20 @@ public final class KeySpace {
     this.stats = stats;
     this.cluster = cluster;
     this.auth = auth;
+    this.hasKeys = true;
+  }
+
+  private KeySpace(KeySpace whole) {
+    this.index = whole.index;
+    this.stamp = whole.stamp;
+    this.root = Directory.EMPTY_ROOT;
+    this.leases = Leases.NONE;
+    this.history = whole.history;
+    this.changes = whole.changes;
+    this.stats = whole.stats;
+    this.cluster = whole.cluster;
+    this.auth = whole.auth;
+    this.hasKeys = false;
   }
 
   /**
@@ -187,6 +202,19 @@ public final class KeySpace {
   public KeySpace continuedFor(Membership founders) {
     ClusterState own = cluster.restoredFor(founders);
     return new KeySpace(index, stamp, root, leases, history, changes, stats, own, auth);
+  }
+
+  /**
+   * Returns a placeholder without keys and leases, which a member publishes while it needs their
+   * memory to load a snapshot. Members, users and watches go on working with it.
+   */
+  public KeySpace withoutKeys() {
+    return new KeySpace(this);
+  }
+
+  /** Whether this is the result of {@link #withoutKeys}, from which no client may read keys. */
+  public boolean isPlaceholder() {
+    return !hasKeys;
   }
 
   /** Starts a batch for applying several commands. This version stays unchanged. */

@@ -39,6 +39,8 @@ public interface SnapshotFiles {
   /**
    * Returns the tree of a snapshot that was received and verified. It stays in memory until {@link
    * #discard}. Never blocks.
+   *
+   * @throws TreeNotLoaded if there was no room for it
    */
   KeySpace receivedTree(SnapshotMeta meta);
 

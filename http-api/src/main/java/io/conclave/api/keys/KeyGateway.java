@@ -16,6 +16,7 @@ import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.ResultSize;
+import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.member.MemberView;
 import io.conclave.metrics.Metrics;
@@ -129,12 +130,14 @@ public final class KeyGateway {
   private MemberReply<Latest> confirmedOrLocal(MemberReply<KeySpace> reply) {
     MemberView view = gateways.published().view().get();
     var applied = new LogPosition(view.term(), view.appliedIndex());
+    KeySpace local = newest();
     return switch (reply) {
       case MemberReply.Done(KeySpace tree, LogPosition position) ->
           new MemberReply.Done<>(new Latest(tree, position, true), position);
-      case MemberReply.Failed(Failure why) when view.hasLeader() -> new MemberReply.Failed<>(why);
+      case MemberReply.Failed(Failure why) when local.isPlaceholder() || view.hasLeader() ->
+          new MemberReply.Failed<>(why);
       case MemberReply.Failed<KeySpace> failed ->
-          new MemberReply.Done<>(new Latest(newest(), applied, false), applied);
+          new MemberReply.Done<>(new Latest(local, applied, false), applied);
     };
   }
 
@@ -144,6 +147,9 @@ public final class KeyGateway {
    */
   public <A> CompletionStage<A> read(
       KeySpace tree, KeyRequest.Get get, Function<Lookup, A> toResponse) {
+    if (tree.isPlaceholder()) {
+      return values.respond(refused(MemberAccess.STARTING), toResponse);
+    }
     long quick = get.quorum() ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
     long bytes = tree.treeBytes(get.key());
     if (bytes <= ResponseBudget.SMALL_BYTES) {
@@ -209,8 +215,11 @@ public final class KeyGateway {
    * waiting read keeps an old tree alive.
    */
   private Lookup tooLate() {
+    return refused(new Failure.NotTaken(false, false).cause());
+  }
+
+  private Lookup refused(String cause) {
     counters.fail();
-    String cause = new Failure.NotTaken(false, false).cause();
     return new Lookup.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, cause, 0));
   }
 

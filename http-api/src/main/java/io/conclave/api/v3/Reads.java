@@ -9,6 +9,7 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.LongReply.Refused;
@@ -143,14 +144,14 @@ final class Reads {
       Permission needed,
       Function<Caller, CompletionStage<Reply>> read) {
     Caller caller = access.caller(from, tree);
-    Optional<Status> refusal = refusal(caller, tree, needed);
+    Optional<Status> refusal = keysRefusal(caller, tree, needed);
     return refusal.isPresent() ? Reply.now(new Reply.Failed(refusal.get())) : read.apply(caller);
   }
 
   /** Returns the newest tree of this member to a call that reads repeatedly. */
   KeySpace newest(Caller caller, Permission needed) throws Refused {
     KeySpace tree = keys.newest();
-    Optional<Status> refusal = refusal(caller, tree, needed);
+    Optional<Status> refusal = keysRefusal(caller, tree, needed);
     if (refusal.isPresent()) {
       throw new Refused(refusal.get());
     }
@@ -162,7 +163,16 @@ final class Reads {
    * last known permissions count however old they are, so that leases outlive a full disk.
    */
   boolean mayRenew(Caller caller, long lease) {
-    return keys.newest().allows(caller, new Command.Revoke(lease));
+    KeySpace tree = keys.newest();
+    return tree.isPlaceholder()
+        ? !tree.auth().isEnabled()
+        : tree.allows(caller, new Command.Revoke(lease));
+  }
+
+  private Optional<Status> keysRefusal(Caller caller, KeySpace tree, Permission needed) {
+    return tree.isPlaceholder()
+        ? Optional.of(Writes.unavailable(MemberAccess.STARTING))
+        : refusal(caller, tree, needed);
   }
 
   /** The check itself. Watches call it with the tree that their event loop shares among them. */
