@@ -298,6 +298,19 @@ final class SimMember implements MemberPort {
     host.disk().snapshots.discard(arrived);
   }
 
+  @Override
+  public void backlog(Effect.OnBacklog task) {
+    host.disk()
+        .snapshots
+        .backlog()
+        .carryOut(task)
+        .ifPresent(
+            result ->
+                life.after(
+                    cluster.random.nextInt(2000),
+                    () -> deliver(member -> member.backlogRead(result))));
+  }
+
   /** Looks up a snapshot file. Sometimes this outlasts the offer's timeout, as on a slow disk. */
   @Override
   public void findSnapshot(SnapshotMeta saved, MemberId to) {

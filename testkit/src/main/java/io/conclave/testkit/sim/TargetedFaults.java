@@ -93,6 +93,7 @@ final class TargetedFaults {
       case Effect.Send ignored -> 0;
       case Effect.ProposalRefused ignored -> 0;
       case Effect.DropSnapshot ignored -> 0;
+      case Effect.OnBacklog ignored -> 0;
     };
   }
 
