@@ -60,7 +60,7 @@ final class TransferredSnapshots implements SnapshotFiles {
   TransferredSnapshots(Path directory, DiskReserve reserve, ValueLog values) {
     this.values = values;
     this.directory = directory;
-    this.reserve = reserve;
+    this.reserve = reserve.floor();
     this.backlog = new BacklogFiles(directory, reserve);
     this.served = new ServedSnapshots(directory, values);
   }

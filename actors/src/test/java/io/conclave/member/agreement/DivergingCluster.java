@@ -214,7 +214,9 @@ final class DivergingCluster {
           8 * ELECTION_TICKS,
           () -> {
             member(to).snapshots.put(snapshot.position(), snapshots.get(snapshot.position()));
-            member(to).core.step(new Input.SnapshotReceived(snapshot, 1));
+            member(to)
+                .core
+                .step(new Input.SnapshotReceived(snapshot, 1, snapshot.position().term()));
             member(to).flush();
           });
     }
