@@ -104,4 +104,9 @@ public record MemberStatus(
     Long value = figures.get(figure);
     return value == null ? OptionalLong.empty() : OptionalLong.of(value);
   }
+
+  /** Whether the member's disk has less free space than its reserve. */
+  public boolean isDiskFull() {
+    return get(Figure.DISK_FREE).orElse(Long.MAX_VALUE) < get(Figure.DISK_RESERVE).orElse(0);
+  }
 }

@@ -250,16 +250,16 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
                   + " larger --quota-backend-bytes.")
               .formatted(100 * quota, name, isFull && heap <= quota ? refuses : ""));
     }
-    if (isDiskFull(status)) {
+    if (status.isDiskFull()) {
       findings.add(
-          "the disk of %s is full, so it refuses writes: free some space; no restart is needed."
+          "the disk of %s is full, so it refuses writes: delete keys and compact, or enlarge it; no restart is needed."
               .formatted(name));
     }
     if (status.get(Figure.DIFFERS).orElse(0) > 0) {
       findings.add(
           ("the data of %s differs from the majority's (alarm CORRUPT), so it serves no keys until"
-               + " it has fetched their data: keep the other members running, and check its"
-               + " hardware.")
+                  + " it has fetched their data: keep the other members running, and check its"
+                  + " hardware.")
               .formatted(name));
     }
     if (status.get(Figure.NO_MAJORITY).orElse(0) > 0) {
@@ -284,12 +284,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   }
 
   private static boolean refusesKeys(MemberStatus status) {
-    return status.get(Figure.NO_SPACE).orElse(0) > 0 && !isDiskFull(status);
-  }
-
-  private static boolean isDiskFull(MemberStatus status) {
-    return status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
-        < status.get(Figure.DISK_RESERVE).orElse(0);
+    return status.get(Figure.NO_SPACE).orElse(0) > 0 && !status.isDiskFull();
   }
 
   private static double heap(MemberStatus status) {

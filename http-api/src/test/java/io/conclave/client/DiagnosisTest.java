@@ -193,4 +193,16 @@ final class DiagnosisTest {
   private static List<MemberReport> with(List<MemberReport> members, MemberReport more) {
     return Stream.concat(members.stream(), Stream.of(more)).toList();
   }
+
+  @Test
+  void membersWithDifferentDataAreAtRisk() {
+    for (Figure figure : List.of(Figure.DIFFERS, Figure.NO_MAJORITY)) {
+      MemberReport other =
+          running(3, new MemberStatus(Role.FOLLOWER, "", Map.of(figure, 1L), Map.of()), 0);
+      Diagnosis diagnosis = Diagnosis.of(with(well(2), other));
+      assertEquals(
+          "At risk: 3 of 3 members reachable, but their data differs.", diagnosis.headline());
+      assertTrue(diagnosis.findings().getFirst().contains("alarm CORRUPT"));
+    }
+  }
 }
