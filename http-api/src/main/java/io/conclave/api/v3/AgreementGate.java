@@ -5,6 +5,7 @@ import io.conclave.member.agreement.Agreement;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
@@ -30,6 +31,9 @@ public final class AgreementGate implements Calls {
   private final Calls calls;
   private final Set<GatedStream> streams = ConcurrentHashMap.newKeySet();
 
+  /** The calls that wait, above all for a lock, which wrong data could grant twice. */
+  private final Set<LongReply> waiting = ConcurrentHashMap.newKeySet();
+
   /** Only the member's thread uses this field. */
   private boolean hasDiffered;
 
@@ -46,6 +50,7 @@ public final class AgreementGate implements Calls {
     }
     if (differs) {
       streams.forEach(GatedStream::refuse);
+      waiting.forEach(reply -> reply.abort(REFUSED));
     }
     hasDiffered = differs;
   }
@@ -56,7 +61,18 @@ public final class AgreementGate implements Calls {
             && !OPEN_SERVICES.contains(call.service())
             && !call.name().equals("Authenticate")
         ? Reply.now(Reply.failed(REFUSED.code(), REFUSED.message()))
-        : calls.handle(call, request, from);
+        : tracked(calls.handle(call, request, from));
+  }
+
+  private CompletionStage<Reply> tracked(CompletionStage<Reply> reply) {
+    if (reply instanceof LongReply longReply) {
+      waiting.add(longReply);
+      longReply.whenComplete((done, failure) -> waiting.remove(longReply));
+      if (gateways.agreement().differs()) { // the result has changed meanwhile
+        longReply.abort(REFUSED);
+      }
+    }
+    return reply;
   }
 
   @Override

@@ -30,18 +30,29 @@ public final class LongReply extends CompletableFuture<Reply> {
     }
   }
 
-  private LongReply() {}
+  private final Thread thread;
+
+  private LongReply(Work work) {
+    this.thread = Thread.ofVirtual().unstarted(() -> complete(result(work)));
+  }
 
   public static LongReply of(Work work) {
-    LongReply reply = new LongReply();
-    Thread thread = Thread.ofVirtual().start(() -> reply.complete(result(work)));
+    LongReply reply = new LongReply(work);
+    reply.thread.start();
     reply.whenComplete(
         (done, why) -> {
           if (reply.isCancelled()) {
-            thread.interrupt();
+            reply.thread.interrupt();
           }
         });
     return reply;
+  }
+
+  /** Fails the call, and interrupts its work. */
+  public void abort(Status status) {
+    if (complete(new Reply.Failed(status))) {
+      thread.interrupt();
+    }
   }
 
   private static Reply result(Work work) {

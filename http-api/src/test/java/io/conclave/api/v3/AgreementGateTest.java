@@ -1,0 +1,59 @@
+package io.conclave.api.v3;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.api.routes.TestServer;
+import io.conclave.member.agreement.Agreement;
+import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LongReply;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.StreamedCall;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class AgreementGateTest {
+  private final CountDownLatch ended = new CountDownLatch(2);
+
+  private final class Endless implements Calls {
+    @Override
+    public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+      return LongReply.of(
+          () -> {
+            try {
+              new CountDownLatch(1).await();
+              return request;
+            } finally {
+              ended.countDown();
+            }
+          });
+    }
+
+    @Override
+    public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+      return HealthCalls.watch();
+    }
+  }
+
+  @Test
+  void waitingCallsAndIdleStreamsEndWhenTheMemberDiffers() throws InterruptedException {
+    try (TestServer server = TestServer.start()) {
+      var gate = new AgreementGate(server.gateways(), new OldTrees(), new Endless());
+      var lock =
+          gate.handle(
+              EtcdApi.ofGateway("lock/lock").orElseThrow(), Message.of("LockRequest"), null);
+      var watch = gate.open(EtcdApi.ofGateway("watch").orElseThrow(), null, ended::countDown);
+
+      server.gateways().published().agreement().set(new Agreement(Agreement.Verdict.DIFFERS, 5));
+
+      assertTrue(ended.await(30, TimeUnit.SECONDS));
+      assertTrue(watch.end().orElseThrow().message().endsWith(Agreement.REFUSAL));
+      assertEquals(new Reply.Failed(watch.end().orElseThrow()), lock.toCompletableFuture().join());
+    }
+  }
+}
