@@ -20,6 +20,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles.Incoming;
+import io.conclave.member.peer.TreeNotLoaded;
 import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
@@ -368,6 +369,39 @@ final class ValueFilesTest {
       assertTrue(SnapshotDirectory.names(follower.snapshots).size() <= 2);
       assertEquals(member.tree.keysHash(), installed.keysHash());
     }
+  }
+
+  @Test
+  void valuesThatDoNotFitBesideTheOldOnesAreLoadedInTheirPlace() throws IOException {
+    member.upgraded().fill(300);
+    SnapshotOffer offer = member.transferred.offer(member.save()).orElseThrow();
+    Member follower = new Member("b").upgraded();
+    follower.fill(250);
+    follower.save();
+    fetch(follower, offer, offer.sizeBytes()).close();
+    var tight = new DiskReserve(List.of(new FreeSpace(offer.sizeBytes() / 2)), 0);
+    var files = new TransferredSnapshots(follower.snapshots, tight, follower.values);
+
+    assertTrue(files.open(offer).finish());
+    assertThrows(TreeNotLoaded.class, () -> files.receivedTree(offer.meta()));
+    KeySpace loaded = files.recover(offer.meta(), SnapshotFixture.owner(1000, true));
+
+    assertEquals(member.tree.keysHash(), loaded.keysHash());
+    assertTrue(follower.values.usage().diskBytes() < offer.sizeBytes() + FILE_BYTES);
+  }
+
+  @Test
+  void aSnapshotThatNeedsSpaceDoesNotWaitForReadersOfDeletedFiles() throws IOException {
+    member.upgraded().fill(200);
+    Value old = member.value(0);
+    member.fill(200);
+    member.settle();
+    member.values.makeRoomFor(1);
+    assertEquals(VALUE_BYTES, old.read().length());
+
+    member.values.makeRoomFor(Long.MAX_VALUE);
+
+    assertThrows(UnreadableValue.class, old::read);
   }
 
   private Incoming fetch(Member follower, SnapshotOffer offer, long until) throws IOException {
