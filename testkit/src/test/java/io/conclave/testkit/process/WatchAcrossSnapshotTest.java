@@ -41,6 +41,7 @@ class WatchAcrossSnapshotTest {
   private static final List<String> SMALL_LOG =
       List.of(
           "-Dconclave.raft.snapshot.catch-up-entries=5",
+          "-Dconclave.raft.snapshot.lagging-bytes-max=0",
           "-Dconclave.raft.snapshot.catch-up-bytes-max=1KiB",
           "-Dconclave.raft.snapshot.growth-max=1KiB");
 
