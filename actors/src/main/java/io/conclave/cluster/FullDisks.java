@@ -1,6 +1,5 @@
 package io.conclave.cluster;
 
-import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.member.Publications;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -22,14 +21,8 @@ public final class FullDisks {
         running.stream()
             .filter(id -> !id.equals(statuses.self()))
             .flatMap(id -> statuses.of(id).stream())
-            .filter(known -> known.isCurrent() && isFull(known.status()))
+            .filter(known -> known.isCurrent() && known.status().isDiskFull())
             .count();
     return full > 0 && running.size() - full < membership.quorum();
-  }
-
-  /** Whether the member refuses to store data for lack of disk space. */
-  public static boolean isFull(MemberStatus status) {
-    return status.get(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
-        < status.get(Figure.DISK_RESERVE).orElse(0);
   }
 }
