@@ -57,6 +57,12 @@ public record Certificates(Path directory) {
         "--peer-trusted-ca-file=" + file("ca.crt"));
   }
 
+  /** Returns the flags with which a v3 command of {@code conclavectl} uses these certificates. */
+  public List<String> clientFlags() {
+    return List.of(
+        "--cacert=" + file("ca.crt"), "--cert=" + file("me.crt"), "--key=" + file("me.key"));
+  }
+
   private String file(String name) {
     return directory.resolve(name).toString();
   }

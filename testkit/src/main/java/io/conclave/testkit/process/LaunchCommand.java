@@ -128,6 +128,14 @@ public record LaunchCommand(List<String> words, String scheme) {
     return List.of("-classpath", own);
   }
 
+  /** Returns the {@code conclavectl} of this build, or the one beside {@code conclave.launcher}. */
+  public static Path conclavectl() throws IOException {
+    String launcher = System.getProperty("conclave.launcher", "");
+    return launcher.isBlank()
+        ? projectRoot().resolve("deploy/bin/conclavectl")
+        : Path.of(launcher).resolveSibling("conclavectl");
+  }
+
   /** Returns this command prefixed by another one, such as a tracer with its flags. */
   public LaunchCommand under(List<String> runner) {
     List<String> longer = new ArrayList<>(runner);

@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Removes and adds members through the members API. Requests go to each member in turn, since any
- * of them may be down or cut off. For one thread.
+ * Removes, adds and updates members through the members API. Requests go to each member in turn,
+ * since any of them may be down or cut off. For one thread.
  */
 final class MemberChanges {
   private static final String PATH = "/v2/members";
@@ -75,15 +75,30 @@ final class MemberChanges {
 
   /** Returns when the addition is committed. A conflict means that an earlier attempt succeeded. */
   void add(URI peerUrl) throws TimeoutException, InterruptedException {
-    WireRequest request =
-        new WireRequest(
-            "POST",
-            PATH,
-            List.of(new WireHeader("Content-Type", "application/json")),
-            Optional.of(Bytes.utf8("{\"peerURLs\":[\"" + peerUrl + "\"]}")));
+    WireRequest request = withPeerUrl("POST", PATH, peerUrl);
     repeat(
         "add the member " + peerUrl,
         member -> Optional.of(send(member, request).status()).filter(Set.of(201, 409)::contains));
+  }
+
+  /** Returns when the member at {@code via} has acknowledged the new peer URL of {@code id}. */
+  void update(String id, URI peerUrl, URI via) throws TimeoutException, InterruptedException {
+    WireRequest request = withPeerUrl("PUT", PATH + "/" + id, peerUrl);
+    repeat(
+        "update the member " + id,
+        _ -> Optional.of(send(via, request).status()).filter(Set.of(204, 409)::contains));
+  }
+
+  void forgetRemovals() {
+    removedIds.clear();
+  }
+
+  private static WireRequest withPeerUrl(String method, String path, URI peerUrl) {
+    return new WireRequest(
+        method,
+        path,
+        List.of(new WireHeader("Content-Type", "application/json")),
+        Optional.of(Bytes.utf8("{\"peerURLs\":[\"" + peerUrl + "\"]}")));
   }
 
   private static Optional<String> remove(String id, URI member) throws IOException {

@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,6 +61,15 @@ public final class Torture implements Callable<Integer> {
               + " leader-partition, one-way, stall, forget, replace, leader-replace,"
               + " partition-replace")
   private List<String> faults;
+
+  @Option(
+      names = "--operator",
+      split = ",",
+      paramLabel = "ACTION",
+      description =
+          "instead of faults, carry out an operator's actions in random order: all, or some of"
+              + " backup, restore, cold-backup, cold-restore, replace, copy, change-address")
+  private List<String> operator = List.of();
 
   @Option(
       names = "--rate",
@@ -157,8 +168,10 @@ public final class Torture implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     TorturePlan plan;
+    List<OperatorAction> actions;
     try {
       plan = plan();
+      actions = OperatorAction.parse(operator);
     } catch (IllegalArgumentException e) {
       System.err.println(e.getMessage());
       return CommandLine.ExitCode.USAGE;
@@ -167,12 +180,18 @@ public final class Torture implements Callable<Integer> {
         dataDirectory.isPresent()
             ? Files.createDirectories(dataDirectory.get())
             : Files.createTempDirectory("conclave-torture");
-    return measure.isPresent() ? measure(measure.get(), plan, home) : torture(plan, home);
+    return measure.isPresent() ? measure(measure.get(), plan, home) : torture(plan, actions, home);
   }
 
-  private int torture(TorturePlan plan, Path home) throws IOException, InterruptedException {
+  private int torture(TorturePlan plan, List<OperatorAction> actions, Path home)
+      throws IOException, InterruptedException {
     System.out.println("seed " + plan.seed());
-    TortureRun.Outcome outcome = new TortureRun(plan, home, System.out::println).run();
+    SplittableRandom random = new SplittableRandom(plan.seed());
+    Supplier<OperatorAction> next = () -> actions.get(random.nextInt(actions.size()));
+    TortureRun.Outcome outcome =
+        actions.isEmpty()
+            ? new TortureRun(plan, home, System.out::println).run()
+            : new OperatorRun(plan, next, home, System.out::println).run();
     outcome.summary().forEach(System.out::println);
     if (outcome.violations().isEmpty()) {
       System.out.println("violations: 0");
@@ -233,6 +252,9 @@ public final class Torture implements Callable<Integer> {
   private TorturePlan plan() {
     if (kills < 1 || kills > 1_000) {
       throw new IllegalArgumentException("--kills must be 1 to 1000, not " + kills);
+    }
+    if (!operator.isEmpty() && (measure.isPresent() || !faults.equals(List.of("all")))) {
+      throw new IllegalArgumentException("--operator cannot be combined with --fault or --measure");
     }
     List<Fault> chosen = faults.equals(List.of("none")) ? List.of() : Fault.parse(faults);
     long number = seed.orElseGet(() -> System.nanoTime() & 0xffff_ffffL);

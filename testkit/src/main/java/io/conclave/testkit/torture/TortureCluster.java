@@ -34,6 +34,7 @@ final class TortureCluster implements AutoCloseable {
 
   private final List<MemberProcess> members;
   private final List<PeerRelay> relays;
+  private final Optional<Certificates> certificates;
   private final boolean[] running;
   private final MemberChanges changes;
 
@@ -43,9 +44,11 @@ final class TortureCluster implements AutoCloseable {
   /** The value of {@code --initial-cluster-state} for each member. */
   private final String[] clusterStates;
 
-  private TortureCluster(List<MemberProcess> members, List<PeerRelay> relays) {
+  private TortureCluster(
+      List<MemberProcess> members, List<PeerRelay> relays, Optional<Certificates> certificates) {
     this.members = List.copyOf(members);
-    this.relays = List.copyOf(relays);
+    this.relays = new ArrayList<>(relays);
+    this.certificates = certificates;
     this.running = new boolean[members.size()];
     this.changes = new MemberChanges(clientUrls(), this::requireAlive);
     this.clusterStates = new String[members.size()];
@@ -71,7 +74,7 @@ final class TortureCluster implements AutoCloseable {
       members.add(MemberProcess.prepare(command, name, directory));
       relays.add(PeerRelay.open(members.get(member).peerUrl(), size));
     }
-    return new TortureCluster(members, relays);
+    return new TortureCluster(members, relays, certificates);
   }
 
   static String name(int member) {
@@ -90,24 +93,59 @@ final class TortureCluster implements AutoCloseable {
     return members.get(member).pid();
   }
 
-  /** Starts a member on its existing data. */
-  void start(int member) throws IOException {
+  Path dataDirectory(int member) {
+    return members.get(member).dataDirectory();
+  }
+
+  /** Returns the directory that etcd's runbooks treat as a member's data. */
+  Path memberDirectory(int member) {
+    return dataDirectory(member).resolve("member");
+  }
+
+  /** Returns the flags with which {@code conclavectl} connects to a member. */
+  List<String> clientFlags(int member) {
+    List<String> flags = new ArrayList<>(List.of("--endpoints=" + clientUrls().get(member)));
+    certificates.ifPresent(files -> flags.addAll(files.clientFlags()));
+    return flags;
+  }
+
+  /** Returns the flags that name the current peer URLs of a member and of all others. */
+  List<String> peerFlags(int member) {
     String all =
         IntStream.range(0, size())
             .mapToObj(other -> name(other) + "=" + relays.get(other).url())
             .collect(Collectors.joining(","));
     String own = relays.get(member).url().toString();
-    members
-        .get(member)
-        .start(
-            List.of(
-                "--initial-advertise-peer-urls",
-                own,
-                "--initial-cluster",
-                all,
-                "--initial-cluster-state",
-                clusterStates[member]));
+    return List.of("--initial-advertise-peer-urls", own, "--initial-cluster", all);
+  }
+
+  /** Starts a member on its existing data. */
+  void start(int member) throws IOException {
+    List<String> flags = new ArrayList<>(peerFlags(member));
+    flags.addAll(List.of("--initial-cluster-state", clusterStates[member]));
+    members.get(member).start(flags);
     running[member] = true;
+  }
+
+  /** Restarts a member at a new peer URL, and then registers that URL through the member itself. */
+  void changeAddress(int member) throws IOException, InterruptedException, TimeoutException {
+    String id = changes.id(relays.get(member).url());
+    kill(member);
+    relays.set(member, PeerRelay.open(members.get(member).peerUrl(), size())).close();
+    start(member);
+    changes.update(id, relays.get(member).url(), clientUrls().get(member));
+  }
+
+  /** Kills all members so that they can be restored, which may bring removed ids back. */
+  void killForRestore() throws InterruptedException {
+    killAll();
+    changes.forgetRemovals();
+  }
+
+  void killAll() throws InterruptedException {
+    for (int member = 0; member < size(); member++) {
+      kill(member);
+    }
   }
 
   /** Starts all members and waits until they serve clients. */
@@ -191,7 +229,7 @@ final class TortureCluster implements AutoCloseable {
     changes.remove(leaving.get(member));
     kill(member);
     leaving.remove(member);
-    DurableFiles.deleteTree(members.get(member).dataDirectory());
+    DurableFiles.deleteTree(memberDirectory(member));
     changes.add(relays.get(member).url());
     clusterStates[member] = "existing";
     join(member);

@@ -1,5 +1,12 @@
 package io.conclave.testkit.torture;
 
+import static io.conclave.testkit.torture.OperatorAction.BACKUP;
+import static io.conclave.testkit.torture.OperatorAction.CHANGE_ADDRESS;
+import static io.conclave.testkit.torture.OperatorAction.COLD_BACKUP;
+import static io.conclave.testkit.torture.OperatorAction.COLD_RESTORE;
+import static io.conclave.testkit.torture.OperatorAction.COPY;
+import static io.conclave.testkit.torture.OperatorAction.REPLACE;
+import static io.conclave.testkit.torture.OperatorAction.RESTORE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.persistence.DurableFiles;
@@ -11,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Some ninety seconds of conclave-torture; on failure everything stays below target. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -33,6 +42,22 @@ class TortureTest {
   @Test
   void soDoesOneThatSpeaksTls() throws Exception {
     torture("all", 15, 1, 1, true);
+  }
+
+  /** Every action follows a restore, and the journal is that of Arm machines. */
+  @Test
+  void anOperatorsActionsLoseNoWrites(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path home)
+      throws Exception {
+    List<OperatorAction> actions =
+        List.of(BACKUP, RESTORE, COLD_BACKUP, REPLACE, COLD_RESTORE, COPY, CHANGE_ADDRESS, RESTORE);
+    List<String> engine = List.of("-Dconclave.persistence.engine=java");
+    var plan =
+        new TorturePlan(
+            3, Duration.ofSeconds(1), List.of(), 50, 1, actions.size(), 100, false, engine);
+
+    var outcome = new OperatorRun(plan, actions.iterator()::next, home, System.out::println).run();
+
+    assertEquals(List.of(), outcome.violations(), "kept in " + home);
   }
 
   private static void torture(
