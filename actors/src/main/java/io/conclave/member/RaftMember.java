@@ -88,6 +88,7 @@ final class RaftMember implements MemberPort {
    */
   record Environment(
       MemberSetup setup,
+      Metrics metrics,
       JournalFactory journals,
       ActorRef<Journal.Command> journal,
       ActorRef<KeySpaceActor.Command> keySpace,
@@ -386,7 +387,7 @@ final class RaftMember implements MemberPort {
   public AgreementPort agreement() {
     return new AgreementWorker(
         setup,
-        Metrics.of(context.getSystem()),
+        environment.metrics(),
         callback -> self.tell(new MemberCommand.CheckTaskEnded(callback)),
         () -> environment.keySpace().tell(KeySpaceActor.EndWatches.NOW));
   }

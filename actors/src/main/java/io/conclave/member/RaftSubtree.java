@@ -103,7 +103,15 @@ final class RaftSubtree {
                 refused -> supervisor.tell(new RaftSupervisor.SelfRefused(refused)));
     RaftMember.Environment environment =
         new RaftMember.Environment(
-            setup, journals, journal, keySpace, files, directory, transport, supervisor);
+            setup,
+            Metrics.of(context.getSystem()),
+            journals,
+            journal,
+            keySpace,
+            files,
+            directory,
+            transport,
+            supervisor);
     member = context.spawn(RaftMember.create(environment, start), "member", dispatcher);
     // Artery delivers bare envelopes to a path. Streams deliver to the member's mailbox directly.
     Behavior<PeerEnvelope> fromArtery = forward(member, MemberCommand.FromPeer::new);

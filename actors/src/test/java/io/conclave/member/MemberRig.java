@@ -12,6 +12,7 @@ import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.SnapshotFiles;
+import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
@@ -61,6 +62,7 @@ final class MemberRig {
     RaftMember.Environment environment =
         new RaftMember.Environment(
             single.setup,
+            Metrics.of(kit.system()),
             new Disk(diskHasSpace),
             journal.getRef(),
             keySpace,

@@ -12,6 +12,7 @@ import io.conclave.member.peer.LocalPeer;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage;
+import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
@@ -212,6 +213,7 @@ final class RoleBehaviorTest {
     var environment =
         new RaftMember.Environment(
             single.setup,
+            Metrics.of(kit.system()),
             new MemberRig.Disk(new AtomicBoolean(true)),
             journal.getRef(),
             TestInbox.<KeySpaceActor.Command>create().getRef(),
