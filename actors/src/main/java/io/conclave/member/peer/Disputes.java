@@ -1,9 +1,11 @@
 package io.conclave.member.peer;
 
+import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -34,6 +36,9 @@ final class Disputes {
   /** The peers that refuse this member, each with the remaining ticks of abstention. */
   private final Map<MemberId, Integer> refusing = new TreeMap<>();
 
+  /** The proofs of a loss whose senders were heard only while this member had no quorum. */
+  private final Map<MemberId, Refused> uncontested = new TreeMap<>();
+
   private Membership membership = Membership.EMPTY;
   private long now;
 
@@ -48,6 +53,7 @@ final class Disputes {
     membership = inForce;
     agreedAt.keySet().removeAll(inForce.removed());
     refusing.keySet().removeAll(inForce.removed());
+    uncontested.keySet().removeAll(inForce.removed());
   }
 
   void tick() {
@@ -61,6 +67,7 @@ final class Disputes {
   void agreed(MemberId peer) {
     agreedAt.put(peer, now);
     refusing.remove(peer);
+    uncontested.remove(peer);
   }
 
   /**
@@ -82,10 +89,16 @@ final class Disputes {
    * Records that {@code peer} refuses this member, and returns whether too few voters are left with
    * which it could form a quorum.
    */
-  boolean refusedBy(MemberId peer) {
+  boolean refusedBy(MemberId peer, Refused refusal) {
     agreedAt.remove(peer);
-    if (refusing.size() < Pins.MEMBERS_MAX) {
-      refusing.putIfAbsent(peer, ABSTAIN_TICKS);
+    if (refusing.size() < Pins.MEMBERS_MAX && !refusing.containsKey(peer)) {
+      refusing.put(peer, ABSTAIN_TICKS);
+      if (refusal.why().provesLoss()) {
+        uncontested.put(peer, refusal);
+      }
+    }
+    if (hasQuorumSince(0)) {
+      uncontested.remove(peer);
     }
     return !membership.voters().isEmpty()
         && !isQuorum(
@@ -97,7 +110,17 @@ final class Disputes {
    * elect a peer that lacks them too and knows nothing of the loss.
    */
   boolean abstains() {
-    return refusing.values().stream().anyMatch(ticks -> ticks > 0);
+    return !uncontested.isEmpty() || refusing.values().stream().anyMatch(ticks -> ticks > 0);
+  }
+
+  /**
+   * Returns a proof of a loss that ends this member, with its sender. That peer fell silent before
+   * a quorum ran, so the lack of a confirmation does not show that it was the stale one.
+   */
+  Optional<Map.Entry<MemberId, Refused>> standingRefusal() {
+    return uncontested.entrySet().stream()
+        .filter(refusal -> refusing.get(refusal.getKey()) == 0)
+        .findFirst();
   }
 
   /** Returns the majority that keeps running although this member refuses it, or no members. */

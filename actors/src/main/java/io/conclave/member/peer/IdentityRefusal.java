@@ -32,4 +32,9 @@ public enum IdentityRefusal {
   public boolean endsProcess() {
     return endsProcess;
   }
+
+  /** Whether the refusing peer has seen a later state of this very data dir. */
+  boolean provesLoss() {
+    return this == OLD_COPY || this == CLONE || this == LOST_WRITES;
+  }
 }

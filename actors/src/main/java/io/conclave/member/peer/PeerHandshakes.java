@@ -190,11 +190,15 @@ public final class PeerHandshakes {
       effects.refusedBy(origin.member(), refused.why(), refused.text());
       if (sameCluster && refused.why().endsProcess() && !isDoubtful) {
         boolean confirmed = envelope.receiver().equals(refused.boot());
-        if (disputes.refusedBy(origin.member()) || confirmed) {
-          effects.exit(refused.why(), REFUSED.formatted(origin.member(), refused.text()));
+        if (disputes.refusedBy(origin.member(), refused) || confirmed) {
+          obey(origin.member(), refused);
         }
       }
     }
+  }
+
+  private void obey(MemberId peer, Refused refused) {
+    effects.exit(refused.why(), REFUSED.formatted(peer, refused.text()));
   }
 
   /** Whether Raft may see {@code message}. It sees no election while a refusal is undecided. */
@@ -315,6 +319,7 @@ public final class PeerHandshakes {
           }
         });
     disputes.tick();
+    disputes.standingRefusal().ifPresent(refusal -> obey(refusal.getKey(), refusal.getValue()));
     List<MemberId> majority = disputes.opposingMajority();
     if (!majority.isEmpty()) {
       effects.exit(IdentityRefusal.OTHER_DATA_DIR, STALE.formatted(majority));

@@ -103,6 +103,35 @@ final class DisputesTest {
     }
   }
 
+  @Test
+  void anOldCopyNeverVotesIfItsOnlyWitnessStopsBeforeALaggingMemberReturns() {
+    form();
+    Disk lagging = stop(3);
+    Process old = start(copyAndRestart(2));
+    run(SETTLE_TICKS);
+    stop(1);
+    start(lagging);
+    for (int tick = 0; tick < SETTLE_TICKS; tick++) {
+      run(1);
+      assertFalse(old.handshakes.admits(VOTE));
+    }
+    assertEquals(Set.of(2), exits.keySet());
+  }
+
+  @Test
+  void aMajorityOnCopiesOfOneMomentContinuesInAnyOrderOfStarts() {
+    for (int round = 0; round < RUNS; round++) {
+      form();
+      List<Disk> copies = ids().map(this::stop).toList();
+      startInAnyOrder(copies);
+      Disk original = stop(3);
+      running.clear();
+      startInAnyOrder(List.of(copies.get(0), copies.get(1), original));
+      assertEquals(Set.of(1, 2), running.keySet());
+      running.values().forEach(process -> assertTrue(process.handshakes.admits(VOTE)));
+    }
+  }
+
   private Disk copyAndRestart(int id) {
     Disk copy = stop(id);
     Process restarted = start(copy);
