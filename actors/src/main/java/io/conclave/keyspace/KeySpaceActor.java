@@ -109,6 +109,9 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
     this.applied = new AppliedTree(tree, applied, values, observer);
     this.published = published;
     this.feed = feed;
+    if (published.get().isPlaceholder()) {
+      withdrawTreeThatIsAhead();
+    }
     // After a restart, the tree may come from a snapshot that was being installed.
     publishAndCatchUp(published.get().index());
   }
@@ -222,10 +225,18 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   private Behavior<Command> onReplace(Replace replace) {
     long lastSentIndex = applied.tree().index();
     applied.replace(replace.tree(), replace.position());
-    published.set(applied.tree()); // a tree that differed may have had a higher store index
+    withdrawTreeThatIsAhead();
     publishAndCatchUp(lastSentIndex);
     replace.replyTo().tell(new Applied(applied.tree(), applied.position()));
     return this;
+  }
+
+  /** A tree that differed from the majority's may have a higher store index than their snapshot. */
+  private void withdrawTreeThatIsAhead() {
+    if (Long.compareUnsigned(published.get().index(), applied.tree().index()) > 0) {
+      published.set(applied.tree());
+      feed.rewindTo(applied.tree().index());
+    }
   }
 
   /**

@@ -138,6 +138,11 @@ public final class EventLog {
     return needsNotification();
   }
 
+  /** Accepts the events after {@code index} again, instead of dropping them as repetitions. */
+  synchronized void rewindTo(long index) {
+    newestIndex = index;
+  }
+
   private boolean needsNotification() {
     boolean needed = !hubNotified;
     hubNotified = true;

@@ -34,6 +34,12 @@ public final class WatchFeed {
     }
   }
 
+  /** Ends all watches, because the store indexes after {@code index} will be used again. */
+  public void rewindTo(long index) {
+    log.rewindTo(index);
+    breakOff();
+  }
+
   /** Records that events are lost, so that all watches end and clients watch again. */
   public void breakOff() {
     if (log.hasCursors() && log.appendGap()) {

@@ -163,6 +163,30 @@ final class KeySpaceActorTest {
   }
 
   @Test
+  void aWatchMissesNothingAfterATreeThatDifferedByAHigherIndex() {
+    apply(set("/a", "1"));
+    KeySpace right = published.get();
+    apply(set("/wrong", "2"), set("/wrong", "3"));
+    install(right, 20);
+    hub.getAllReceived().forEach(hubWithOneWatch::run);
+
+    index = 20;
+    apply(set("/a", "2"));
+    assertEquals(1, eventLog.backlogEvents());
+    assertTrue(watch.hasEnded());
+  }
+
+  @Test
+  void aReloadedTreeReplacesAPlaceholderWithAHigherIndex() {
+    apply(set("/a", "1"));
+    KeySpace right = published.get();
+    apply(set("/wrong", "2"));
+    published.set(published.get().withoutKeys());
+    start(right, new LogPosition(1, 20));
+    assertSame(right, published.get());
+  }
+
+  @Test
   void aSnapshotNeverTakesTheTreeBack() {
     apply(set("/a", "1"), set("/a", "2"));
     KeySpace older = published.get();
