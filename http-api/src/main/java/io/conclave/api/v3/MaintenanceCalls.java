@@ -7,6 +7,7 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
@@ -136,6 +137,9 @@ public final class MaintenanceCalls implements Calls {
   }
 
   private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {
+    if (tree.isPlaceholder()) {
+      return Reply.now(new Reply.Failed(Writes.unavailable(MemberAccess.STARTING)));
+    }
     long revision = call.name().equals("HashKV") ? request.number("revision") : 0;
     if (revision > tree.revision()) {
       return Reply.now(KeyCalls.refused(Outcome.Rejected.FUTURE_REVISION));

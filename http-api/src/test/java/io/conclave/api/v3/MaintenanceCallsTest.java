@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
 import io.conclave.net.grpc.GrpcClient;
 import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
 import io.conclave.net.grpc.Message;
@@ -57,6 +61,19 @@ final class MaintenanceCallsTest {
       Message hashed = hash(client, old).as("HashKVResponse");
       assertEquals(compacted, hashed.number("compact_revision"));
       assertEquals(newest, hashed.message("header").orElseThrow().number("revision"));
+    }
+  }
+
+  @Test
+  void aMemberThatHasDroppedItsKeysToLoadASnapshotReportsNoHash() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(server.clientPort())) {
+      put(client, "1");
+      var tree = server.gateways().published().tree();
+      // The member does not replace a tree that is ahead of its own.
+      var later = new Command.Set(KeyPath.of("/b"), Bytes.EMPTY, false, Ttl.PERMANENT, false);
+      tree.set(tree.get().apply(later, tree.get().stamp()).after().withoutKeys());
+      assertEquals("14", hash(client, 0).status());
     }
   }
 
