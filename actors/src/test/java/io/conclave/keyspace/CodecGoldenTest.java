@@ -1,6 +1,7 @@
 package io.conclave.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -373,6 +374,37 @@ final class CodecGoldenTest {
   @Test
   void pagesAndOriginsInFormat2HaveTheBytesOfTheGoldenFile() {
     requireGolden("tree-codec-v2-commands-v8.txt", Map.of(), treeWithLargeValues(8));
+  }
+
+  /** The tree has omitted events, and packed keys both without and with their last states. */
+  @Test
+  void largeDeletesHaveTheBytesOfTheGoldenFile() {
+    StoreRig store = new StoreRig(KeySpaceBatch.LARGE_DELETE_VERSION);
+    store.tree = store.tree.withHistory(new HistoryLimits(8, 16 << 10));
+    store.apply(StoreRig.put("/compacted/a", 3 << 20));
+    store.apply(StoreRig.put("/compacted/b", 3 << 20));
+    for (int i = 10; i < 50; i++) {
+      store.apply(put("/bulk/" + i + "/" + "k".repeat(1 << 20), VALUE, 0));
+    }
+    KeyRange bulk = KeyRange.withPrefix(Bytes.utf8("/bulk/"));
+    store.apply(new Command.Operate(new KeyOperation.DeleteRange(bulk, false)));
+    long omitted = store.tree.index();
+    store.apply(new Command.Delete(KeyPath.of("/compacted"), true, true));
+    store.apply(new Command.Compact(store.tree.revision()));
+
+    // The long name keeps the removal of three keys from becoming three single deletes.
+    String directory = "/" + "d".repeat(700);
+    store.apply(new Command.Grant(-1, 6_000));
+    store.apply(put(directory + "/leased", VALUE, -1));
+    store.apply(StoreRig.put(directory + "/large", 1_024));
+    store.apply(new Command.Set(KeyPath.of(directory + "/ttl"), VALUE, false, MINUTE, false));
+    store.apply(new Command.Delete(KeyPath.of(directory), true, true));
+    long unpackedBytes = store.tree.changes().removalHeapBytes();
+    store.fill(2, 1_000);
+
+    assertTrue(store.tree.history().omittedAt(omitted).isPresent());
+    assertNotEquals(unpackedBytes, store.tree.changes().removalHeapBytes());
+    requireGolden("tree-codec-v2-commands-v9.txt", Map.of(), store.tree);
   }
 
   private static KeySpace treeWithUsers() {
