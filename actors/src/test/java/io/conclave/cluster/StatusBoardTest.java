@@ -76,7 +76,7 @@ final class StatusBoardTest {
     board.update(table);
   }
 
-  private static KeySpace treeOf(MemberId... ids) {
+  static KeySpace treeOf(MemberId... ids) {
     KeySpaceBatch batch = KeySpace.initial(10).batch();
     batch.applyBootstrap(
         Membership.of(
