@@ -66,7 +66,7 @@ final class UndoCommand extends PastCommand {
             skipsChanged,
             listsAll,
             PATIENCE,
-            program());
+            commandPrefix());
     new Undo(store(), request, console()).run();
   }
 
@@ -82,7 +82,7 @@ final class UndoCommand extends PastCommand {
    * Returns the beginning of a command that reaches the same cluster as the same user. It has the
    * flags that were typed, but no password. Flags from variables must not be repeated.
    */
-  private String program() {
+  private String commandPrefix() {
     GlobalFlags flags = root().flags();
     List<String> words = new ArrayList<>(List.of("conclavectl"));
     repeat("--endpoints", String.join(",", flags.endpoints), words);
