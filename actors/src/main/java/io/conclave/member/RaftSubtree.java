@@ -20,6 +20,7 @@ import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerStreams;
 import io.conclave.member.peer.PeerTransport;
 import io.conclave.member.peer.SnapshotTransferActor;
+import io.conclave.member.repair.ValueRepair;
 import io.conclave.member.repair.ValueRepairActor;
 import io.conclave.metrics.Metrics;
 import io.conclave.watch.WatchFeed;
@@ -161,15 +162,15 @@ final class RaftSubtree {
             .repair()
             .map(
                 settings ->
-                    new ValueRepairActor.Environment(
+                    ValueRepairActor.create(
                         settings,
-                        journals.values(),
-                        directory,
-                        tree::get,
-                        () -> !former.refersTo(tree.get()),
-                        setup.published().reachable()::get,
-                        index -> discardHistory(setup, index)))
-            .map(ValueRepairActor::create)
+                        new ValueRepair.Environment(
+                            journals.values(),
+                            directory,
+                            tree::get,
+                            () -> !former.refersTo(tree.get()),
+                            setup.published().reachable()::get,
+                            index -> discardHistory(setup, index))))
             .orElseGet(Behaviors::ignore);
     return Behaviors.supervise(actor)
         .onFailure(

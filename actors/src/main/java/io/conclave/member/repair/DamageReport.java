@@ -21,7 +21,7 @@ import org.slf4j.spi.LoggingEventBuilder;
  * Reports damage to the operator: one line in the log when a file is found damaged, one when that
  * has ended, and meanwhile a file that lists all affected keys. Not thread-safe.
  */
-final class DamageReport {
+final class DamageReport implements ValueRepair.Report {
   private static final Logger LOG = LoggerFactory.getLogger(DamageReport.class);
 
   private final MemberId self;
@@ -59,7 +59,8 @@ final class DamageReport {
     this.list = list;
   }
 
-  void update(DamageSurvey survey, Remedy remedy) {
+  @Override
+  public void update(DamageSurvey survey, Remedy remedy) {
     updateList(survey);
     survey
         .files()
@@ -88,11 +89,13 @@ final class DamageReport {
     }
   }
 
-  void repaired(String file) {
+  @Override
+  public void repaired(String file) {
     repairedByFile.computeIfPresent(file, (name, count) -> count + 1);
   }
 
-  void copied(Scrub.Copied copied) {
+  @Override
+  public void copied(Scrub.Copied copied) {
     about(copied.file(), LOG.atWarn())
         .addKeyValue("finding", copied.finding())
         .log("copying the values that are still readable out of a damaged value file");
