@@ -5,6 +5,7 @@ import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RaftOptions.Batching;
 import io.conclave.raft.core.RaftOptions.Compaction;
 import io.conclave.raft.core.RaftOptions.Timing;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
@@ -17,6 +18,7 @@ import java.util.random.RandomGenerator;
  * @param historyMax number of events that the key space retains
  * @param targetedFaultRate factor on the probabilities of {@link TargetedFaults}; 1 is the normal
  *     rate
+ * @param trial the lasting fault of a {@link ProgressRun}; empty in a run with random faults
  */
 record RunPlan(
     Kind kind,
@@ -26,7 +28,8 @@ record RunPlan(
     RaftOptions options,
     Pace pace,
     int historyMax,
-    double targetedFaultRate) {
+    double targetedFaultRate,
+    Optional<ProgressRun.Trial> trial) {
   enum Kind {
     /** A mix of all ordinary faults and operations. */
     MIXED,
@@ -86,7 +89,27 @@ record RunPlan(
         options,
         pace(kind, options.timing(), random),
         5 + random.nextInt(kind == Kind.BULK ? 3 : 50),
-        random.nextInt(3) == 0 ? 0 : random.nextDouble() * 2);
+        random.nextInt(3) == 0 ? 0 : random.nextDouble() * 2,
+        Optional.empty());
+  }
+
+  /** Draws the plan of a {@link ProgressRun}. Its log holds about a second of the writes. */
+  static RunPlan draw(ProgressRun.Trial trial, RandomGenerator random) {
+    int voters = trial.isHang() && random.nextInt(4) == 0 ? 5 : 3;
+    Timing timing = new Timing(10, 2);
+    long logBytes = random.nextLong(96 << 10, 160 << 10);
+    long backlogBytes = trial == ProgressRun.Trial.REPEATED_SNAPSHOTS ? 0 : 1 << 20;
+    Compaction compaction = new Compaction(1000, 0, 10, logBytes, logBytes, backlogBytes);
+    return new RunPlan(
+        Kind.VALUES,
+        voters,
+        0,
+        voters,
+        new RaftOptions(timing, batching(Kind.VALUES, random), compaction, true),
+        pace(Kind.VALUES, timing, random),
+        5,
+        0,
+        Optional.of(trial));
   }
 
   private static Kind kind(RandomGenerator random) {

@@ -37,6 +37,9 @@ final class SimHost {
   /** Not part of {@link SimDisk}, because runs with value files never copy or replace a disk. */
   final SimValueDisk valueDisk = new SimValueDisk(this);
 
+  /** Present if the disk has a size. Otherwise it is full only after {@link #fillDisk}. */
+  final Optional<SimVolume> volume;
+
   private final SimCluster cluster;
   private final String address;
   private SimDisk disk;
@@ -67,6 +70,7 @@ final class SimHost {
     this.id = id;
     this.address = address;
     this.disk = disk;
+    this.volume = cluster.plan.trial().map(trial -> new SimVolume(this, trial.volumeBytes()));
   }
 
   /** Writes the first entry, as every initial member does into its empty journal. */
@@ -210,6 +214,7 @@ final class SimHost {
   private void stop() {
     stopActors();
     values.ifPresent(running -> running.threads.end());
+    valueDisk.processEnded();
     values = Optional.empty();
   }
 
@@ -232,6 +237,25 @@ final class SimHost {
     if (life != null) {
       life.pause(micros);
     }
+  }
+
+  /** Makes all work on snapshots and value files wait for {@code micros}, without an error. */
+  void hangDataDisk(long micros) {
+    values.orElseThrow().threads.pause(micros);
+  }
+
+  /** Runs work of the current boot that needs the data disk, as soon as that disk responds. */
+  void onDataDisk(Runnable work) {
+    ProcessScheduler boot = life;
+    values
+        .map(running -> running.threads)
+        .filter(ProcessScheduler::isPaused)
+        .ifPresentOrElse(threads -> threads.run(() -> boot.run(work)), work);
+  }
+
+  /** Whether checkers may read values. They would find and even repair damage for the member. */
+  boolean mayCheckValues() {
+    return !cluster.plan.trial().equals(Optional.of(ProgressRun.Trial.DAMAGED_VALUES));
   }
 
   /** Ends the process because the member applied its own removal. */
@@ -280,7 +304,7 @@ final class SimHost {
   }
 
   boolean diskHasSpace() {
-    return diskHasSpace;
+    return diskHasSpace && volume.map(SimVolume::takesCommands).orElse(true);
   }
 
   /** Fills the disk up to its reserve: terms and votes still fit, but entries are refused. */

@@ -37,6 +37,9 @@ final class SimJournal {
 
     /** Whether the disk is too full for any write. */
     boolean full;
+
+    /** Whether syncs of the journal wait, without an error. */
+    boolean journalHangs;
   }
 
   /** The result of recovery. */
@@ -139,6 +142,10 @@ final class SimJournal {
   }
 
   private void synced(SimMember owner) {
+    if (quality.journalHangs) {
+      life.after(RETRY_MICROS, () -> synced(owner));
+      return;
+    }
     if (random.nextDouble() < quality.syncFailureRate) {
       tally.count(CountedEvent.SYNC_FAILED);
       owner.diskFailed();

@@ -59,6 +59,16 @@ final class SimJournalFiles {
     segments.getLast().events().add(stored);
   }
 
+  long bytes() {
+    long bytes = 0;
+    for (Segment segment : segments) {
+      for (Stored stored : segment.events()) {
+        bytes += stored.event().length();
+      }
+    }
+    return bytes;
+  }
+
   int unsynced() {
     return unsynced.size();
   }

@@ -1,6 +1,7 @@
 package io.conclave.testkit.sim;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
@@ -54,6 +55,7 @@ final class SimMember implements MemberPort {
   private final SimWatches watches;
   private final PeerDirectory directory;
   private final SimPeers peers;
+  private final Optional<SimRepair> repair;
   private final MemberLoop loop;
 
   /** The unique commands that were proposed to the core, for counting repeated proposals. */
@@ -91,6 +93,7 @@ final class SimMember implements MemberPort {
         new PeerDirectory(
             new Origin(SimCluster.ID, host.id, host.disk().incarnation, boot, recovered.lastSeq()));
     this.peers = new SimPeers(host, life, directory, this);
+    this.repair = cluster.plan.trial().map(_ -> new SimRepair(host, life, directory, keySpace));
     this.loop =
         new MemberLoop(
             settings(host.id, cluster),
@@ -136,12 +139,18 @@ final class SimMember implements MemberPort {
   void begin() {
     lastWritten = core().lastPosition().index();
     host.trace("starts with " + core().lastPosition() + " in term " + core().term());
-    cluster.checker.restored(host.id, keySpace.position(), keySpace.tree());
+    expectSameTree(keySpace.position(), keySpace.tree());
     if (host.isSound()) {
       cluster.promises.recovered(host.id, core().term(), core().lastPosition());
     }
     every((long) (cluster.plan.pace().tickMicros() * host.tickDrift), this::onTick);
     flushSoon();
+  }
+
+  private void expectSameTree(LogPosition position, KeySpace tree) {
+    if (host.mayCheckValues()) {
+      cluster.checker.restored(host.id, position, tree);
+    }
   }
 
   private void every(long micros, Runnable action) {
@@ -237,7 +246,12 @@ final class SimMember implements MemberPort {
 
   /** Receives an encoded envelope from the network. */
   void arrived(SimNetwork.Channel channel, Bytes envelope) {
-    peers.arrived(channel, envelope);
+    switch (channel) {
+      case GREETINGS, MEMBER, BULK -> peers.arrived(channel, envelope);
+      case SNAPSHOT_SENDER, SNAPSHOT_RECEIVER ->
+          host.onDataDisk(() -> peers.arrived(channel, envelope));
+      case VALUES -> host.onDataDisk(() -> repair.orElseThrow().arrived(envelope));
+    }
   }
 
   /** Crashes the process after a failed write or sync. */
@@ -259,8 +273,10 @@ final class SimMember implements MemberPort {
   }
 
   void published(KeySpace tree) {
-    cluster.changes.applied(tree);
-    watches.publish(tree);
+    if (cluster.plan.trial().isEmpty()) { // trials have no watchers
+      cluster.changes.applied(tree);
+      watches.publish(tree);
+    }
   }
 
   SimWatches watches() {
@@ -284,7 +300,7 @@ final class SimMember implements MemberPort {
   @Override
   public void save(Snapshot snapshot) {
     host.values().ifPresent(_ -> ValueChecks.expectReadable(host, snapshot.tree()));
-    cluster.checker.restored(host.id, snapshot.position(), snapshot.tree());
+    expectSameTree(snapshot.position(), snapshot.tree());
     journal.save(snapshot, host, this);
   }
 
@@ -317,10 +333,16 @@ final class SimMember implements MemberPort {
     boolean slow = cluster.random.nextInt(20) == 0;
     life.after(
         cluster.random.nextLong((slow ? 20 : 1) * FIND_MICROS_MAX),
-        () -> {
-          Optional<SnapshotOffer> offer = host.disk().snapshots.offer(saved);
-          deliver(member -> member.snapshotFound(offer, to));
-        });
+        () -> host.onDataDisk(() -> deliver(member -> member.snapshotFound(offerOf(saved), to))));
+  }
+
+  private Optional<SnapshotOffer> offerOf(SnapshotMeta saved) {
+    try {
+      return host.disk().snapshots.offer(saved);
+    } catch (UnreadableValue damaged) {
+      SafetyChecker.check(!host.mayCheckValues(), "%s: %s", host.id, damaged.getMessage());
+      return Optional.empty();
+    }
   }
 
   @Override
@@ -345,11 +367,17 @@ final class SimMember implements MemberPort {
 
   @Override
   public long diskSpareBytes() {
-    return cluster.compaction.diskSpareBytesOf(host.id);
+    return host.volume
+        .map(SimVolume::spareBytes)
+        .orElseGet(() -> cluster.compaction.diskSpareBytesOf(host.id));
   }
 
   @Override
   public void compacting(CompactionPolicy.Due due) {
+    cluster.compaction.checkProposal(
+        loop.applied().tree(),
+        cluster.tally.of(CountedEvent.DISK_FULL) + cluster.tally.of(CountedEvent.ALL_DISKS_FULL)
+            > 0);
     host.count(
         due.reason() == CompactionPolicy.Reason.RETENTION
             ? CountedEvent.COMPACTED_BY_AGE
@@ -364,7 +392,7 @@ final class SimMember implements MemberPort {
   @Override
   public void replace(KeySpace tree, LogPosition position) {
     host.values().ifPresent(_ -> ValueChecks.expectReadable(host, tree));
-    cluster.checker.restored(host.id, position, tree);
+    expectSameTree(position, tree);
     keySpace.send(
         applied -> {
           applied.replace(tree, position);

@@ -22,13 +22,15 @@ final class SimNetwork {
     GREETINGS,
     MEMBER,
     BULK,
+    VALUES,
     SNAPSHOT_RECEIVER,
     SNAPSHOT_SENDER;
 
     static Channel of(PeerLane lane) {
       return switch (lane) {
         case MEMBER -> MEMBER;
-        case BULK, VALUES -> BULK;
+        case BULK -> BULK;
+        case VALUES -> VALUES;
         case SNAPSHOT_RECEIVER -> SNAPSHOT_RECEIVER;
         case SNAPSHOT_SENDER -> SNAPSHOT_SENDER;
       };

@@ -104,6 +104,12 @@ final class SimSnapshotFiles implements SnapshotFiles {
     return file.damaged() ? Optional.empty() : Optional.of(values.get().export(file.part()));
   }
 
+  /** Returns the size of all files. */
+  long bytes() {
+    return files.stream().mapToLong(file -> file.part().length()).sum()
+        + arriving.map(file -> file.bytes.length()).orElse(0);
+  }
+
   List<File> validNewestFirst() {
     return files.reversed().stream().filter(file -> !file.damaged()).toList();
   }

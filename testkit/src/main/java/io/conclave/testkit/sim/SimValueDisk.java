@@ -3,9 +3,11 @@ package io.conclave.testkit.sim;
 import io.conclave.persistence.values.ValueDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
@@ -18,7 +20,7 @@ import java.util.random.RandomGenerator;
  * ended processes.
  */
 final class SimValueDisk implements ValueDisk {
-  static final long RESERVE_BYTES = 1 << 20;
+  private static final long RESERVE_BYTES = 1 << 20;
 
   private static final int SECTOR_BYTES = 512;
   private static final long AMPLE_BYTES = 1L << 40;
@@ -29,9 +31,13 @@ final class SimValueDisk implements ValueDisk {
   /** The directory as of its last sync. */
   private final Map<Long, SimFile> durableFiles = new TreeMap<>();
 
+  /** The deleted files that are still open, and so still take space. */
+  private final List<SimFile> unlinked = new ArrayList<>();
+
   private final class SimFile implements File {
     private byte[] cached;
     private byte[] durable;
+    private boolean closed;
 
     /** The next sync writes the bytes from this offset on. */
     private int dirtyFrom;
@@ -81,7 +87,10 @@ final class SimValueDisk implements ValueDisk {
     }
 
     @Override
-    public void close() {}
+    public void close() {
+      closed = true;
+      unlinked.remove(this);
+    }
 
     private SimFile afterPowerLoss(RandomGenerator random) {
       byte[] left = Arrays.copyOf(durable, random.nextInt(durable.length, cached.length + 1));
@@ -121,6 +130,32 @@ final class SimValueDisk implements ValueDisk {
     return files.values().stream().mapToLong(SimFile::size).sum();
   }
 
+  long unlinkedBytes() {
+    return unlinked.stream().mapToLong(SimFile::size).sum();
+  }
+
+  void processEnded() {
+    unlinked.clear();
+  }
+
+  long reserveBytes() {
+    return host.volume.isPresent() ? SimVolume.FLOOR_BYTES : RESERVE_BYTES;
+  }
+
+  /** Changes a byte of a file of the stopped host, truncates the file, or deletes it. */
+  void damageOne(RandomGenerator random) {
+    host.count(CountedEvent.VALUE_FILE_DAMAGED);
+    long number = numbers().get(random.nextInt(files.size()));
+    byte[] content = files.remove(number).cached.clone();
+    durableFiles.remove(number);
+    if (content.length > 0 && random.nextInt(3) > 0) {
+      int at = random.nextInt(content.length);
+      content[at]++;
+      files.put(number, new SimFile(random.nextBoolean() ? content : Arrays.copyOf(content, at)));
+      durableFiles.put(number, files.get(number));
+    }
+  }
+
   /** Whether a file with this {@link #name} exists. */
   boolean contains(String name) {
     return files.containsKey(Long.valueOf(name));
@@ -152,7 +187,7 @@ final class SimValueDisk implements ValueDisk {
     host.mayCrashInValueFiles();
     host.count(CountedEvent.VALUE_FILE_DELETED);
     host.trace("deletes value file " + number);
-    files.remove(number);
+    Optional.ofNullable(files.remove(number)).filter(file -> !file.closed).ifPresent(unlinked::add);
   }
 
   @Override
@@ -170,6 +205,9 @@ final class SimValueDisk implements ValueDisk {
 
   @Override
   public long spareBytes() {
+    if (host.volume.isPresent()) {
+      return host.volume.get().freeBytes() - reserveBytes();
+    }
     if (host.diskHasSpace()) {
       return AMPLE_BYTES;
     }

@@ -120,6 +120,10 @@ final class SimValueSave {
         "%s finishes a snapshot that its restarted journal does not know",
         host.id);
     Bytes part = new SimValueSnapshot(pieces).encode();
+    if (host.volume.filter(volume -> !volume.fitsSnapshot(part.length())).isPresent()) {
+      values.log.saveFailed();
+      throw new IOException("the volume has no space for a snapshot");
+    }
     host.trace("renames the snapshot at " + snapshot.position());
     host.disk().snapshots.save(snapshot.meta(), part, owner);
     then(() -> saved(part));

@@ -44,7 +44,7 @@ final class SimValues {
   SimValues(SimHost host, SimClock clock) {
     this.host = host;
     this.threads = new ProcessScheduler(clock);
-    var options = new ValueLog.Options(FILE_BYTES, CACHE_BYTES, SimValueDisk.RESERVE_BYTES);
+    var options = new ValueLog.Options(FILE_BYTES, CACHE_BYTES, host.valueDisk.reserveBytes());
     try {
       this.log =
           new ValueLog(

@@ -86,6 +86,9 @@ public final class Simulation {
    *     and the last events
    */
   public static Result run(long seed) {
+    if (ProgressRun.takes(seed)) {
+      return ProgressRun.run(seed);
+    }
     Simulation simulation = new Simulation(seed);
     try {
       return simulation.run();

@@ -25,6 +25,9 @@ final class ValueChecks {
 
   /** Checks that each value of a tree that is in use can be read, and that its file is kept. */
   static void expectReadable(SimHost host, KeySpace tree) {
+    if (!host.mayCheckValues()) {
+      return;
+    }
     TreeCodec.forEachLarge(
         tree,
         value -> {
@@ -41,6 +44,9 @@ final class ValueChecks {
 
   /** Checks that no file is deleted while an undamaged snapshot refers to it. */
   static void expectFilesOfSnapshots(SimHost host) {
+    if (!host.mayCheckValues()) {
+      return;
+    }
     for (SimSnapshotFiles.File file : host.disk().snapshots.validNewestFirst()) {
       for (Handle handle : SimValueSnapshot.decode(file.part()).handles()) {
         check(
@@ -55,16 +61,33 @@ final class ValueChecks {
 
   /** Checks that each undamaged snapshot can be read with all its values, as after a crash. */
   static void expectCompleteSnapshots(SimHost host) {
+    if (!host.mayCheckValues()) {
+      return;
+    }
     for (SimSnapshotFiles.File file : host.disk().snapshots.validNewestFirst()) {
-      SimValueSnapshot content = SimValueSnapshot.decode(file.part());
       try {
-        SimValues.reliably(() -> content.selfContained(ValueLog.forReading(host.valueDisk)));
+        readValues(host, file);
       } catch (UnreadableValue lost) {
         throw new SafetyViolation(
             "the snapshot of %s at %s is incomplete: %s"
                 .formatted(host.id, file.meta().position(), lost.getMessage()));
       }
     }
+  }
+
+  /** Whether the next start would find no damaged value. The member does not notice the reads. */
+  static boolean isNewestSnapshotComplete(SimHost host) {
+    try {
+      host.disk().snapshots.newest().ifPresent(file -> readValues(host, file));
+      return true;
+    } catch (UnreadableValue damaged) {
+      return false;
+    }
+  }
+
+  private static void readValues(SimHost host, SimSnapshotFiles.File file) {
+    SimValueSnapshot content = SimValueSnapshot.decode(file.part());
+    SimValues.reliably(() -> content.selfContained(ValueLog.forReading(host.valueDisk)));
   }
 
   /** Checks that an idle member has returned the space of its dead values. */

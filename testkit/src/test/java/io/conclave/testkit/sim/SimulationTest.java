@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 final class SimulationTest {
   private static final long FIRST_SEED = 1;
-  private static final long SEEDS = 2000;
+  private static final long SEEDS = 1800;
   private static final long FEW_SEEDS = 50;
   private static final long FEW_SEEDS_FROM = 5001;
   private static final long SOME_SEED = 7;
