@@ -130,7 +130,7 @@ public final class Undo {
           .printf(
               "The keys that revision %d itself deleted stay deleted. To restore them too: %s%n",
               plan.target, report.command(plan.target - 1, ""));
-    } else if (plan.steps.values().stream().allMatch(Step::isDelete)) {
+    } else if (plan.steps.values().stream().allMatch(step -> step.isPending() && step.isDelete())) {
       console.out().println("This plan only deletes: none of these keys existed at the target.");
     }
   }
