@@ -111,6 +111,10 @@ final class AgreementWorker implements AgreementPort {
       LOG.atInfo()
           .addKeyValue("index", result.index())
           .log("the data of this member agrees with the majority's again");
+    } else if (result.verdict() == Agreement.Verdict.AGREES) {
+      LOG.atInfo()
+          .addKeyValue("index", result.index())
+          .log("the data of this member agrees with the majority's");
     }
     if (result.differs()) {
       endWatches.run();
