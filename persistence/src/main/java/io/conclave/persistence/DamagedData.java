@@ -13,7 +13,7 @@ public final class DamagedData extends IOException {
   private static final String ADVICE =
       " Nothing was changed. Acknowledged writes may be missing here, so don't repair the files by"
           + " hand: in a cluster remove this member and add it again with an empty data directory;"
-          + " a single member must be restored from a backup.";
+          + " a single member must be restored from a backup, into an empty directory.";
 
   private final String finding;
 

@@ -32,8 +32,8 @@ final class SnapshotGroup {
       console
           .err()
           .println(
-              "A member of Conclave has no snap/db: use a file of 'etcdctl snapshot save', or for a"
-                  + " stopped member 'conclavectl backup --data-dir'.");
+              "A member of Conclave has no snap/db: use a file of 'etcdctl snapshot save'. To back"
+                  + " up a stopped member, run 'conclavectl backup --data-dir'.");
     }
     if (Files.notExists(file)) {
       throw Exit.ERROR.because("stat " + file + ": no such file or directory");
