@@ -14,6 +14,7 @@ import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ class DifferingMemberTest {
 
       falsify(member);
       cluster.start(member, SNAPSHOTS, "--feature-gates=InitialCorruptCheck=true");
-      awaitRefusal(member);
+      awaitAlarm(member);
       awaitCorrection(member);
 
       falsify(member);
@@ -58,18 +59,20 @@ class DifferingMemberTest {
           "--corrupt-check-time=1s");
       member.awaitReady();
       assertTrue(ProcessCluster.ask(member, KEY).contains(WRONG));
-      makeLeader(member);
-      awaitRefusal(member);
+      leadUntilAlarm(member);
       awaitCorrection(member);
 
       cluster.others(member).forEach(other -> assertFalse(other.log().contains("CORRUPT")));
     }
   }
 
-  private void awaitRefusal(MemberProcess member) throws Exception {
-    cluster.awaitFact(
-        "a refused read",
-        () -> ProcessCluster.ask(member, KEY).contains("differs from the majority"));
+  private void awaitAlarm(MemberProcess member) throws Exception {
+    cluster.awaitFact("the alarm", () -> hasRaisedAlarm(member));
+  }
+
+  /** Reads a counter, because the alarm and its refusals may end between two polls. */
+  private static boolean hasRaisedAlarm(MemberProcess member) {
+    return ProcessCluster.ask(member, "/metrics").contains("state_mismatches_total 1");
   }
 
   private void awaitCorrection(MemberProcess member) throws Exception {
@@ -81,7 +84,7 @@ class DifferingMemberTest {
           assertFalse(response.contains(WRONG));
           return response.contains(RIGHT) && Files.notExists(files.resolve("differs"));
         });
-    assertTrue(ProcessCluster.ask(member, "/metrics").contains("state_mismatches_total 1"));
+    assertTrue(hasRaisedAlarm(member));
     Path kept = files.resolve("inspection/member");
     Lookup old =
         Backup.ofMember(kept, kept.resolve("journal"))
@@ -90,26 +93,43 @@ class DifferingMemberTest {
     assertEquals(WRONG, ((Lookup.Found) old).event().node().value().utf8());
   }
 
-  private void makeLeader(MemberProcess member) throws Exception {
+  private void leadUntilAlarm(MemberProcess member) throws Exception {
     String hex = ProcessCluster.ask(member, "/v2/stats/self").split("\"id\":\"")[1].split("\"")[0];
     String body =
         "{\"targetID\":\"%s\"}".formatted(Long.toUnsignedString(Long.parseUnsignedLong(hex, 16)));
-    send(
-        cluster.awaitLeader(),
-        WireRequest.form("POST", "/v3/maintenance/transfer-leadership", body));
+    WireRequest transfer = WireRequest.form("POST", "/v3/maintenance/transfer-leadership", body);
+    // Only this member checks every second, and only while it leads.
+    cluster.awaitFact(
+        "the alarm of the new leader",
+        () -> {
+          if (hasRaisedAlarm(member)) {
+            return true;
+          }
+          cluster
+              .leader()
+              .filter(leader -> leader != member)
+              .ifPresent(leader -> send(leader, transfer));
+          return false;
+        });
   }
 
-  private static WireResponse send(MemberProcess member, WireRequest request) throws IOException {
-    return WireConnection.exchange(member.clientUrl(), request, ProcessCluster.PATIENCE);
+  private static WireResponse send(MemberProcess member, WireRequest request) {
+    try {
+      return WireConnection.exchange(member.clientUrl(), request, ProcessCluster.PATIENCE);
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
   }
 
   /**
    * Stops the member once it has a snapshot of its own with the key, and changes the value there.
    */
   private static void falsify(MemberProcess member) throws Exception {
+    long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
     for (int round = 0; round < 2; round++) {
       List<Path> before = snapshots(member);
       while (before.containsAll(snapshots(member))) {
+        assertTrue(System.nanoTime() - deadlineNanos < 0, () -> "no snapshot" + member.logTail());
         send(member, WireRequest.form("PUT", "/v2/keys/other", "value=v"));
       }
     }

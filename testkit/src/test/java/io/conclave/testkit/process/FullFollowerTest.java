@@ -27,6 +27,7 @@ class FullFollowerTest {
           "-Dconclave.raft.snapshot.lagging-bytes-max=0");
   private static final String[] FLAGS = {"--election-timeout=3000"};
   private static final int BATCH_KEYS = 125;
+  private static final int RETRY_MILLIS = 200;
 
   @TempDir private Path home;
 
@@ -71,7 +72,12 @@ class FullFollowerTest {
                 .POST(HttpRequest.BodyPublishers.ofString(body.toString()))
                 .build();
         var response = client.send(request, HttpResponse.BodyHandlers.ofString());
-        assertEquals(200, response.statusCode(), response::body);
+        long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+        while (response.statusCode() != 200 && System.nanoTime() - deadlineNanos < 0) {
+          Thread.sleep(RETRY_MILLIS); // a busy member may refuse a write or time out
+          response = client.send(request, HttpResponse.BodyHandlers.ofString());
+        }
+        assertEquals(200, response.statusCode(), response.body());
       }
     }
   }
