@@ -3,6 +3,7 @@ package io.conclave.member;
 import io.conclave.base.MalformedData;
 import io.conclave.base.MemberUnfit;
 import io.conclave.keyspace.CompactionPolicy;
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
@@ -296,6 +297,11 @@ final class RaftMember implements MemberPort {
   @Override
   public boolean diskHasSpace() {
     return environment.journals().hasSpace();
+  }
+
+  @Override
+  public boolean backlogHasRoom(KeySpace tree) {
+    return diskSpareBytes() >= DiskLimit.workBytes(tree);
   }
 
   @Override

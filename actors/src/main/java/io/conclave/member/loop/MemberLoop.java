@@ -420,7 +420,7 @@ public final class MemberLoop {
     }
     long now = clock.nanos();
     boolean hasSpace = port.diskHasSpace();
-    step(new Input.DiskSpace(hasSpace));
+    step(new Input.DiskSpace(hasSpace, port.backlogHasRoom(applied.tree())));
     if (!hasSpace) {
       requests.failReadsForLackOfSpace(core.lastPosition().index());
     }

@@ -96,6 +96,11 @@ public interface MemberPort {
    */
   long diskSpareBytes();
 
+  /** Returns false while a backlog would take disk space that puts into this tree lack. */
+  default boolean backlogHasRoom(KeySpace tree) {
+    return true;
+  }
+
   /** Observes a compaction that this member is about to propose. */
   void compacting(CompactionPolicy.Due due);
 

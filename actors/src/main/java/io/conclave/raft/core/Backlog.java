@@ -29,6 +29,7 @@ final class Backlog {
 
   private long writtenBytes;
   private long storeBytes;
+  private boolean hasRoom = true;
 
   /**
    * @param offset the size of all parts that were written before this one
@@ -37,6 +38,10 @@ final class Backlog {
 
   Backlog(MemberState member) {
     this.member = member;
+  }
+
+  void diskSpace(boolean enough) {
+    hasRoom = enough;
   }
 
   void storeSize(long bytes) {
@@ -101,7 +106,7 @@ final class Backlog {
 
   /** Drops the parts that no peer needs, and returns the lowest index that one does. */
   private long trim() {
-    LongStream lacking = member.diskHasSpace ? member.rules().firstLacking() : LongStream.empty();
+    LongStream lacking = hasRoom ? member.rules().firstLacking() : LongStream.empty();
     long needed = lacking.min().orElse(Long.MAX_VALUE);
     dropBefore(needed);
     return needed;

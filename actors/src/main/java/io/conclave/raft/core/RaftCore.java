@@ -81,7 +81,10 @@ public final class RaftCore {
       case Input.TransferLeadership(MemberId target) -> member.rules().transferLeadership(target);
       case Input.MemberPublished(MemberId id) -> onPublished(id);
       case Input.LeaderSuspected() -> member.rules().suspectLeader();
-      case Input.DiskSpace(boolean enough) -> onDiskSpace(enough);
+      case Input.DiskSpace(boolean enough, boolean enoughForBacklog) -> {
+        member.backlog.diskSpace(enough && enoughForBacklog);
+        onDiskSpace(enough);
+      }
     }
     reportChanges();
   }

@@ -1,6 +1,7 @@
 package io.conclave.raft.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
@@ -62,6 +63,16 @@ final class BacklogTest {
     write(600);
     assertEquals(installed, followFrom(installed));
     assertEquals(2, offers.size());
+  }
+
+  @Test
+  void theBacklogIsDeletedWhenPutsNeedItsSpace() {
+    var read = new Effect.ReadBacklog(offerSnapshot() + 1);
+    write(100);
+    assertFalse(store.carryOut(read).orElseThrow().entries().isEmpty());
+    step(new Input.DiskSpace(true, false));
+    step(new Input.Tick());
+    assertEquals(List.of(), store.carryOut(read).orElseThrow().entries());
   }
 
   @Test
