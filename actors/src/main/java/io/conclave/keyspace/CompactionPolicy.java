@@ -24,6 +24,9 @@ public record CompactionPolicy(
   /** The number of new snapshots for which the history leaves space on the disk. */
   private static final int SNAPSHOTS = 2;
 
+  /** The history may safely exceed its share by the tree's heap limit divided by this. */
+  private static final int EXCESS_DIVISOR = 8;
+
   /** The cause of a compaction. */
   public enum Reason {
     RETENTION,
@@ -67,6 +70,12 @@ public record CompactionPolicy(
         history.revisionKeeping(stepBelow(bytesMax), stepBelow(heapBytesMax) + borrowed);
     Reason reason = !isTooLarge ? Reason.HEAP : byQuota <= byDisk ? Reason.QUOTA : Reason.DISK;
     return dropsMore(history, revision) ? Optional.of(new Due(revision, reason)) : Optional.empty();
+  }
+
+  /** Whether the history is so far beyond its share that the member may run out of heap. */
+  public boolean endangersHeap(KeySpace tree) {
+    long excess = tree.changes().heapBytes() - borrowedHeapBytes(tree) - heapBytesMax;
+    return excess > limit.heapBytesMax() / EXCESS_DIVISOR;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.conclave.keyspace;
 
 import static io.conclave.keyspace.StoreRig.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -71,6 +72,17 @@ final class CompactionPolicyTest {
     overwrite(1000, 100, forSpace(-1, 50_000, 0), 0);
     assertTrue(store.tree.changes().heapBytes() <= 50_000);
     assertEquals(List.of(Reason.HEAP), reasons());
+  }
+
+  @Test
+  void onlyAHistoryFarBeyondItsShareEndangersTheHeap() {
+    overwrite(1000, 100, CompactionPolicy.NEVER, 0);
+    long bytes = store.tree.changes().heapBytes();
+    var limit = new TreeLimit(-1, bytes);
+    assertFalse(
+        new CompactionPolicy(Retention.UNLIMITED, limit, bytes - 1, 0).endangersHeap(store.tree));
+    assertTrue(
+        new CompactionPolicy(Retention.UNLIMITED, limit, bytes / 2, 0).endangersHeap(store.tree));
   }
 
   @Test

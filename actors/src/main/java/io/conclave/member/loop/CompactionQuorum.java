@@ -30,6 +30,9 @@ final class CompactionQuorum {
   /** A voter that does not respond is assumed to have room for this long, as during a restart. */
   static final long PATIENCE_NANOS = 300_000_000_000L;
 
+  /** The patience of a member that may run out of heap, which could cost the quorum. */
+  static final long URGENT_PATIENCE_NANOS = 5_000_000_000L;
+
   private final MemberId self;
   private final long intervalNanos;
   private final BiConsumer<MemberId, PeerMessage> send;
@@ -65,7 +68,7 @@ final class CompactionQuorum {
   }
 
   /** Returns the part of a compaction that this member may propose now, and asks for the rest. */
-  Optional<Due> allowed(Due due, KeySpace tree, long nowNanos) {
+  Optional<Due> allowed(Due due, KeySpace tree, boolean isUrgent, long nowNanos) {
     if (due.reason() == CompactionPolicy.Reason.RETENTION || tree.commandVersion() < VERSION) {
       return Optional.of(due);
     }
@@ -75,7 +78,8 @@ final class CompactionQuorum {
     }
     long needed =
         voters.stream()
-            .mapToLong(voter -> voter.equals(self) ? due.revision() : needOf(voter, nowNanos))
+            .mapToLong(
+                voter -> voter.equals(self) ? due.revision() : needOf(voter, isUrgent, nowNanos))
             .sorted()
             .skip(tree.membership().quorum() - 1)
             .findFirst()
@@ -97,8 +101,9 @@ final class CompactionQuorum {
     }
   }
 
-  private long needOf(MemberId voter, long nowNanos) {
-    if (nowNanos - unansweredSince.getOrDefault(voter, nowNanos) > PATIENCE_NANOS) {
+  private long needOf(MemberId voter, boolean isUrgent, long nowNanos) {
+    long patienceNanos = isUrgent ? URGENT_PATIENCE_NANOS : PATIENCE_NANOS;
+    if (nowNanos - unansweredSince.getOrDefault(voter, nowNanos) > patienceNanos) {
       return EVERYTHING;
     }
     Need need = needs.get(voter);

@@ -458,7 +458,9 @@ public final class MemberLoop {
   }
 
   private Optional<CompactionPolicy.Due> allowed(CompactionPolicy.Due due, long now) {
-    Optional<CompactionPolicy.Due> allowed = compactionQuorum.allowed(due, applied.tree(), now);
+    Optional<CompactionPolicy.Due> allowed =
+        compactionQuorum.allowed(
+            due, applied.tree(), compaction.endangersHeap(applied.tree()), now);
     if (allowed.isEmpty()) {
       port.compactionWithheld(due);
     }

@@ -28,6 +28,7 @@ final class CompactionQuorumTest {
   private final CompactionQuorum quorum =
       new CompactionQuorum(new MemberId(1), SECOND, 0, (to, message) -> sent.add(message));
   private long now;
+  private boolean isUrgent;
 
   private static KeySpace cluster(int voters, int version) {
     KeySpaceBatch batch = KeySpace.initial(10).batch();
@@ -46,7 +47,7 @@ final class CompactionQuorumTest {
 
   private long allowed(int voters) {
     return quorum
-        .allowed(DUE, cluster(voters, CompactionQuorum.VERSION), now)
+        .allowed(DUE, cluster(voters, CompactionQuorum.VERSION), isUrgent, now)
         .map(Due::revision)
         .orElse(0L);
   }
@@ -84,9 +85,21 @@ final class CompactionQuorumTest {
   }
 
   @Test
+  void aMemberWhoseHeapIsInDangerWaitsOnlySecondsForASilentVoter() {
+    isUrgent = true;
+    for (; now <= CompactionQuorum.URGENT_PATIENCE_NANOS; now += SECOND) {
+      assertEquals(0, allowed(3));
+      needs(2, 0);
+    }
+    assertEquals(100, allowed(3));
+    needs(3, 0);
+    assertEquals(0, allowed(3));
+  }
+
+  @Test
   void membersOfAnEarlierReleaseAreNotAsked() {
     assertEquals(
-        Optional.of(DUE), quorum.allowed(DUE, cluster(3, CompactionQuorum.VERSION - 1), 0));
+        Optional.of(DUE), quorum.allowed(DUE, cluster(3, CompactionQuorum.VERSION - 1), false, 0));
     assertEquals(List.of(), sent);
   }
 }
