@@ -70,7 +70,11 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
           long begunNanos = System.nanoTime();
           directory.save(
               new SnapshotHandle(
-                  handle.meta(), handle.owner(), timed(handle.tree()), handle.epoch()));
+                  handle.meta(),
+                  handle.owner(),
+                  timed(handle.tree()),
+                  handle.epoch(),
+                  handle.onSaved()));
           metrics.snapshots.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
           return null;
         });

@@ -147,6 +147,8 @@ final class SnapshotDirectory {
     verified.put(name, file);
     ofValues.saved();
     values.snapshotSize(file.offer().sizeBytes());
+    // The length is 0 if a received snapshot has already replaced this one.
+    handle.onSaved().accept(name.in(directory).toFile().length());
   }
 
   /** Ensures that {@code bytes} fit on the disk, deleting older snapshots if necessary. */

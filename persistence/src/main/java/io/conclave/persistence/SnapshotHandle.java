@@ -7,16 +7,23 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * A snapshot to be saved, as the journal actor passes it to the snapshot store. It refers to an
  * immutable tree instead of holding its encoded bytes.
  *
  * @param epoch the {@link ValueLog#epoch} in which a member took the tree
+ * @param onSaved receives the size of the file, on the thread of the store
  */
-record SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree, long epoch) {
+record SnapshotHandle(
+    SnapshotMeta meta, SnapshotOwner owner, Tree tree, long epoch, LongConsumer onSaved) {
   SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree) {
     this(meta, owner, tree, 0);
+  }
+
+  SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree, long epoch) {
+    this(meta, owner, tree, epoch, bytes -> {});
   }
 
   /** Encodes the tree when the store is ready for it, on a thread that may block. */
