@@ -168,14 +168,17 @@ public final class RestartChecks {
 
   /**
    * Refuses the start if a member of this cluster responds at this member's address. This process
-   * does not listen yet, so that one must be running on the original data directory.
+   * does not listen yet, so that one runs on the original data directory, or is another member that
+   * has moved there. Its response does not tell which.
    */
   private void refuseClone(ArteryAddress address, String scheme) throws StartRefused {
     List<MemberUrl> own = MemberUrl.parse(List.of(scheme + "://" + address));
     Optional<RemoteCluster> responding = client.members(own);
     if (responding.filter(cluster -> cluster.clusterId() == identity.clusterId()).isPresent()) {
       throw StartRefused.identity(
-          "another process runs as member %s at %s: %s may be a copy of its data directory"
+          ("another process runs as member %1$s at %2$s, or another member has taken that address."
+                  + " In the first case, %3$s may be a copy of its data directory. In the second,"
+                  + " run 'conclavectl member update %1$s NEW-PEER-URL' and start again")
               .formatted(identity.member(), MemberUrl.join(own), settings.dataDirectory()));
     }
   }

@@ -163,6 +163,7 @@ final class RestartChecksTest {
     assertEquals(13, refused.exitCode());
     assertTrue(
         refused.getMessage().startsWith("another process runs as member 5 at " + peer.url()));
+    assertTrue(refused.getMessage().contains("member update 5 NEW-PEER-URL"));
     directory.write(identity(9));
     assertEquals("127.0.0.1:" + peer.port(), address(), "another cluster's is another matter");
   }
