@@ -59,13 +59,14 @@ final class ClusterSnapshotTest {
     try (LoopbackCluster cluster = new LoopbackCluster(3, SMALL_LOG).start()) {
       LoopbackMember late = cluster.follower();
       late.kill();
-      fill(cluster.leader(), "large", 20, "x".repeat(100_000));
+      // The members' own entries can fill most of the first snapshot, so this causes several.
+      fill(cluster.leader(), "large", 60, "x".repeat(100_000));
       late.disk.files().failAfter(5);
       late.start();
       await("an interruption", () -> late.disk.files().failures() == 1);
       late.kill();
       late.start();
-      cluster.awaitEverywhere("/large/19", "x".repeat(100_000));
+      cluster.awaitEverywhere("/large/59", "x".repeat(100_000));
       assertTrue(late.disk.files().continuedAt() > 0, "went on from the middle");
     }
   }
