@@ -14,8 +14,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 final class ClusterSnapshotTest {
+  /** State checks add a varying number of entries, which would shift the snapshots. */
   private static final String SMALL_LOG =
-      "conclave.raft.snapshot { count = 20, catch-up-entries = 5 }\n";
+      "conclave.raft.snapshot { count = 20, catch-up-entries = 5 }\n"
+          + "conclave.raft.state-check.at-start = off\n";
 
   @Test
   void aFollowerThatMissedTooMuchGetsASnapshot() {
@@ -59,14 +61,13 @@ final class ClusterSnapshotTest {
     try (LoopbackCluster cluster = new LoopbackCluster(3, SMALL_LOG).start()) {
       LoopbackMember late = cluster.follower();
       late.kill();
-      // The members' own entries can fill most of the first snapshot, so this causes several.
-      fill(cluster.leader(), "large", 60, "x".repeat(100_000));
+      fill(cluster.leader(), "large", 20, "x".repeat(100_000));
       late.disk.files().failAfter(5);
       late.start();
       await("an interruption", () -> late.disk.files().failures() == 1);
       late.kill();
       late.start();
-      cluster.awaitEverywhere("/large/59", "x".repeat(100_000));
+      cluster.awaitEverywhere("/large/19", "x".repeat(100_000));
       assertTrue(late.disk.files().continuedAt() > 0, "went on from the middle");
     }
   }
