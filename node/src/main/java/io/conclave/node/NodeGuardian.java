@@ -242,7 +242,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
 
   private static PeerUrls knownPeerUrls(DataDirectory directory) {
     try {
-      return PeerUrls.read(directory).orElse(PeerUrls.NONE);
+      return PeerUrls.read(directory.member()).orElse(PeerUrls.NONE);
     } catch (IOException unreadable) {
       return PeerUrls.NONE;
     }
@@ -367,8 +367,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private void save(List<ClusterMember> members) {
     PeerUrls peerUrls = PeerUrls.of(members);
     try {
-      if (!PeerUrls.read(member.directory()).equals(Optional.of(peerUrls))) {
-        peerUrls.write(member.directory());
+      if (!PeerUrls.read(member.directory().member()).equals(Optional.of(peerUrls))) {
+        peerUrls.write(member.directory().member());
       }
       savedMembers = members;
     } catch (IOException e) {

@@ -83,7 +83,7 @@ public record Bootstrap(
     if (!initialized) {
       directory.discardUnformed();
     }
-    peerUrls.write(directory);
+    peerUrls.write(directory.member());
     // Written last, because a member that has joined does not query the others again.
     if (!initialized) {
       directory.write(

@@ -1,6 +1,5 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
@@ -66,9 +65,8 @@ final class InPlaceTakeover {
     String options = settings.importFlags().text();
     // A learner cannot be elected, so no cluster could begin from its data alone.
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();
-    var note =
-        new TakeoverNote(
-            files, token(data, founders, options), rank, options, data.digest().stream().toList());
+    String token = TakeoverNote.tokenOf(data.fingerprint(), text(founders), options);
+    var note = new TakeoverNote(files, token, rank, options, data.digest().stream().toList());
     Bootstrap own = bootstrap(founders, note.token(), data.clusterId());
     var succession = new Succession(settings, note, own.clusterId(), self.peerUrls());
     List<List<MemberUrl>> others =
@@ -147,12 +145,6 @@ final class InPlaceTakeover {
             ? settings.advertisePeerUrls()
             : known.stream().filter(Founder::isSelf).findFirst().orElseThrow().peerUrls();
     return List.of(new Founder(urls, false, true));
-  }
-
-  /** Returns a token that is equal on two members only if they begin with the same state. */
-  private static String token(EtcdData data, List<Founder> founders, String options) {
-    return TakeoverNote.digest(
-        Bytes.utf8(String.join("\n", data.fingerprint(), text(founders), options)));
   }
 
   private static String text(List<Founder> founders) {

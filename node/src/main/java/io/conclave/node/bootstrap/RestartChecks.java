@@ -51,7 +51,7 @@ public final class RestartChecks {
   }
 
   private ArteryAddress address() throws IOException, StartRefused {
-    PeerUrls known = PeerUrls.read(directory).orElse(PeerUrls.NONE);
+    PeerUrls known = PeerUrls.read(directory.member()).orElse(PeerUrls.NONE);
     List<MemberUrl> advertised = settings.advertisePeerUrls();
     boolean given = settings.advertisePeerUrlsGiven();
     // An operator who moves a member by etcd's guide changes only the listen URLs, and does not
@@ -161,7 +161,7 @@ public final class RestartChecks {
             .map(RemoteCluster::peerUrls)
             .filter(urls -> !urls.of(identity.member()).isEmpty());
     if (fetched.isPresent()) {
-      fetched.get().write(directory);
+      fetched.get().write(directory.member());
     }
     return fetched.orElse(known);
   }

@@ -195,7 +195,7 @@ public record Restoring(
         bootstrap.initialize(directory, random);
         return;
       }
-      bootstrap.peerUrls().write(directory);
+      bootstrap.peerUrls().write(directory.member());
       String incarnation = Identity.newIncarnation(random);
       directory.write(
           new Identity(bootstrap.self(), bootstrap.clusterId(), incarnation, 0, false, true));

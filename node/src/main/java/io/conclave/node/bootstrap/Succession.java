@@ -107,7 +107,7 @@ public final class Succession {
       Duration waited,
       Consumer<String> warnings)
       throws IOException, StartRefused {
-    PeerUrls known = PeerUrls.read(directory).orElse(PeerUrls.NONE);
+    PeerUrls known = PeerUrls.read(directory.member()).orElse(PeerUrls.NONE);
     MemberId self = directory.identity().orElseThrow().member();
     Succession succession = of(settings, directory);
     List<List<MemberUrl>> others =
@@ -143,7 +143,7 @@ public final class Succession {
         TakeoverNote.read(directory.member())
             .orElseThrow(() -> new IOException("the note of the takeover is damaged")),
         identity.clusterId(),
-        PeerUrls.read(directory).orElse(PeerUrls.NONE).of(identity.member()));
+        PeerUrls.read(directory.member()).orElse(PeerUrls.NONE).of(identity.member()));
   }
 
   /**

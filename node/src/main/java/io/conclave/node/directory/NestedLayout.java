@@ -18,6 +18,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Migrates a directory that version 1.0.0 took over from etcd or from {@code snapshot restore}.
@@ -134,7 +135,7 @@ public final class NestedLayout {
     Optional<TakeoverNote> note = TakeoverNote.read(layout.member());
     if (note.isPresent()
         && (note.get().etcdFiles().equals(layout.etcdFilesDigest())
-            || isPlainCopy(layout, note.get().position()))) {
+            || isPlainCopy(layout, note.get()))) {
       return;
     }
     throw new IOException(
@@ -152,7 +153,7 @@ public final class NestedLayout {
    * Returns whether the whole directory was copied without its modification times, and etcd's log
    * has not grown. The log alone would not show a second restore of the same snapshot.
    */
-  private static boolean isPlainCopy(DataLayout layout, LogPosition taken) {
+  private static boolean isPlainCopy(DataLayout layout, TakeoverNote note) {
     try {
       if (!hasLostItsTimes(layout)) {
         return false;
@@ -162,12 +163,32 @@ public final class NestedLayout {
               .orElseThrow()
               .read(EtcdImport.options(false, Optional.of("v3"), layout.root(), line -> {}));
       LogPosition end = etcd.position();
-      return end.term() <= taken.term()
-          && end.index() <= taken.index()
-          && EtcdImport.isFreshRestore(end) == EtcdImport.isFreshRestore(taken);
+      LogPosition taken = note.position();
+      if (EtcdImport.isFreshRestore(end)) {
+        return isSourceOf(note, etcd, PeerUrls.read(layout.member()).orElse(PeerUrls.NONE));
+      }
+      return end.term() <= taken.term() && end.index() <= taken.index();
     } catch (IOException unreadable) {
       return false; // the operator has to choose
     }
+  }
+
+  /**
+   * All restores have similar logs, so only the note's token tells them apart. It also covers the
+   * founders, which were the members of the restore or came from the flags.
+   */
+  static boolean isSourceOf(TakeoverNote note, EtcdData restored, PeerUrls current) {
+    return EtcdImport.isFreshRestore(note.position())
+        && Stream.of(
+                restored.members().stream().map(EtcdData.Member::peerUrls),
+                current.byMember().values().stream())
+            .map(founders -> joinSorted(founders.map(urls -> joinSorted(urls.stream(), ",")), " "))
+            .map(founders -> TakeoverNote.tokenOf(restored.fingerprint(), founders, note.options()))
+            .anyMatch(note.token()::equals);
+  }
+
+  private static String joinSorted(Stream<String> texts, String separator) {
+    return String.join(separator, texts.sorted().toList());
   }
 
   /** In the original, the note is older than the identity and than the member's last write. */

@@ -3,6 +3,7 @@ package io.conclave.node.directory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.persistence.DurableFiles;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,11 +40,6 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
   }
 
   /** Reads the saved URLs. Returns empty if the file is missing or damaged. */
-  public static Optional<PeerUrls> read(DataDirectory directory) throws IOException {
-    return read(directory.member());
-  }
-
-  /** Reads the URLs in a {@code member} directory that need not be locked. */
   public static Optional<PeerUrls> read(Path member) throws IOException {
     return CheckedLines.read(member.resolve(FILE))
         .flatMap(CheckedLines::open)
@@ -52,10 +48,10 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
   }
 
   /** Saves the URLs. They are durable when the method returns. */
-  public void write(DataDirectory directory) throws IOException {
+  public void write(Path memberDirectory) throws IOException {
     var lines = new ArrayList<String>(List.of(VERSION));
     byMember.forEach((member, urls) -> lines.add(member + " " + String.join(",", urls)));
-    directory.replace(FILE, Bytes.utf8(CheckedLines.seal(lines)));
+    DurableFiles.write(memberDirectory.resolve(FILE), Bytes.utf8(CheckedLines.seal(lines)));
   }
 
   /** Returns the sorted peer URLs of {@code member}; empty if the member is unknown. */

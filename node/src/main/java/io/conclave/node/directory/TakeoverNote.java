@@ -53,6 +53,11 @@ public record TakeoverNote(
     }
   }
 
+  /** Returns a token that is equal on two members only if they begin with the same state. */
+  public static String tokenOf(String fingerprint, String founders, String options) {
+    return digest(Bytes.utf8(String.join("\n", fingerprint, founders, options)));
+  }
+
   /** Reads the note in a {@code member} directory. Returns empty if it is missing or damaged. */
   public static Optional<TakeoverNote> read(Path member) throws IOException {
     return CheckedLines.read(member.resolve(FILE)).flatMap(TakeoverNote::decode);

@@ -116,7 +116,7 @@ final class OriginSearchTest {
     try (var peer = new FakeEtcdPeer();
         DataDirectory directory = DataDirectory.open(settings("--name=a"))) {
       peer.serve(TakeoverNote.PATH, () -> "a note");
-      urlsOf(peer).write(directory);
+      urlsOf(peer).write(directory.member());
       assertEquals(new ClusterOrigin(true, true), restart());
     }
   }

@@ -63,7 +63,7 @@ final class RestartChecksTest {
   }
 
   private void know(Map<MemberId, List<String>> peerUrls) throws Exception {
-    new PeerUrls(new TreeMap<>(peerUrls)).write(directory);
+    new PeerUrls(new TreeMap<>(peerUrls)).write(directory.member());
   }
 
   private String address(String... advertised) throws Exception {
