@@ -75,6 +75,22 @@ public record AuthState(
   }
 
   /**
+   * Marks users and roles that come from a release which did not record the API of a change.
+   * Enabling authentication through v2 creates the role {@code guest}, so a store that was closed
+   * without that role is taken for one of v3. In other stores, only a role with a range is.
+   */
+  public AuthState withInferredMarks() {
+    boolean wasClosed = (isEnabled || switches > 0) && !rolesByName.containsKey(Role.GUEST);
+    V3Marks inferred = wasClosed ? marks.used() : marks;
+    for (Role role : roles()) {
+      if (wasClosed || role.hasRange()) {
+        inferred = inferred.withRole(role.name());
+      }
+    }
+    return withMarks(inferred);
+  }
+
+  /**
    * An operation that etcd performs on its store for a change. Each successful one advances the
    * store index by one.
    */

@@ -4,7 +4,8 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 
 /**
- * What a v1 or v2 request may do at its path, once {@link AccessRule#allowsKey} has admitted it.
+ * Describes what a v1 or v2 request may do at its path, once {@link AccessRule#allowsKey} has
+ * admitted it.
  *
  * <p>etcd 2 checks only the path, although a request can list the keys below it, let them expire,
  * or return a value to a writer. That still holds for a role of v2. A request that relies on a role

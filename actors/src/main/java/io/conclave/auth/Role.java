@@ -91,6 +91,12 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
     return patterns(write).stream().filter(pattern -> !pattern.isEmpty()).map(Scope::of);
   }
 
+  /** Whether the role has a permission that only v3 can grant. */
+  boolean hasRange() {
+    return Stream.concat(patterns(false).stream(), patterns(true).stream())
+        .anyMatch(Scope::isRange);
+  }
+
   private List<Bytes> patterns(boolean write) {
     return (write ? permissions.write() : permissions.read()).list();
   }

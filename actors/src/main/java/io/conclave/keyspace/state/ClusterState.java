@@ -78,6 +78,14 @@ public record ClusterState(
             || !published.keySet().containsAll(membership.voters()));
   }
 
+  /** Whether a member last started with a release that serves v3's users but does not mark them. */
+  boolean hasMemberWithoutV3Marks() {
+    return commandVersion >= KeySpaceBatch.LEASE_VERSION
+        && commandVersion < KeySpaceBatch.V3_MARKS_VERSION
+        && published.values().stream()
+            .anyMatch(attributes -> attributes.commandVersion() < KeySpaceBatch.V3_MARKS_VERSION);
+  }
+
   boolean hasQuorumPublished() {
     return membership.voters().stream().filter(published::containsKey).count()
         >= membership.quorum();

@@ -192,7 +192,7 @@ public final class KeySpace {
         ChangeHistory.restored(jumped + 1, 0, history.limits()),
         stats,
         cluster.restoredFor(founders),
-        auth);
+        cluster.hasMemberWithoutV3Marks() ? auth.withInferredMarks() : auth);
   }
 
   /**

@@ -233,7 +233,7 @@ public final class KeySpaceBatch {
   public Applied applyReconfigure(
       Membership membership, Membership.Change change, Stamp stampOfEntry) {
     begin(stampOfEntry);
-    cluster = cluster.withMembership(membership);
+    changeMembers(cluster.withMembership(membership));
     switch (change) {
       case Membership.Change.Add(Membership.Member member) ->
           writes.internalChange(Counter.CREATE_SUCCESS);
@@ -316,14 +316,22 @@ public final class KeySpaceBatch {
   /** Stores a member's attributes, unless the member has been removed meanwhile. */
   private Outcome publish(Command.Publish publish) {
     if (cluster.membership().member(publish.member()).isPresent()) {
-      cluster =
+      changeMembers(
           cluster.withAttributes(
               publish.member(),
               new ClusterState.Attributes(
-                  publish.name(), publish.clientUrls(), publish.commandVersion()));
+                  publish.name(), publish.clientUrls(), publish.commandVersion())));
       writes.internalChange(Counter.SETS_SUCCESS);
     }
     return new Outcome.Done(writes.index());
+  }
+
+  /** An upgrade ends when the last older member is restarted or removed. */
+  private void changeMembers(ClusterState changed) {
+    if (cluster.hasMemberWithoutV3Marks() && changed.commandVersion() >= V3_MARKS_VERSION) {
+      auth = auth.withInferredMarks();
+    }
+    cluster = changed;
   }
 
   private Outcome raiseVersion(int version) {

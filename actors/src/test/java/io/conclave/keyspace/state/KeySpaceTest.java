@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
+import io.conclave.auth.V3Marks;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
@@ -102,6 +104,34 @@ final class KeySpaceTest {
     }
     Outcome outcome = batch.apply(V2Store.set("/a", "v"), Stamp.ZERO).outcome();
     assertEquals(version >= 3, outcome instanceof Outcome.Forbidden);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anUpgradeOrARestoreAppliesTheRulesOfV3OnlyToAStoreWithoutGuests(boolean isClosed) {
+    KeySpaceBatch batch = fresh().batch();
+    batch.apply(new Command.Publish(ONE, "one", List.of(), 8), Stamp.ZERO);
+    Bytes app = Bytes.utf8("app");
+    Role.Permissions none = Role.Permissions.ABSENT;
+    for (AuthChange change :
+        List.of(
+            new AuthChange.SetPassword(User.ROOT, Bytes.utf8("x"), true),
+            new AuthChange.PutRole(app, none, none, none),
+            isClosed ? new AuthChange.Enable() : new AuthChange.Switch(true),
+            new AuthChange.Switch(false))) {
+      batch.apply(asked(new Caller.Owner(), new Command.ChangeAuth(change)), Stamp.ZERO);
+    }
+    KeySpace old = batch.seal();
+    assertEquals(V3Marks.NONE, old.auth().marks());
+
+    for (KeySpace start : List.of(old, old.restoredFor(old.membership()))) {
+      batch = start.batch();
+      batch.apply(new Command.Publish(ONE, "one", List.of(), 9), Stamp.ZERO);
+      batch.apply(new Command.ChangeAuth(new AuthChange.Switch(true)), Stamp.ZERO);
+      AuthState auth = batch.seal().auth();
+      assertEquals(isClosed, auth.anonymousRole().isEmpty());
+      assertEquals(isClosed, auth.marks().roles().contains(app));
+    }
   }
 
   private static Command asked(Caller caller, Command command) {

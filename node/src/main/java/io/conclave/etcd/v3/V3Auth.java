@@ -105,7 +105,11 @@ public final class V3Auth {
             warnAbout(name, record, warnings);
           }
         });
-    return AuthState.of(records.isEnabled, 0, users, roles).withMarks(marks(records));
+    AuthState auth = AuthState.of(records.isEnabled, 0, users, roles).withMarks(marks(records));
+    boolean predatesMarks =
+        records.isAsSaved()
+            && records.users.values().stream().anyMatch(user -> user.original().isEmpty());
+    return predatesMarks ? auth.withInferredMarks() : auth;
   }
 
   private static boolean isImpliedRoot(AuthRecords records, Bytes name) {

@@ -191,10 +191,10 @@ final class V3AuthTest {
   }
 
   @Test
-  void rolesThatTheFirstVersionSavedAreMarkedOnlyAfterAChangeByEtcd() {
+  void rolesOfAClosedStoreThatTheFirstVersionSavedAreMarked() {
     AuthRecords records = withoutOriginals("root", "one");
     records.isFromConclave = true;
-    assertEquals(on(List.of(ROOT), role("one")), V3Auth.state(records, warnings::add));
+    assertEquals(marks(false, "one"), V3Auth.state(records, warnings::add).marks());
     records.revision++;
     assertEquals(marks(false, "root", "one"), V3Auth.state(records, warnings::add).marks());
   }
