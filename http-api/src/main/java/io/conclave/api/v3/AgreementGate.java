@@ -88,13 +88,12 @@ public final class AgreementGate implements Calls {
     return stream;
   }
 
-  private final class GatedStream implements StreamedCall {
-    private final StreamedCall call;
+  private final class GatedStream extends StreamedCall.Filter {
     private final Runnable wakeUp;
     private volatile boolean isRefused;
 
     private GatedStream(StreamedCall call, Runnable wakeUp) {
-      this.call = call;
+      super(call);
       this.wakeUp = wakeUp;
     }
 
@@ -104,38 +103,8 @@ public final class AgreementGate implements Calls {
     }
 
     @Override
-    public void receive(Message request) {
-      call.receive(request);
-    }
-
-    @Override
-    public void clientEnds() {
-      call.clientEnds();
-    }
-
-    @Override
-    public CompletionStage<Void> decided() {
-      return call.decided();
-    }
-
-    @Override
-    public boolean isFinite() {
-      return call.isFinite();
-    }
-
-    @Override
     public Optional<Message> next() {
       return isRefused ? Optional.empty() : call.next();
-    }
-
-    @Override
-    public void takeBack() {
-      call.takeBack();
-    }
-
-    @Override
-    public boolean discardAsCompacted(Message response) {
-      return call.discardAsCompacted(response);
     }
 
     @Override

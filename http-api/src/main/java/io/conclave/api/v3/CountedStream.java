@@ -5,11 +5,9 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 
 /** Counts the messages and the status of a streaming call at the JSON gateway. */
-final class CountedStream implements StreamedCall {
-  private final StreamedCall call;
+final class CountedStream extends StreamedCall.Filter {
   private final GrpcMetrics.Method counters;
   private final long start;
 
@@ -22,7 +20,7 @@ final class CountedStream implements StreamedCall {
   private boolean closed;
 
   CountedStream(StreamedCall call, GrpcMetrics.Method counters) {
-    this.call = call;
+    super(call);
     this.counters = counters;
     this.start = counters.started();
   }
@@ -31,21 +29,6 @@ final class CountedStream implements StreamedCall {
   public void receive(Message request) {
     counters.received();
     call.receive(request);
-  }
-
-  @Override
-  public void clientEnds() {
-    call.clientEnds();
-  }
-
-  @Override
-  public CompletionStage<Void> decided() {
-    return call.decided();
-  }
-
-  @Override
-  public boolean isFinite() {
-    return call.isFinite();
   }
 
   @Override
@@ -61,11 +44,6 @@ final class CountedStream implements StreamedCall {
       hasUncounted = false;
       counters.sent();
     }
-  }
-
-  @Override
-  public boolean discardAsCompacted(Message response) {
-    return call.discardAsCompacted(response);
   }
 
   @Override

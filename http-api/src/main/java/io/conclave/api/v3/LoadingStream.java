@@ -13,8 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * is loaded, the call has no other response, so their order is kept. The values go through the
  * cache, because other watches usually need the same ones.
  */
-final class LoadingStream implements StreamedCall {
-  private final StreamedCall call;
+final class LoadingStream extends StreamedCall.Filter {
   private final ResponseValues values;
   private final Runnable wakeUp;
 
@@ -32,19 +31,9 @@ final class LoadingStream implements StreamedCall {
   private record Load(CompletableFuture<Message> result, Reservation reservation) {}
 
   LoadingStream(StreamedCall call, ResponseValues values, Runnable wakeUp) {
-    this.call = call;
+    super(call);
     this.values = values;
     this.wakeUp = wakeUp;
-  }
-
-  @Override
-  public void receive(Message request) {
-    call.receive(request);
-  }
-
-  @Override
-  public void clientEnds() {
-    call.clientEnds();
   }
 
   @Override

@@ -60,6 +60,45 @@ public interface StreamedCall {
   /** Releases the call's resources. No further messages are requested. */
   void close();
 
+  /** A call that changes or observes the responses of another one. */
+  abstract class Filter implements StreamedCall {
+    protected final StreamedCall call;
+
+    protected Filter(StreamedCall call) {
+      this.call = call;
+    }
+
+    @Override
+    public void receive(Message request) {
+      call.receive(request);
+    }
+
+    @Override
+    public void clientEnds() {
+      call.clientEnds();
+    }
+
+    @Override
+    public CompletionStage<Void> decided() {
+      return call.decided();
+    }
+
+    @Override
+    public boolean isFinite() {
+      return call.isFinite();
+    }
+
+    @Override
+    public void takeBack() {
+      call.takeBack();
+    }
+
+    @Override
+    public boolean discardAsCompacted(Message response) {
+      return call.discardAsCompacted(response);
+    }
+  }
+
   /** Returns a call that fails immediately with the given status. */
   static StreamedCall failed(Code code, String message) {
     Status status = new Status(code, message);
