@@ -74,6 +74,7 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
                   handle.owner(),
                   timed(handle.tree()),
                   handle.epoch(),
+                  handle.onProgress(),
                   handle.onSaved()));
           metrics.snapshots.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
           return null;

@@ -14,16 +14,22 @@ import java.util.function.LongConsumer;
  * immutable tree instead of holding its encoded bytes.
  *
  * @param epoch the {@link ValueLog#epoch} in which a member took the tree
+ * @param onProgress is run after each piece that was written or verified
  * @param onSaved receives the size of the file, on the thread of the store
  */
 record SnapshotHandle(
-    SnapshotMeta meta, SnapshotOwner owner, Tree tree, long epoch, LongConsumer onSaved) {
+    SnapshotMeta meta,
+    SnapshotOwner owner,
+    Tree tree,
+    long epoch,
+    Runnable onProgress,
+    LongConsumer onSaved) {
   SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree) {
     this(meta, owner, tree, 0);
   }
 
   SnapshotHandle(SnapshotMeta meta, SnapshotOwner owner, Tree tree, long epoch) {
-    this(meta, owner, tree, epoch, bytes -> {});
+    this(meta, owner, tree, epoch, () -> {}, bytes -> {});
   }
 
   /** Encodes the tree when the store is ready for it, on a thread that may block. */

@@ -32,6 +32,9 @@ final class SnapshotWriter implements SnapshotHandle.Pieces {
 
   private static final int BUFFER_BYTES = 128 << 10;
 
+  /** A single sync of a large file would take so long that the disk would seem to hang. */
+  private static final int UNSYNCED_BYTES_MAX = 16 << 20;
+
   /**
    * Checks for disk space before each piece of the tree is written. An exception aborts the save.
    */
@@ -47,13 +50,22 @@ final class SnapshotWriter implements SnapshotHandle.Pieces {
   private final Optional<SnapshotSave> values;
 
   private final CRC32C transferred = new CRC32C();
+  private final boolean durable;
+  private final Runnable onProgress;
+  private long unsyncedBytes;
   private long ordinal;
   private long treeBytes;
   private BinaryWriter handles = new BinaryWriter(0);
   private long handledBytes;
 
   private SnapshotWriter(
-      FileChannel channel, SpaceCheck spaceCheck, Optional<SnapshotSave> values) {
+      FileChannel channel,
+      SpaceCheck spaceCheck,
+      Optional<SnapshotSave> values,
+      boolean durable,
+      Runnable onProgress) {
+    this.durable = durable;
+    this.onProgress = onProgress;
     this.out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
     this.values = values;
     this.channel = channel;
@@ -83,7 +95,7 @@ final class SnapshotWriter implements SnapshotHandle.Pieces {
       if (values.isPresent()) {
         values.get().sync();
       }
-      SnapshotFile read = SnapshotReader.verify(temporary);
+      SnapshotFile read = SnapshotReader.read(temporary, piece -> handle.onProgress().run());
       DurableFiles.replace(temporary, target);
       return new SnapshotFile(target, read.offer(), read.owner(), read.values());
     } finally {
@@ -110,7 +122,7 @@ final class SnapshotWriter implements SnapshotHandle.Pieces {
       Optional<SnapshotSave> values)
       throws IOException {
     try (FileChannel channel = DurableFiles.rewrite(file)) {
-      new SnapshotWriter(channel, spaceCheck, values).write(handle);
+      new SnapshotWriter(channel, spaceCheck, values, durable, handle.onProgress()).write(handle);
       if (durable) {
         channel.force(true);
       }
@@ -139,7 +151,7 @@ final class SnapshotWriter implements SnapshotHandle.Pieces {
     long end = SnapshotFile.BEGIN + sent.offer().sizeBytes();
     try (FileChannel channel = FileChannel.open(sent.path(), WRITE)) {
       channel.truncate(end).position(end);
-      var writer = new SnapshotWriter(channel, bytes -> {}, Optional.empty());
+      var writer = new SnapshotWriter(channel, bytes -> {}, Optional.empty(), true, () -> {});
       writer.ordinal = sent.pieces();
       writer.end(sent.offer().sizeBytes(), sent.offer().crc32c(), owner);
       channel.force(true);
@@ -209,6 +221,12 @@ final class SnapshotWriter implements SnapshotHandle.Pieces {
     try {
       spaceCheck.require(content.length());
       piece(kind, content.asBuffer());
+      unsyncedBytes += content.length();
+      if (durable && unsyncedBytes >= UNSYNCED_BYTES_MAX) {
+        channel.force(false);
+        unsyncedBytes = 0;
+      }
+      onProgress.run();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.member.ExitCode;
 import io.conclave.member.Journal;
+import io.conclave.member.loop.MemberPort;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
@@ -18,6 +19,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -236,5 +238,17 @@ final class RaftJournalTest extends JournalRig {
     DurableFiles.deleteTree(settings.snapshotDirectory());
     launch();
     assertEquals(ExitCode.DAMAGED_DATA, exit().code());
+  }
+
+  @Test
+  void aSaveReportsProgressWhileItWritesAndWhileItVerifies() {
+    start();
+    appendEntries(1, LogPosition.ORIGIN, 3, 100);
+    var steps = new AtomicInteger();
+    var snapshot =
+        new MemberPort.Snapshot(meta(new LogPosition(1, 3)), tree(3), 4, steps::incrementAndGet);
+    tell(new Journal.SaveSnapshot(snapshot, member.ref()));
+    member.expectMessageClass(Journal.SnapshotSaved.class);
+    assertTrue(steps.get() >= 2, steps + " steps");
   }
 }

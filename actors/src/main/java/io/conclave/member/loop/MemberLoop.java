@@ -415,6 +415,9 @@ public final class MemberLoop {
   /** Handles the timer: ticks the core, and does the periodic work. */
   public void tick() {
     reportTime();
+    if (snapshots.takeProgress()) {
+      stepCore(new Input.SnapshotAdvanced());
+    }
     if (clock.takeTick()) {
       stepCore(new Input.Tick());
     }

@@ -48,8 +48,13 @@ public interface MemberPort {
    * @param tree the tree as of {@code meta.position()}
    * @param firstKept the lowest log index that the journal must retain, for followers that are a
    *     little behind
+   * @param onProgress is run, on any thread, whenever the disk has completed a part of the save
    */
-  record Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept) {
+  record Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept, Runnable onProgress) {
+    public Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept) {
+      this(meta, tree, firstKept, () -> {});
+    }
+
     public LogPosition position() {
       return meta.position();
     }

@@ -13,6 +13,7 @@ import io.conclave.raft.core.SnapshotMeta;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Carries out the core's snapshot effects: saves the member's own tree, one snapshot at a time, and
@@ -29,6 +30,7 @@ final class MemberSnapshots {
   private final RaftCore core;
   private final PeerDirectory directory;
   private final SpaceRecovery recovery = new SpaceRecovery();
+  private final AtomicBoolean advanced = new AtomicBoolean();
   private Optional<SnapshotMeta> saving = Optional.empty();
 
   /** Whether the snapshot that a follower needs could not be read, so that a new one may help. */
@@ -61,9 +63,16 @@ final class MemberSnapshots {
         meta -> {
           require(saving.isEmpty(), "can't save snapshot %s while another is being saved", meta);
           saving = described;
-          port.save(new MemberPort.Snapshot(meta, now.tree(), core.firstKept(index)));
+          port.save(
+              new MemberPort.Snapshot(
+                  meta, now.tree(), core.firstKept(index), () -> advanced.set(true)));
         });
     return described.isPresent();
+  }
+
+  /** Returns whether a save has made progress since the last call. */
+  boolean takeProgress() {
+    return advanced.getAndSet(false);
   }
 
   /** Ends the current save, whether it succeeded or failed, and returns its metadata. */

@@ -51,6 +51,9 @@ public sealed interface Input {
    */
   record SnapshotWanted() implements Input {}
 
+  /** More of the requested snapshot was written or verified, so its disk does not hang. */
+  record SnapshotAdvanced() implements Input {}
+
   /** The requested snapshot could not be saved. The core requests another one later. */
   record SnapshotFailed() implements Input {}
 

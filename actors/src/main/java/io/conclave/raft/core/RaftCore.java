@@ -70,7 +70,9 @@ public final class RaftCore {
       case Input.StoreSize(long bytes) -> member.backlog.storeSize(bytes);
       case Input.BacklogRead result -> member.backlog.read(result);
       case Input.SnapshotWanted() -> member.snapshots.takeIfPossible();
+      case Input.SnapshotAdvanced() -> member.stalls.snapshotAdvanced();
       case Input.SnapshotFailed() -> {
+        member.stalls.snapshotFailed();
         member.snapshots.failed();
         member.rules().snapshotFailed();
       }

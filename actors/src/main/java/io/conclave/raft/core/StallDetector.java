@@ -12,6 +12,7 @@ final class StallDetector {
 
   private final MemberState member;
   private long ticksFull;
+  private boolean lastSaveFailed;
 
   StallDetector(MemberState member) {
     this.member = member;
@@ -24,6 +25,18 @@ final class StallDetector {
   /** Records progress, because waiting writes may fill the log again before the next tick. */
   void snapshotSaved() {
     ticksFull = 0;
+    lastSaveFailed = false;
+  }
+
+  void snapshotFailed() {
+    lastSaveFailed = true;
+  }
+
+  /** A retry does not count, because saves that always fail halfway would hide the stall. */
+  void snapshotAdvanced() {
+    if (!lastSaveFailed) {
+      ticksFull = 0;
+    }
   }
 
   Optional<Stall> current() {

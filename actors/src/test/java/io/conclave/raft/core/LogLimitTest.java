@@ -353,4 +353,34 @@ final class LogLimitTest {
     tick(OPTIONS.timing().electionTicks());
     assertEquals(2, snapshotsAsked);
   }
+
+  @Test
+  void aSlowSnapshotIsNoStallUntilItStopsAdvancing() {
+    lead();
+    propose(100);
+    advanceSlowly();
+    assertEquals(Optional.empty(), core.stall());
+    tick(OPTIONS.timing().electionTicks());
+    assertEquals(Optional.of(Stall.SNAPSHOT), core.stall());
+  }
+
+  @Test
+  void progressAfterAFailedSnapshotCountsOnlyOnceOneIsSaved() {
+    lead();
+    propose(100);
+    core.step(new Input.SnapshotFailed());
+    advanceSlowly();
+    assertEquals(Optional.of(Stall.SNAPSHOT), core.stall());
+    saved(core.appliedIndex());
+    propose(100);
+    advanceSlowly();
+    assertEquals(Optional.empty(), core.stall());
+  }
+
+  private void advanceSlowly() {
+    for (int i = 0; i < 5; i++) {
+      core.step(new Input.SnapshotAdvanced());
+      tick(2 * OPTIONS.timing().electionTicks());
+    }
+  }
 }
