@@ -39,8 +39,8 @@ public interface JournalFactory {
   boolean hasSpace();
 
   /**
-   * Returns the free disk space beyond the reserve at the last {@link #hasSpace}. It may be
-   * negative, because appends may use most of the reserve.
+   * Returns the free disk space beyond the reserve as it was last measured. It may be negative,
+   * because appends may use most of the reserve.
    */
   default long spareBytes() {
     return Long.MAX_VALUE;

@@ -1,6 +1,10 @@
 package io.conclave.persistence;
 
 import io.conclave.metrics.Metrics;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -9,12 +13,27 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks whether the disk has space for writes, and logs when it becomes nearly full and when it
  * has space again. Thread-safe.
+ *
+ * <p>Event loops call it, and a hung mount can block a query of its free space. All methods
+ * therefore return the last measurement, and another thread takes the next one.
  */
 final class DiskWatch {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
 
   private final DiskReserve reserve;
   private final AtomicBoolean low = new AtomicBoolean();
+
+  /** Has one thread, which ends when it is idle. At most one further measurement waits for it. */
+  private final Executor queries =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          5,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(1),
+          Thread.ofPlatform().name("conclave-disk-space").daemon().factory(),
+          new ThreadPoolExecutor.DiscardPolicy());
+
   private final long floorBytes;
   private final LongSupplier workBytes;
   private volatile long usableBytes;
@@ -27,7 +46,7 @@ final class DiskWatch {
   }
 
   void registerMetrics(Metrics metrics) {
-    metrics.diskFreeBytes.read(reserve::usableBytes);
+    metrics.diskFreeBytes.read(() -> usableBytes);
     metrics.diskReserveBytes.read(() -> reserve.reserveBytes() + workBytes.getAsLong());
   }
 
@@ -35,21 +54,25 @@ final class DiskWatch {
     return usableBytes - reserve.reserveBytes();
   }
 
-  /** Measures the free space, and returns whether the journal may take any commands. */
+  /** Requests a measurement, and returns whether the journal may take any commands. */
   boolean hasSpace() {
-    measure();
+    queries.execute(this::measure);
     return usableBytes >= floorBytes;
   }
 
-  /** Measures the free space, and returns whether it is too little for more data. */
+  /** Requests a measurement, and returns whether there is too little space for more data. */
   boolean isLow() {
-    measure();
-    return low.get();
+    queries.execute(this::measure);
+    return lacksRoom();
+  }
+
+  private boolean lacksRoom() {
+    return spareBytes() < workBytes.getAsLong();
   }
 
   private void measure() {
     usableBytes = reserve.usableBytes();
-    boolean isLow = spareBytes() < workBytes.getAsLong();
+    boolean isLow = lacksRoom();
     if (low.compareAndSet(!isLow, isLow)) {
       if (isLow) {
         reserve

@@ -3,10 +3,14 @@ package io.conclave.persistence;
 import java.nio.file.FileStore;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileStoreAttributeView;
+import java.util.concurrent.CompletableFuture;
 
 /** A file store whose free space the test sets. */
 final class FreeSpace extends FileStore {
   volatile long usable;
+
+  /** Queries hang until this is complete. */
+  volatile CompletableFuture<Boolean> responds = CompletableFuture.completedFuture(true);
 
   FreeSpace(long usable) {
     this.usable = usable;
@@ -14,6 +18,7 @@ final class FreeSpace extends FileStore {
 
   @Override
   public long getUsableSpace() {
+    responds.join();
     return usable;
   }
 
