@@ -63,8 +63,7 @@ public final class MemberLoop {
   private final MemberSnapshots snapshots;
   private final AgreementCheck agreement;
   private final HistoryLimits history;
-  private final CompactionPolicy compaction;
-  private final CompactionQuorum compactionQuorum;
+  private final MemberCompactions compactions;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
@@ -170,7 +169,6 @@ public final class MemberLoop {
             electionTicks * intervals.tick(),
             clock.nanos());
     this.history = settings.history();
-    this.compaction = settings.compaction();
     core.exemptFromOverload(CommandCodec::isUrgent);
     Introduction introduction =
         new Introduction(
@@ -182,8 +180,8 @@ public final class MemberLoop {
             directory, start.pins(), introduction, handshakeEffects, this::probePeer);
     this.heartbeats =
         new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
-    this.compactionQuorum =
-        new CompactionQuorum(core.self(), heartbeats.nanos, clock.nanos(), this::send);
+    var quorum = new CompactionQuorum(core.self(), heartbeats.nanos, clock.nanos(), this::send);
+    this.compactions = new MemberCompactions(settings.compaction(), quorum, port);
     this.greetings = new Interval(intervals.greeting(), clock.nanos());
     this.notes = new Interval(intervals.note(), clock.nanos());
     updatePeers();
@@ -284,8 +282,7 @@ public final class MemberLoop {
       }
     } else if (envelope.message() instanceof PeerMessage.CompactionNeed need) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
-        compactionQuorum.received(
-            envelope.origin().member(), need, this::compactionNeed, clock.nanos());
+        compactions.received(envelope.origin().member(), need, applied.tree(), clock.nanos());
       }
     } else if (envelope.message() instanceof LeaseResponse response) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
@@ -450,33 +447,9 @@ public final class MemberLoop {
     if (core.leader().isNone() || !own.mayCompact(applied) || agreement.differs()) {
       return;
     }
-    compaction
-        .due(applied.tree(), leads(), core.now().clusterTime(), port.diskSpareBytes())
-        .flatMap(due -> allowed(due, now))
-        .ifPresent(
-            due -> {
-              port.compacting(due);
-              requests.propose(own.compact(due.revision(), now), applied.tree());
-            });
-  }
-
-  private Optional<CompactionPolicy.Due> allowed(CompactionPolicy.Due due, long now) {
-    Optional<CompactionPolicy.Due> allowed =
-        compactionQuorum.allowed(
-            due, applied.tree(), compaction.endangersHeap(applied.tree()), now);
-    if (allowed.isEmpty()) {
-      port.compactionWithheld(due);
-    }
-    return allowed;
-  }
-
-  private long compactionNeed() {
-    return port.diskHasSpace()
-        ? compaction
-            .due(applied.tree(), false, 0, port.diskSpareBytes())
-            .map(CompactionPolicy.Due::revision)
-            .orElse(0L)
-        : CompactionQuorum.EVERYTHING;
+    compactions
+        .next(applied.tree(), leads(), core.now().clusterTime(), now)
+        .ifPresent(due -> requests.propose(own.compact(due.revision(), now), applied.tree()));
   }
 
   private void note(long now) {
