@@ -133,9 +133,13 @@ final class ValueFilesTest {
       for (int snapshots = 0; values.wantsSnapshot(tree.storedBytes()); snapshots++) {
         assertTrue(snapshots < 6, "the member keeps taking snapshots");
         save();
-        while (values.rewrite() > 0) {
-          assertTrue(values.usage().diskBytes() > 0);
-        }
+        rewrite();
+      }
+    }
+
+    private void rewrite() throws IOException {
+      while (values.rewrite() > 0) {
+        assertTrue(values.usage().diskBytes() > 0);
       }
     }
 
@@ -469,5 +473,24 @@ final class ValueFilesTest {
         () -> member.saved.save(new SnapshotHandle(good.meta(), good.owner(), failing)));
 
     assertTrue(member.values.wantsSnapshot(member.tree.storedBytes()));
+  }
+
+  @Test
+  void valuesThatDieJustAfterFilesWereDeletedAreReclaimedToo() throws IOException {
+    member.upgraded().fill(200);
+    member.fill(200);
+    member.fill(200);
+    assertTrue(member.values.wantsSnapshot(member.tree.storedBytes()));
+    member.save();
+    member.rewrite();
+    member.save();
+    member.save();
+    for (int key = 0; key < 200; key++) {
+      member.put(key, 1);
+    }
+
+    member.settle();
+
+    assertTrue(member.values.usage().diskBytes() < FILE_BYTES, member.values.usage()::toString);
   }
 }

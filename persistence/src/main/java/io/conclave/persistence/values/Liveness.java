@@ -180,8 +180,12 @@ final class Liveness {
     return dead.stream().sorted(Comparator.comparingLong(ValueFile::number)).toList();
   }
 
-  synchronized boolean remove(ValueFile file) {
-    return dead.remove(file);
+  /** Forgets a deleted file and its waste, which would otherwise hide as much new waste. */
+  synchronized void remove(ValueFile file) {
+    if (dead.remove(file)) {
+      knownWaste = Math.max(0, knownWaste - file.size());
+      newestWaste = Math.max(0, newestWaste - file.size());
+    }
   }
 
   /**
