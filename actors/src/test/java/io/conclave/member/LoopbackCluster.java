@@ -1,6 +1,6 @@
 package io.conclave.member;
 
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.ArrayList;

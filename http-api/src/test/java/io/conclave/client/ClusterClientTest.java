@@ -11,7 +11,7 @@ import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Settings;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.net.http.MemberUrl;
 import java.io.BufferedReader;
 import java.io.FileInputStream;

@@ -1,7 +1,7 @@
 package io.conclave.aot;
 
 import io.conclave.client.DnsCache;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.StartRefused;

@@ -2,7 +2,7 @@ package io.conclave.aot;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.node.Main;
 import java.io.IOException;
 import java.io.InputStream;

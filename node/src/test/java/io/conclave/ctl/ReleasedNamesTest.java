@@ -9,7 +9,7 @@ import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigValue;
 import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.CommandLine;

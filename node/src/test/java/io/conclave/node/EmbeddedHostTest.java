@@ -11,7 +11,7 @@ import ch.qos.logback.classic.Logger;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.conclave.client.DnsCache;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.DurableFiles;
 import java.io.File;

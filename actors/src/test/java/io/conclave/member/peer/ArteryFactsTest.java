@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.loopback.FreePort;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,6 +2,7 @@ package io.conclave.member.peer;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.conclave.loopback.FreePort;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;

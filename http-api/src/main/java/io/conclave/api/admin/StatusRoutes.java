@@ -2,8 +2,8 @@ package io.conclave.api.admin;
 
 import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
+import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.Responses;
 import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpResponse;

@@ -1,9 +1,9 @@
 package io.conclave.api.keys;
 
+import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.net.grpc.LongResponses;
-import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.ReadAhead;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.ValueReads;

@@ -7,7 +7,7 @@ import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.Scope;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
-import io.conclave.net.http.JsonBytes;
+import io.conclave.json.JsonBytes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

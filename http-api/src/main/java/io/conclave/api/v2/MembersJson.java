@@ -1,7 +1,7 @@
 package io.conclave.api.v2;
 
+import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.state.ClusterMember;
-import io.conclave.net.http.JsonBytes;
 import java.util.List;
 import org.apache.pekko.util.ByteString;
 

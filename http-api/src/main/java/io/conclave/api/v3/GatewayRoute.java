@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonBytes;
 import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
@@ -18,7 +19,6 @@ import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.ClientGone;
-import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
 import io.conclave.net.http.ResponseBudget;

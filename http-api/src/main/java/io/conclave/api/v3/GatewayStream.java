@@ -1,12 +1,12 @@
 package io.conclave.api.v3;
 
+import io.conclave.json.JsonBytes;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJsonWriter;
 import io.conclave.net.grpc.PiecewiseBody;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
-import io.conclave.net.http.JsonBytes;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;

@@ -1,8 +1,8 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonBytes;
 import io.conclave.net.grpc.MessageType.Field;
-import io.conclave.net.http.JsonBytes;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Consumer;

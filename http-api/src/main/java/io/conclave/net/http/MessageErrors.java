@@ -1,5 +1,6 @@
 package io.conclave.net.http;
 
+import io.conclave.json.JsonBytes;
 import io.conclave.member.MemberAccess;
 import java.util.List;
 import org.apache.pekko.http.javadsl.model.HttpHeader;

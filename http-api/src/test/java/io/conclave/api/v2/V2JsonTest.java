@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.command.V2Error.Code;
 import io.conclave.keyspace.key.KeyPath;
-import io.conclave.net.http.JsonBytes;
 import java.util.HexFormat;
 import java.util.List;
 import org.apache.pekko.util.ByteString;

@@ -1,7 +1,7 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.http.JsonBytes;
+import io.conclave.json.JsonBytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -1,6 +1,6 @@
 package io.conclave.node.log;
 
-import io.conclave.net.http.JsonBytes;
+import io.conclave.json.JsonBytes;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;

@@ -2,7 +2,7 @@ package io.conclave.node.peerport;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.netty.channel.Channel;

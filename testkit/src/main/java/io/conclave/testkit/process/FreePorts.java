@@ -1,6 +1,6 @@
 package io.conclave.testkit.process;
 
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import java.net.URI;
 
 /** A member's client and peer URLs on the loopback address, which it keeps across restarts. */

@@ -1,6 +1,6 @@
 package io.conclave.testkit.golden;
 
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.testkit.golden.CommandRecording.Step;
 import java.net.URI;
 import java.nio.file.Path;

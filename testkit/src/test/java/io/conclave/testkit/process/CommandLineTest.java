@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

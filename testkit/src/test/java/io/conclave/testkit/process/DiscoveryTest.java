@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.client.ClusterClient;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.RunningMember;
 import io.conclave.node.bootstrap.Discovery;

@@ -16,7 +16,7 @@ import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.Undo;
 import io.conclave.ctl.process.Console;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.net.grpc.Message;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.wire.Readiness;

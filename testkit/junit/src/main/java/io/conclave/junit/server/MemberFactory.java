@@ -1,7 +1,7 @@
 package io.conclave.junit.server;
 
 import io.conclave.junit.bridge.Server;
-import io.conclave.member.peer.FreePort;
+import io.conclave.loopback.FreePort;
 import io.conclave.node.ControlledMember;
 import io.conclave.node.flags.StartRefused;
 import java.util.List;

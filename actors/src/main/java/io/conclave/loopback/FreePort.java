@@ -1,4 +1,4 @@
-package io.conclave.member.peer;
+package io.conclave.loopback;
 
 import java.io.IOException;
 import java.net.InetAddress;

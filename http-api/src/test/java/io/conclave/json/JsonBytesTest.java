@@ -1,4 +1,4 @@
-package io.conclave.net.http;
+package io.conclave.json;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,4 +1,4 @@
-package io.conclave.net.http;
+package io.conclave.json;
 
 import io.conclave.base.Bytes;
 import java.lang.invoke.MethodHandles;

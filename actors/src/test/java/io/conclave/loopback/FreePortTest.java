@@ -1,4 +1,4 @@
-package io.conclave.member.peer;
+package io.conclave.loopback;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
