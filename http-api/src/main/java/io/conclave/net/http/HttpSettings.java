@@ -5,6 +5,7 @@ import io.conclave.net.wire.Http2Limits;
 import io.conclave.raft.core.Sizes;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.SettingsReader;
+import io.conclave.settings.v3.V3Settings;
 import java.time.Duration;
 import java.util.List;
 

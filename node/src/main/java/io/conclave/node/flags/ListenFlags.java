@@ -1,9 +1,9 @@
 package io.conclave.node.flags;
 
 import io.conclave.net.http.MemberUrl;
-import io.conclave.net.http.V3Settings;
 import io.conclave.net.wire.Http2Limits;
 import io.conclave.node.log.StartupLog;
+import io.conclave.settings.v3.V3Settings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

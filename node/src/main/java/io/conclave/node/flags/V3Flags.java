@@ -1,10 +1,10 @@
 package io.conclave.node.flags;
 
 import io.conclave.go.GoText;
-import io.conclave.net.http.V3Settings;
 import io.conclave.node.log.StartupLog;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Sizes;
+import io.conclave.settings.v3.V3Settings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

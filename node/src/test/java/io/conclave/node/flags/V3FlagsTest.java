@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.typesafe.config.ConfigFactory;
 import io.conclave.net.http.HttpSettings;
-import io.conclave.net.http.V3Settings;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.log.CapturedLog;
+import io.conclave.settings.v3.V3Settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

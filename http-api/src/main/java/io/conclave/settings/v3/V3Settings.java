@@ -1,4 +1,4 @@
-package io.conclave.net.http;
+package io.conclave.settings.v3;
 
 import io.conclave.raft.core.Sizes;
 import io.conclave.settings.SettingsReader;
@@ -36,7 +36,7 @@ public record V3Settings(
   /** etcd receives messages that exceed its limit for writes by this much. */
   private static final int MESSAGE_ALLOWANCE_BYTES = 512 << 10;
 
-  static V3Settings from(SettingsReader http) {
+  public static V3Settings from(SettingsReader http) {
     return new V3Settings(
         http.integer("txn-operations-max", 0, Integer.MAX_VALUE),
         (int) http.bytes("request-bytes-max", 0, Sizes.VALUE_MAX),
@@ -49,7 +49,7 @@ public record V3Settings(
   }
 
   /** The limit on every request message, including reads and the messages of streams. */
-  int messageBytesMax() {
+  public int messageBytesMax() {
     return requestBytesMax + MESSAGE_ALLOWANCE_BYTES;
   }
 }
