@@ -1,12 +1,13 @@
 package io.conclave.member.peer;
 
-import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
@@ -23,9 +24,6 @@ final class Disputes {
   /** How long refused peers must keep running to show that they accept each other. */
   private static final int OUTLAST_TICKS = 5;
 
-  /** How long a refusing peer gets to find the quorum that this member has found. */
-  private static final int ABSTAIN_TICKS = 10;
-
   private final MemberId self;
 
   /** The last tick in which each peer showed that it and this member accept each other. */
@@ -33,41 +31,70 @@ final class Disputes {
 
   private final Map<MemberId, RefusedBoot> refused = new TreeMap<>();
 
-  /** The peers that refuse this member, each with the remaining ticks of abstention. */
-  private final Map<MemberId, Integer> refusing = new TreeMap<>();
+  /** The witnesses: the peers that refuse this member. */
+  private final Map<MemberId, IdentityRefusal> refusing = new TreeMap<>();
 
-  /** The proofs of a loss whose senders were heard only while this member had no quorum. */
-  private final Map<MemberId, Refused> uncontested = new TreeMap<>();
+  /** For each witness, the last tick in which each peer reported that it is refused too. */
+  private final Map<MemberId, Map<MemberId, Long>> sharedAt = new TreeMap<>();
 
+  /** The witnesses that have turned out to be stale. */
+  private final Set<MemberId> overruled = new TreeSet<>();
+
+  /** The witnesses that have refused this boot. A stored refusal alone never ends a process. */
+  private final Set<MemberId> heard = new TreeSet<>();
+
+  private boolean hadLeader;
   private Membership membership = Membership.EMPTY;
   private long now;
 
   /** A boot that this member refuses, with the ticks of the first and the last refusal. */
   private record RefusedBoot(Boot boot, long first, long last) {}
 
-  Disputes(MemberId self) {
+  Disputes(MemberId self, Map<MemberId, IdentityRefusal> stored) {
+    refusing.putAll(stored);
     this.self = self;
   }
 
   void configured(Membership inForce) {
     membership = inForce;
     agreedAt.keySet().removeAll(inForce.removed());
-    refusing.keySet().removeAll(inForce.removed());
-    uncontested.keySet().removeAll(inForce.removed());
+    inForce.removed().forEach(this::withdraw);
   }
 
   void tick() {
     now++;
-    if (hasQuorumSince(0)) {
-      refusing.replaceAll((peer, ticks) -> Math.max(0, ticks - 1));
+    refusing.forEach(
+        (witness, why) -> {
+          if (refusesQuorum(witness) && (hadLeader || !why.provesLoss())) {
+            overruled.add(witness);
+          }
+        });
+  }
+
+  /** Records that this boot has known a leader, so its side may have writes of its own. */
+  void sawLeader() {
+    hadLeader = true;
+  }
+
+  /** Records that {@code witness} also refuses {@code peer}, which this member trusts. */
+  void shared(MemberId witness, MemberId peer) {
+    if (refusing.containsKey(witness)) {
+      sharedAt.computeIfAbsent(witness, _ -> new TreeMap<>()).put(peer, now);
     }
   }
 
   /** Records that {@code peer} and this member accept each other. */
   void agreed(MemberId peer) {
     agreedAt.put(peer, now);
-    refusing.remove(peer);
-    uncontested.remove(peer);
+    withdraw(peer);
+  }
+
+  /** Drops the refusal by a peer that has accepted this member or was removed. */
+  void withdraw(MemberId witness) {
+    refusing.remove(witness);
+    heard.remove(witness);
+    sharedAt.remove(witness);
+    overruled.remove(witness);
   }
 
   /**
@@ -89,38 +116,45 @@ final class Disputes {
    * Records that {@code peer} refuses this member, and returns whether too few voters are left with
    * which it could form a quorum.
    */
-  boolean refusedBy(MemberId peer, Refused refusal) {
+  boolean refusedBy(MemberId peer, IdentityRefusal why) {
     agreedAt.remove(peer);
-    if (refusing.size() < Pins.MEMBERS_MAX && !refusing.containsKey(peer)) {
-      refusing.put(peer, ABSTAIN_TICKS);
-      if (refusal.why().provesLoss()) {
-        uncontested.put(peer, refusal);
-      }
-    }
-    if (hasQuorumSince(0)) {
-      uncontested.remove(peer);
+    if (refusing.size() < Pins.MEMBERS_MAX && !membership.removed().contains(peer)) {
+      refusing.putIfAbsent(peer, why);
+      heard.add(peer);
     }
     return !membership.voters().isEmpty()
-        && !isQuorum(
-            voter -> voter.equals(self) || !refusing.containsKey(voter) && !isRefused(voter));
+        && !isQuorum(voter -> voter.equals(self) || !heard.contains(voter) && !isRefused(voter));
+  }
+
+  Map<MemberId, IdentityRefusal> witnesses() {
+    return new TreeMap<>(refusing);
   }
 
   /**
-   * Whether this member must stay out of elections. If it has really lost entries, its vote could
-   * elect a peer that lacks them too and knows nothing of the loss.
+   * Returns the refusals that keep this member out of elections, however long they last. If it has
+   * lost entries, its vote could elect a peer that lacks them too. A removal implies no loss.
    */
-  boolean abstains() {
-    return !uncontested.isEmpty() || refusing.values().stream().anyMatch(ticks -> ticks > 0);
+  Map<MemberId, IdentityRefusal> standing() {
+    Map<MemberId, IdentityRefusal> standing = witnesses();
+    standing.keySet().removeAll(overruled);
+    standing.values().removeIf(why -> why == IdentityRefusal.REMOVED);
+    return standing;
   }
 
-  /**
-   * Returns a proof of a loss that ends this member, with its sender. That peer fell silent before
-   * a quorum ran, so the lack of a confirmation does not show that it was the stale one.
-   */
-  Optional<Map.Entry<MemberId, Refused>> standingRefusal() {
-    return uncontested.entrySet().stream()
-        .filter(refusal -> refusing.get(refusal.getKey()) == 0)
+  /** Returns a witness that has exposed a quorum of old copies before they elected a leader. */
+  Optional<MemberId> newerThanQuorum() {
+    return standing().keySet().stream()
+        .filter(heard::contains)
+        .filter(this::refusesQuorum)
         .findFirst();
+  }
+
+  private boolean refusesQuorum(MemberId witness) {
+    Map<MemberId, Long> reports = sharedAt.getOrDefault(witness, Map.of());
+    return isQuorum(
+        voter ->
+            voter.equals(self)
+                || reports.getOrDefault(voter, Long.MIN_VALUE) >= now - RECENT_TICKS);
   }
 
   /** Returns the majority that keeps running although this member refuses it, or no members. */

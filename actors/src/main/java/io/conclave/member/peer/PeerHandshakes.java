@@ -39,6 +39,10 @@ public final class PeerHandshakes {
           + " DIR --backup-dir COPY'. To continue with the majority's data, remove this member"
           + " and add it again with an empty directory.";
 
+  private static final String ABSTAINS =
+      "it may have lost writes, so it does not vote while the refusal stands. Start that peer and"
+          + " let it reach all members, or remove it if it is gone for good";
+
   private final PeerDirectory directory;
   private final PeerIdentity identity;
   private final Disputes disputes;
@@ -112,7 +116,7 @@ public final class PeerHandshakes {
     this.introduction = introduction;
     this.effects = effects;
     this.onTrusted = onTrusted;
-    this.disputes = new Disputes(directory.origin().member());
+    this.disputes = new Disputes(directory.origin().member(), recovered.refusals());
     this.identity = new PeerIdentity(directory.origin(), introduction.bootstrapHash(), recovered);
     directory.publish(identity.knownPeers());
   }
@@ -124,6 +128,9 @@ public final class PeerHandshakes {
    */
   public void received(PeerEnvelope envelope, MemberId leader) {
     Optional<PeerContact> contact = Optional.ofNullable(contacts.get(envelope.origin().member()));
+    if (!leader.isNone()) {
+      disputes.sawLeader();
+    }
     switch (envelope.message()) {
       case Greeting(Introduction theirs) -> {
         contact.ifPresent(PeerContact::greeted);
@@ -138,6 +145,10 @@ public final class PeerHandshakes {
           introduced(envelope, theirs);
         }
       }
+      case Refused refused
+          when refused.boot().equals(envelope.origin().boot())
+              && refused.incarnation().equals(envelope.origin().incarnation()) ->
+          shared(envelope.origin(), refused.text());
       case Refused refused -> {
         contact.ifPresent(PeerContact::responded);
         refusedBy(envelope, refused, leader);
@@ -190,15 +201,36 @@ public final class PeerHandshakes {
       effects.refusedBy(origin.member(), refused.why(), refused.text());
       if (sameCluster && refused.why().endsProcess() && !isDoubtful) {
         boolean confirmed = envelope.receiver().equals(refused.boot());
-        if (disputes.refusedBy(origin.member(), refused) || confirmed) {
-          obey(origin.member(), refused);
+        boolean isAlone = disputes.refusedBy(origin.member(), refused.why());
+        saveThenRespond();
+        if (isAlone || confirmed) {
+          effects.exit(refused.why(), REFUSED.formatted(origin.member(), refused.text()));
         }
       }
     }
   }
 
-  private void obey(MemberId peer, Refused refused) {
-    effects.exit(refused.why(), REFUSED.formatted(peer, refused.text()));
+  /**
+   * Tells the peers that {@code witness} refuses this member. The report is a {@code Refused} about
+   * its own sender, with the witness as its text, which older releases ignore.
+   */
+  private void share(MemberId witness, IdentityRefusal why) {
+    Origin self = directory.origin();
+    Refused report = new Refused(self.incarnation(), self.boot(), why, witness.toString());
+    contacts.forEach(
+        (member, contact) -> {
+          if (!member.equals(witness)) {
+            contact.addresses().forEach(address -> effects.send(address, Boot.NONE, report));
+          }
+        });
+  }
+
+  private void shared(Origin sender, String witnessId) {
+    if (isPinned(sender.member(), sender.boot())) {
+      disputes.witnesses().keySet().stream()
+          .filter(witness -> witness.toString().equals(witnessId))
+          .forEach(witness -> disputes.shared(witness, sender.member()));
+    }
   }
 
   /** Whether Raft may see {@code message}. It sees no election while a refusal is undecided. */
@@ -208,7 +240,7 @@ public final class PeerHandshakes {
             || message instanceof RaftMessage.RequestVoteResponse
             || message instanceof RaftMessage.PreVote
             || message instanceof RaftMessage.PreVoteResponse;
-    return !isElection || !disputes.abstains();
+    return !isElection || disputes.standing().isEmpty();
   }
 
   /**
@@ -236,6 +268,7 @@ public final class PeerHandshakes {
 
   private void forget(MemberId member) {
     identity.removed(member);
+    disputes.withdraw(member);
     directory.removed(member);
     pendingHandshakes.remove(member);
     unsaved = true;
@@ -319,7 +352,15 @@ public final class PeerHandshakes {
           }
         });
     disputes.tick();
-    disputes.standingRefusal().ifPresent(refusal -> obey(refusal.getKey(), refusal.getValue()));
+    disputes.witnesses().forEach(this::share);
+    disputes.standing().forEach((witness, why) -> effects.refusedBy(witness, why, ABSTAINS));
+    disputes
+        .newerThanQuorum()
+        .ifPresent(
+            witness ->
+                effects.exit(
+                    IdentityRefusal.OLD_COPY,
+                    REFUSED.formatted(witness, "a majority runs on old copies")));
     List<MemberId> majority = disputes.opposingMajority();
     if (!majority.isEmpty()) {
       effects.exit(IdentityRefusal.OTHER_DATA_DIR, STALE.formatted(majority));
@@ -359,6 +400,7 @@ public final class PeerHandshakes {
     if (saving || retrying) {
       return;
     }
+    unsaved |= identity.refusedBy(disputes.standing());
     if (!unsaved) {
       List.copyOf(pendingHandshakes.values()).forEach(this::completeHandshake);
       pendingHandshakes.clear();

@@ -56,6 +56,15 @@ public final class PeerIdentity {
     return pins;
   }
 
+  /** Sets the standing refusals of this member, and returns whether they have changed. */
+  boolean refusedBy(Map<MemberId, IdentityRefusal> refusals) {
+    if (refusals.equals(pins.refusals())) {
+      return false;
+    }
+    pins = new Pins(pins.byMember(), refusals);
+    return true;
+  }
+
   /** A joiner has received the first entry, or a snapshot with its hash. */
   public void joined(long hash) {
     bootstrapHash = hash;

@@ -8,6 +8,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.raft.core.MemberId;
 import java.util.Collections;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -17,14 +18,20 @@ import java.util.TreeMap;
  * {@link PeerIdentity} checks each handshake against them.
  *
  * @param byMember the pin of each member; read-only
+ * @param refusals the peers whose refusals keep this member out of elections; read-only
  */
-public record Pins(NavigableMap<MemberId, Pin> byMember) {
+public record Pins(NavigableMap<MemberId, Pin> byMember, Map<MemberId, IdentityRefusal> refusals) {
   public static final Pins NONE = new Pins(new TreeMap<>());
 
   /** Maximum number of pins, which is far more than a cluster has members. */
   public static final int MEMBERS_MAX = 256;
 
   private static final int VERSION = 1;
+
+  /** Written only while a refusal stands, so older releases can read every other file. */
+  private static final int VERSION_WITH_REFUSALS = 2;
+
+  private static final int REFUSAL_BYTES = 9;
   private static final int PIN_BYTES_MIN = 37;
 
   /** The progress that a member is known to have on disk. Both numbers only grow. */
@@ -57,6 +64,11 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
   public Pins {
     require(byMember.size() <= MEMBERS_MAX, "more than %d pins", MEMBERS_MAX);
     byMember = Collections.unmodifiableNavigableMap(new TreeMap<>(byMember));
+    refusals = Collections.unmodifiableMap(new TreeMap<>(refusals));
+  }
+
+  public Pins(NavigableMap<MemberId, Pin> byMember) {
+    this(byMember, Map.of());
   }
 
   public Optional<Pin> of(MemberId member) {
@@ -66,19 +78,20 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
   Pins with(MemberId member, Pin pin) {
     NavigableMap<MemberId, Pin> next = new TreeMap<>(byMember);
     next.put(member, pin);
-    return new Pins(next);
+    return new Pins(next, refusals);
   }
 
   Pins without(MemberId member) {
     NavigableMap<MemberId, Pin> next = new TreeMap<>(byMember);
     next.remove(member);
-    return new Pins(next);
+    return new Pins(next, refusals);
   }
 
   /** The versioned binary form; the file that holds it adds a checksum. */
   public Bytes encode() {
     BinaryWriter out = new BinaryWriter(16 + 80 * byMember.size());
-    out.writeByte(VERSION).writeVarint(byMember.size());
+    out.writeByte(refusals.isEmpty() ? VERSION : VERSION_WITH_REFUSALS)
+        .writeVarint(byMember.size());
     byMember.forEach(
         (member, pin) -> {
           out.writeLong(member.value());
@@ -87,6 +100,10 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
           PeerEnvelopeCodec.write(out, pin.before());
           PeerEnvelopeCodec.write(out, pin.now());
         });
+    if (!refusals.isEmpty()) {
+      out.writeVarint(refusals.size());
+      refusals.forEach((peer, why) -> out.writeLong(peer.value()).writeByte(why.ordinal()));
+    }
     return out.finish();
   }
 
@@ -94,9 +111,12 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
   public static Pins decode(Bytes bytes) {
     BinaryReader in = new BinaryReader(bytes);
     int version = in.readByte();
-    if (version != VERSION) {
+    if (version != VERSION && version != VERSION_WITH_REFUSALS) {
       throw new MalformedData(
-          "unsupported pins version " + version + "; this build reads " + VERSION);
+          "unsupported pins version "
+              + version
+              + "; this build reads 1 and "
+              + VERSION_WITH_REFUSALS);
     }
     NavigableMap<MemberId, Pin> byMember = new TreeMap<>();
     int count = in.readCount(PIN_BYTES_MIN);
@@ -110,7 +130,16 @@ public record Pins(NavigableMap<MemberId, Pin> byMember) {
       Known before = PeerEnvelopeCodec.readKnown(in);
       byMember.put(member, new Pin(incarnation, boot, before, PeerEnvelopeCodec.readKnown(in)));
     }
+    Map<MemberId, IdentityRefusal> refusals = new TreeMap<>();
+    for (int left = version == VERSION ? 0 : in.readCount(REFUSAL_BYTES); left > 0; left--) {
+      MemberId peer = new MemberId(in.readLong());
+      int why = in.readByte();
+      if (why < 0 || why >= IdentityRefusal.values().length) {
+        throw new MalformedData("unknown refusal " + why);
+      }
+      refusals.put(peer, IdentityRefusal.values()[why]);
+    }
     in.requireEnd();
-    return new Pins(byMember);
+    return new Pins(byMember, refusals);
   }
 }

@@ -32,6 +32,8 @@ final class DisputesTest {
   private final Queue<Runnable> pending = new ArrayDeque<>();
   private final Random random = new Random(1);
   private int size = 3;
+  private MemberId leader = MemberId.NONE;
+  private Set<Integer> cutLink = Set.of();
 
   private record Disk(int member, Incarnation incarnation, long boots, long seq, Pins pins) {}
 
@@ -115,21 +117,56 @@ final class DisputesTest {
       run(1);
       assertFalse(old.handshakes.admits(VOTE));
     }
-    assertEquals(Set.of(2), exits.keySet());
   }
 
   @Test
-  void aMajorityOnCopiesOfOneMomentContinuesInAnyOrderOfStarts() {
-    for (int round = 0; round < RUNS; round++) {
-      form();
-      List<Disk> copies = ids().map(this::stop).toList();
-      startInAnyOrder(copies);
-      Disk original = stop(3);
-      running.clear();
-      startInAnyOrder(List.of(copies.get(0), copies.get(1), original));
-      assertEquals(Set.of(1, 2), running.keySet());
-      running.values().forEach(process -> assertTrue(process.handshakes.admits(VOTE)));
-    }
+  void aRefusalOutlastsAPartitionItsWitnessAndARestartUntilTheWitnessIsRemoved() {
+    startInAnyOrder(List.of(empty(1), empty(2)));
+    cutLink = Set.of(1, 3);
+    Process wiped = start(wipe(2));
+    startInAnyOrder(List.of(empty(3)));
+    assertFalse(wiped.handshakes.admits(VOTE));
+    stop(1);
+    Process restarted = start(stop(2));
+    run(SETTLE_TICKS);
+    assertFalse(restarted.handshakes.admits(VOTE));
+    restarted.handshakes.configured(membership(), Set.of(new MemberId(1)));
+    assertTrue(restarted.handshakes.admits(VOTE));
+  }
+
+  @Test
+  void aStaleMemberThatRunsOnlyBrieflyLeavesNoRefusalBehind() {
+    form();
+    Disk stale = stop(3);
+    startInAnyOrder(List.of(wipe(1), wipe(2)));
+    start(stale);
+    run(1);
+    stop(3);
+    run(SETTLE_TICKS);
+    assertTrue(start(stop(1)).handshakes.admits(VOTE));
+  }
+
+  @Test
+  void oldCopiesWithoutALeaderYieldToTheCurrentMember() {
+    meetTwoOldCopies(MemberId.NONE);
+    assertEquals(Set.of(3), running.keySet());
+  }
+
+  @Test
+  void oldCopiesThatAlreadyHaveALeaderContinue() {
+    meetTwoOldCopies(new MemberId(1));
+    assertEquals(Set.of(1, 2), running.keySet());
+    running.values().forEach(process -> assertTrue(process.handshakes.admits(VOTE)));
+  }
+
+  private void meetTwoOldCopies(MemberId theirLeader) {
+    form();
+    List<Disk> copies = ids().map(this::stop).toList();
+    startInAnyOrder(copies);
+    Disk original = stop(3);
+    running.clear();
+    leader = theirLeader;
+    startInAnyOrder(List.of(copies.get(0), copies.get(1), original));
   }
 
   private Disk copyAndRestart(int id) {
@@ -233,8 +270,8 @@ final class DisputesTest {
       int to = Integer.parseInt(address.substring("m:".length()));
       pending.add(
           () -> {
-            if (running.containsKey(to)) {
-              running.get(to).handshakes.received(envelope, MemberId.NONE);
+            if (running.containsKey(to) && !cutLink.containsAll(List.of(id, to))) {
+              running.get(to).handshakes.received(envelope, leader);
             }
           });
     }
@@ -244,7 +281,7 @@ final class DisputesTest {
 
     @Override
     public void save(Pins changed) {
-      pins = changed;
+      pins = Pins.decode(changed.encode());
       pending.add(() -> handshakes.saved(true));
     }
 
