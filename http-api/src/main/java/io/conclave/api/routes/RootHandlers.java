@@ -4,7 +4,6 @@ import io.conclave.api.MemberGateways;
 import io.conclave.api.Probes;
 import io.conclave.api.RecoveryGate;
 import io.conclave.api.v1.V1Route;
-import io.conclave.api.v2.KeysRoute;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.net.http.CleanPaths;
 import io.conclave.net.http.ClientAddress;
@@ -63,17 +62,9 @@ public final class RootHandlers {
     this.routes = new Routes(apis, RouteHandler::complete);
   }
 
-  /**
-   * Returns the handler for the client URLs. Requests for {@code /v2/keys} go directly to the
-   * handler that the route would select, because the route costs too much of their rate (ADR 9).
-   */
+  /** Returns the handler for the client URLs. */
   public RequestHandler clients() {
-    RequestHandler route = new RouteHandler(routes.client(), system);
-    RequestHandler keys = apis.servesV2 ? apis.keys : route;
-    return afterRecovery(
-        forClients(
-            (request, target) ->
-                (KeysRoute.serves(target) ? keys : route).handle(request, target)));
+    return afterRecovery(forClients(new RouteHandler(routes.client(), system)));
   }
 
   /** Returns the handler for HTTP at the peer URLs. */

@@ -57,6 +57,7 @@ final class Routes extends HandlerDirectives {
   /** The paths that v1 and v2 clients use. Other paths are rejected, for a host to serve. */
   Route v1AndV2() {
     return concat(
+        below("v2/keys", unlessOff(serve(apis.keys))), // first, because most requests end here
         below("v2", concat(ownPathsBelowV2(), unlessOff(v2()))),
         below("v1", unlessOff(v1())),
         at("machines", unlessOff(serve(guarded(apis.machines::addresses)))),
@@ -104,7 +105,6 @@ final class Routes extends HandlerDirectives {
   private Route v2() {
     RequestHandler machines = guarded(apis.status::machines);
     return concat(
-        below("keys", serve(apis.keys)),
         below("members", countingAuthLookup(members(UnaryOperator.identity()))),
         below("auth", countingAuthLookup(auth())),
         below("stats", stats()),

@@ -87,13 +87,6 @@ public final class KeysRoute implements RequestHandler {
     this.metrics = new MeteredRequests(Metrics.of(system));
   }
 
-  /** True for {@code /v2/keys} and all below it. */
-  public static boolean serves(RequestTarget target) {
-    Bytes path = target.path();
-    int length = PREFIX.length();
-    return path.startsWith(PREFIX) && (path.length() == length || path.at(length) == '/');
-  }
-
   /** Returns the 405 response, whose Allow header lists the methods of this API. */
   public static HttpResponse methodNotAllowed() {
     return Responses.methodNotAllowed(ALLOWED);

@@ -42,13 +42,14 @@ public class HandlerDirectives extends AllDirectives {
   }
 
   /**
-   * Matches a whole segment and everything below it. {@link #pathPrefix} alone would also match
+   * Matches whole segments and everything below them. {@link #pathPrefix} alone would also match
    * {@code /keystore} for the segment {@code keys}.
    */
-  protected final Route below(String segment, Route inner) {
+  protected final Route below(String segments, Route inner) {
     PathMatcher0 boundary = PathMatchers.slash().orElse(PathMatchers.pathEnd());
-    Route atBoundary = rawPathPrefixTest(boundary, () -> inner);
-    return pathPrefix(segment, () -> atBoundary);
+    // The double negation looks ahead without consuming the slash.
+    return pathPrefix(
+        PathMatchers.separateOnSlashes(segments).concat(boundary.invert().invert()), () -> inner);
   }
 
   /**

@@ -10,6 +10,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.Uri;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.http.scaladsl.model.Uri.Path;
 import org.apache.pekko.japi.function.Function;
 
 /**
@@ -23,11 +24,14 @@ public final class RouteHandler implements RequestHandler {
 
   /**
    * The URI contains only the beginning of a path: more segments and bytes than any route matches.
-   * A key can have a million segments, and Pekko's parser recurses for each.
+   * A key can have a million segments, and Pekko's paths recurse for each.
    */
   private static final int SEGMENTS_MAX = 8;
 
   private static final int PATH_BYTES_MAX = 8 << 10;
+
+  private static final Uri ROOT = Uri.EMPTY.path("/");
+  private static final Path END = Uri.EMPTY.asScala().path();
 
   private static final AttributeKey<Pending> PENDING =
       AttributeKey.create("pending", Pending.class);
@@ -83,18 +87,27 @@ public final class RouteHandler implements RequestHandler {
     }
   }
 
-  /** Returns the URI to match. A path that does not begin with exactly one slash becomes "/". */
+  /**
+   * Returns the URI to match. It is assembled from the decoded segments, which is much cheaper than
+   * parsing it. A path that does not begin with exactly one slash becomes "/".
+   */
   private static Uri uri(Bytes path) {
-    if (path.length() < 2 || path.at(0) != '/' || path.at(1) == '/') {
-      return Uri.EMPTY.path("/");
+    boolean isUsual = path.length() >= 2 && path.at(0) == '/' && path.at(1) != '/';
+    return isUsual ? Uri.create(ROOT.asScala().withPath(segments(path, 0, SEGMENTS_MAX))) : ROOT;
+  }
+
+  /** Converts at most {@code count} segments, beginning with the slash at {@code slash}. */
+  private static Path segments(Bytes path, int slash, int count) {
+    int length = Math.min(path.length(), PATH_BYTES_MAX);
+    if (slash >= length || count == 0) {
+      return END;
     }
-    int end = 0;
-    for (int slashes = 0; end < Math.min(path.length(), PATH_BYTES_MAX); end++) {
-      if (path.at(end) == '/' && ++slashes > SEGMENTS_MAX) {
-        break;
-      }
+    int end = slash + 1;
+    while (end < length && path.at(end) != '/') {
+      end++;
     }
-    return Uri.EMPTY.path(
-        PercentEncoding.encode(path.slice(0, end), PercentEncoding.LITERAL_IN_PATHS));
+    Path rest = segments(path, end, count - 1);
+    // These are Scala's operators for prepending. An empty segment adds nothing.
+    return rest.$colon$colon(path.slice(slash + 1, end).utf8()).$colon$colon('/');
   }
 }
