@@ -36,6 +36,7 @@
     <scala.binary>2.13</scala.binary>
     <pekko.version>1.7.0</pekko.version>
     <pekko.http.version>1.3.0</pekko.http.version>
+    <wire.version>5.4.0</wire.version>
     <jetcd.version>0.8.6</jetcd.version>
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>

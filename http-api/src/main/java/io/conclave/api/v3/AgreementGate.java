@@ -8,6 +8,7 @@ import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Service;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
@@ -25,7 +26,8 @@ public final class AgreementGate implements Calls {
       new Status(Code.UNAVAILABLE, "etcdserver: " + Agreement.REFUSAL);
 
   /** Operators need the unary calls of these services to see and solve the problem. */
-  private static final Set<String> OPEN_SERVICES = Set.of("Cluster", "Maintenance", "Health");
+  private static final Set<Service> OPEN_SERVICES =
+      Set.of(Service.CLUSTER, Service.MAINTENANCE, Service.HEALTH);
 
   private final MemberGateways gateways;
   private final Calls calls;

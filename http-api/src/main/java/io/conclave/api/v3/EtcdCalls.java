@@ -33,11 +33,11 @@ public record EtcdCalls(
       return StreamedCall.failed(Code.UNAVAILABLE, MemberAccess.STARTING);
     }
     return switch (call.service()) {
-      case "Watch" -> values.loaded(watches.open(from, wakeUp), wakeUp);
-      case "Lease" -> leases.open(call, from, wakeUp);
-      case "Maintenance" -> snapshots.open(from, wakeUp);
-      case "Health" -> HealthCalls.watch();
-      case "Election" -> values.loaded(elections.open(call, from, wakeUp), wakeUp);
+      case WATCH -> values.loaded(watches.open(from, wakeUp), wakeUp);
+      case LEASE -> leases.open(call, from, wakeUp);
+      case MAINTENANCE -> snapshots.open(from, wakeUp);
+      case HEALTH -> HealthCalls.watch();
+      case ELECTION -> values.loaded(elections.open(call, from, wakeUp), wakeUp);
       default -> throw new IllegalArgumentException(call.path() + " does not stream");
     };
   }
@@ -52,16 +52,17 @@ public record EtcdCalls(
       return Reply.now(Reply.failed(Code.UNAVAILABLE, MemberAccess.STARTING));
     }
     return switch (call.service()) {
-      case "KV" -> values.loaded(keys.handle(call, request, from));
-      case "Lease" -> leases.handle(call, request, from);
-      case "Lock" -> locks.handle(call, request, from);
-      case "Election" -> values.loaded(elections.handle(call, request, from));
-      case "Browse" -> browse.handle(call, request, from);
-      case "Cluster" -> cluster.handle(call, request, from);
-      case "Maintenance" -> values.loaded(maintenance.handle(call, request, from));
-      case "History" -> values.loaded(history.handle(call, request, from));
-      case "Health" -> Reply.now(HealthCalls.check(request));
-      default -> auth.handle(call, request, from);
+      case KV -> values.loaded(keys.handle(call, request, from));
+      case LEASE -> leases.handle(call, request, from);
+      case LOCK -> locks.handle(call, request, from);
+      case ELECTION -> values.loaded(elections.handle(call, request, from));
+      case BROWSE -> browse.handle(call, request, from);
+      case CLUSTER -> cluster.handle(call, request, from);
+      case MAINTENANCE -> values.loaded(maintenance.handle(call, request, from));
+      case HISTORY -> values.loaded(history.handle(call, request, from));
+      case HEALTH -> Reply.now(HealthCalls.check(request));
+      case AUTH -> auth.handle(call, request, from);
+      case WATCH -> throw new IllegalArgumentException(call.path() + " streams");
     };
   }
 }

@@ -12,11 +12,8 @@ public final class CallCounters {
    * The services whose error codes all have a series from the start, so that an alert sees the
    * first failure. etcd does that for every service, which would double the size of a scrape.
    */
-  private static final Set<String> BUSY_SERVICES = Set.of("KV", "Watch", "Lease");
-
-  /** The streaming calls in which the client, too, sends any number of messages. */
-  private static final Set<String> BIDIRECTIONAL =
-      Set.of("etcdserverpb.Watch/Watch", "etcdserverpb.Lease/LeaseKeepAlive");
+  private static final Set<Service> BUSY_SERVICES =
+      Set.of(Service.KV, Service.WATCH, Service.LEASE);
 
   private final GrpcMetrics metrics;
   private final GrpcMetrics.Method[] byIndex;
@@ -39,7 +36,7 @@ public final class CallCounters {
     if (!call.streams()) {
       return "unary";
     }
-    return BIDIRECTIONAL.contains(call.path()) ? "bidi_stream" : "server_stream";
+    return call.clientStreams() ? "bidi_stream" : "server_stream";
   }
 
   public GrpcMetrics.Method of(EtcdApi.Call call) {

@@ -16,7 +16,7 @@ import java.util.Optional;
  * one thread builds it. Unset fields read as 0, false or empty. A field name that the type does not
  * have is a bug, and throws.
  */
-public final class Message {
+public abstract class Message {
   private final MessageType type;
 
   /**
@@ -47,7 +47,7 @@ public final class Message {
   }
 
   public static Message of(String type) {
-    return new Message(EtcdApi.type(type));
+    return Schema.type(type).create();
   }
 
   public MessageType type() {
@@ -80,7 +80,7 @@ public final class Message {
     if (storedBytes == 0) {
       return this;
     }
-    Message copy = new Message(type);
+    Message copy = type.create();
     copy.hasList = hasList;
     for (int slot = 0; slot < values.length; slot++) {
       copy.values[slot] = withValuesOrNull(values[slot], reads);
@@ -113,14 +113,14 @@ public final class Message {
     if (!hasList) {
       return ahead.load(List.of(this), storedBytes, Message::withValuesOrNull).getFirst();
     }
-    Message copy = new Message(type);
+    Message copy = type.create();
     copy.originalOrNull = this;
     for (Field field : type.fields()) {
       Object value = valueOrNull(field);
       if (value instanceof Message message) {
         value = message.loading(ahead);
       } else if (value instanceof List<?> list && field.kind() == MessageType.Kind.MESSAGE) {
-        value = new LazyList<>(list.size(), () -> loading(messages(field.name()), ahead));
+        value = new LazyList<>(list.size(), () -> loading(listAt(field.slot()), ahead));
       }
       copy.values[field.slot()] = value;
     }
@@ -138,9 +138,14 @@ public final class Message {
 
   /** Returns a message of the same type whose fields are those of this one, except {@code name}. */
   public Message without(String name) {
-    Message copy = new Message(type);
+    return copyWithout(type.required(name).slot());
+  }
+
+  /** Returns a copy in which one field is not set. */
+  final Message copyWithout(int slot) {
+    Message copy = type.create();
     for (Field field : type.fields()) {
-      if (!field.name().equals(name)) {
+      if (field.slot() != slot) {
         copy.values[field.slot()] = valueOrNull(field);
         copy.include(valueOrNull(field));
       }
@@ -209,12 +214,12 @@ public final class Message {
     return put(name, message);
   }
 
-  public Message set(String name, Optional<Message> message) {
+  public Message set(String name, Optional<? extends Message> message) {
     message.ifPresent(given -> set(name, given));
     return this;
   }
 
-  public Message setAll(String name, List<Message> messages) {
+  public Message setAll(String name, List<? extends Message> messages) {
     include(messages);
     return put(name, messages);
   }
@@ -236,7 +241,7 @@ public final class Message {
   /** Stores a parsed value: appends it to a repeated field, or replaces the value of any other. */
   void read(Field field, Object value) {
     if (field.inOneof()) {
-      type.fields().stream().filter(Field::inOneof).forEach(this::clear);
+      clearOneof();
     }
     if (!field.repeated()) {
       values[field.slot()] = value;
@@ -248,6 +253,53 @@ public final class Message {
     @SuppressWarnings("unchecked") // only what was put there above
     List<Object> list = (List<Object>) values[field.slot()];
     list.add(value);
+  }
+
+  final void put(int slot, Object value) {
+    values[slot] = value;
+  }
+
+  /**
+   * Sets a value that may be on disk. The message must then have a field {@code key}, for errors.
+   */
+  final void putValue(int slot, Value content) {
+    storedBytes += ValueReads.storedBytes(content);
+    values[slot] = content;
+  }
+
+  /** Sets a message or a list, which may be lazy or contain values on disk. */
+  final void putNested(int slot, Object value) {
+    include(value);
+    values[slot] = value;
+  }
+
+  final boolean isSet(int slot) {
+    return values[slot] != null;
+  }
+
+  final Object valueOrNull(int slot) {
+    return values[slot];
+  }
+
+  final long numberAt(int slot) {
+    return values[slot] instanceof Long number ? number : 0;
+  }
+
+  final Bytes bytesAt(int slot) {
+    return values[slot] instanceof Bytes bytes ? bytes : Bytes.EMPTY;
+  }
+
+  @SuppressWarnings("unchecked") // the type of the field decides what is in its list
+  final <T> List<T> listAt(int slot) {
+    return values[slot] instanceof List<?> list ? (List<T>) list : List.of();
+  }
+
+  final void clearOneof() {
+    for (Field field : type.fields()) {
+      if (field.inOneof()) {
+        clear(field);
+      }
+    }
   }
 
   void clear(Field field) {

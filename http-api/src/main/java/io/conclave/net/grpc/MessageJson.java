@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Parses messages from the JSON form of etcd's gateway: field names as in {@link EtcdApi}, 64-bit
+ * Parses messages from the JSON form of etcd's gateway: field names as in the schema, 64-bit
  * numbers as strings, bytes in base64, and empty fields omitted. Unknown fields are skipped.
  */
 public final class MessageJson {
@@ -24,7 +24,7 @@ public final class MessageJson {
 
   /** Reads the first message of the text. An empty text and {@code null} are empty messages. */
   public static Message read(MessageType type, Bytes text) throws MalformedMessage {
-    return read(type, text, 1).stream().findFirst().orElseGet(() -> new Message(type));
+    return read(type, text, 1).stream().findFirst().orElseGet(type::create);
   }
 
   /** Reads all of the concatenated messages of a streaming call. */
@@ -40,7 +40,7 @@ public final class MessageJson {
       while (messages.size() < messagesMax && parser.nextToken() != null) {
         limits.count();
         boolean isNull = parser.currentToken() == JsonToken.VALUE_NULL;
-        messages.add(isNull ? new Message(type) : readMessage(parser, type, limits, 0));
+        messages.add(isNull ? type.create() : readMessage(parser, type, limits, 0));
       }
       return messages;
     } catch (JsonProcessingException malformed) {
@@ -57,7 +57,7 @@ public final class MessageJson {
     if (parser.currentToken() != JsonToken.START_OBJECT) {
       throw new MalformedMessage("json: expected an object for " + type.name());
     }
-    Message message = new Message(type);
+    Message message = type.create();
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       Optional<Field> field = type.field(parser.currentName());
       JsonToken value = parser.nextToken();
@@ -93,7 +93,7 @@ public final class MessageJson {
   private static Object readValue(JsonParser parser, Field field, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
     if (field.kind() == Kind.MESSAGE) {
-      return readMessage(parser, EtcdApi.type(field.type()), limits, depth + 1);
+      return readMessage(parser, Schema.type(field.type()), limits, depth + 1);
     }
     JsonToken token = parser.currentToken();
     if (field.kind() == Kind.BOOL ? !token.isBoolean() : !token.isScalarValue()) {

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The schema of one message type: its fields, with the numbers and names of its {@code .proto}
@@ -13,6 +14,7 @@ import java.util.Optional;
  */
 public final class MessageType {
   private final String name;
+  private final Supplier<Message> constructor;
   private final List<Field> fields;
   private final Map<String, Field> byName = new HashMap<>();
   private final Field[] byNumber;
@@ -33,7 +35,7 @@ public final class MessageType {
   /**
    * One field of a message type.
    *
-   * @param type the name of the field's type in {@link EtcdApi}
+   * @param type the name of the field's type without its package
    * @param values the names of an enum's values, in order; empty for other kinds
    * @param inOneof whether reading this field clears the other members of the message's oneof
    * @param slot the index at which a {@link Message} stores the field's value
@@ -55,7 +57,8 @@ public final class MessageType {
     }
   }
 
-  MessageType(String name, List<Field> fields) {
+  MessageType(String name, Supplier<Message> constructor, List<Field> fields) {
+    this.constructor = constructor;
     this.name = name;
     this.fields = List.copyOf(fields);
     this.byNumber = new Field[1 + fields.stream().mapToInt(Field::number).max().orElse(0)];
@@ -77,11 +80,16 @@ public final class MessageType {
     return camel.toString();
   }
 
+  /** Returns an empty message of this type. */
+  Message create() {
+    return constructor.get();
+  }
+
   public String name() {
     return name;
   }
 
-  /** Returns the fields in the order of the table, in which they are also written as JSON. */
+  /** Returns the fields in the order of their numbers, in which they are also written as JSON. */
   public List<Field> fields() {
     return fields;
   }

@@ -52,13 +52,13 @@ public final class Protobuf {
 
   public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
     byte[] all = bytes.unsafeArray();
-    return new Reader(all, new ReadLimits()).readInto(new Message(type), all.length, 0);
+    return new Reader(all, new ReadLimits()).readInto(type.create(), all.length, 0);
   }
 
   /** Decodes a response in a client, without the limit on the number of fields. */
   public static Message decodeResponse(MessageType type, Bytes bytes) throws MalformedMessage {
     byte[] all = bytes.unsafeArray();
-    return new Reader(all, ReadLimits.ofResponse()).readInto(new Message(type), all.length, 0);
+    return new Reader(all, ReadLimits.ofResponse()).readInto(type.create(), all.length, 0);
   }
 
   /** Returns the encoded size. It is needed twice for each message, so it is cached. */
@@ -228,7 +228,7 @@ public final class Protobuf {
         Message target =
             message.valueOrNull(field) instanceof Message earlier
                 ? earlier
-                : Message.of(field.type());
+                : Schema.type(field.type()).create();
         message.read(field, readInto(target, next, depth + 1));
       } else {
         message.read(field, Bytes.adopt(Arrays.copyOfRange(from, begin, next)));

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares our message table with the {@code .proto} files that clients are generated from. */
+/** Compares our schema with the {@code .proto} files that clients are generated from. */
 final class EtcdApiTest {
   /** The fields that etcd 3.5 has and those files lack. */
   private static final Set<String> ONLY_IN_ETCD =
@@ -67,7 +67,20 @@ final class EtcdApiTest {
   }
 
   private static List<MessageType> types() {
-    return EtcdApi.types().stream().filter(type -> !NEWER.matcher(type.name()).matches()).toList();
+    Set<MessageType> types = new HashSet<>();
+    for (EtcdApi.Call call : EtcdApi.grpcCalls().values()) {
+      collect(call.request(), types);
+      collect(call.response(), types);
+    }
+    return types.stream().filter(type -> !NEWER.matcher(type.name()).matches()).toList();
+  }
+
+  private static void collect(MessageType type, Set<MessageType> types) {
+    if (types.add(type)) {
+      type.fields().stream()
+          .filter(field -> field.kind() == Kind.MESSAGE)
+          .forEach(field -> collect(Schema.type(field.type()), types));
+    }
   }
 
   private static List<MatchResult> all(Pattern pattern, String text) {
@@ -149,9 +162,8 @@ final class EtcdApiTest {
         if (ours.isPresent()) {
           known++;
           assertEquals(
-              List.of(call.group(3), call.group(5), service.group(1)),
-              Arrays.asList(
-                  ours.get().request().name(), ours.get().response().name(), ours.get().service()));
+              List.of(call.group(3), call.group(5)),
+              Arrays.asList(ours.get().request().name(), ours.get().response().name()));
           assertEquals(call.group(4) != null, ours.get().streams(), path);
         }
       }
