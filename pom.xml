@@ -18,6 +18,7 @@
   </licenses>
 
   <modules>
+    <module>testkit/leaks</module>
     <module>actors</module>
     <module>persistence</module>
     <module>http-api</module>
@@ -239,6 +240,7 @@
             <argLine>${conclave.jvm.args} ${conclave.tests.compiler} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</argLine>
             <properties>
               <configurationParameters>
+                junit.jupiter.extensions.autodetection.enabled = true
                 junit.jupiter.execution.parallel.enabled = true
                 junit.jupiter.execution.parallel.mode.default = same_thread
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent
@@ -250,6 +252,8 @@
             </properties>
             <systemPropertyVariables>
               <conclave.quick-start>true</conclave.quick-start>
+              <!-- LeakCheck follows every buffer. Recording each access as well would slow the tests down. -->
+              <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
               <!-- A probe waits for a fact, not for a machine that happens to be quick. -->
               <pekko.actor.testkit.typed.single-expect-default>30 s</pekko.actor.testkit.typed.single-expect-default>
               <pekko.test.single-expect-default>30 s</pekko.test.single-expect-default>

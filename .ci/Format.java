@@ -27,6 +27,7 @@ final class Format {
           "node/src",
           "testkit/src",
           "testkit/junit/src",
+          "testkit/leaks/src",
           "testkit/example/src");
 
   private Format() {}

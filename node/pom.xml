@@ -57,6 +57,12 @@
       <artifactId>pekko-actor-testkit-typed_${scala.binary}</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.conclave</groupId>
+      <artifactId>leaks</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -47,6 +47,12 @@
       <version>${jetcd.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.conclave</groupId>
+      <artifactId>leaks</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -13,6 +13,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http2.DefaultHttp2DataFrame;
@@ -43,6 +45,7 @@ import java.util.concurrent.TimeUnit;
 public final class GrpcClient implements AutoCloseable {
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final Channel connection;
+  private final ChannelGroup streams = new DefaultChannelGroup(loop.next());
   private volatile String token = "";
   private volatile boolean needsLeader;
   private final Map<String, String> metadata = new ConcurrentHashMap<>();
@@ -140,6 +143,7 @@ public final class GrpcClient implements AutoCloseable {
       throws Exception {
     Http2StreamChannel stream =
         new Http2StreamChannelBootstrap(connection).handler(reader).open().get();
+    streams.add(stream);
     Http2Headers headers =
         new DefaultHttp2Headers()
             .method("POST")
@@ -179,6 +183,7 @@ public final class GrpcClient implements AutoCloseable {
   @Override
   public void close() {
     connection.close();
+    streams.close(); // Netty keeps the unread frames of a stream after its connection has closed
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 

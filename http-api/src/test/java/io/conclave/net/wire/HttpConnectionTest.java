@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +38,13 @@ final class HttpConnectionTest {
       new TransferBudget(4 * LONG, Duration.ofSeconds(100), nanoTime::get);
   private final Connections connections = new Connections(room, 1 << 10, false);
   private final List<String> asked = new ArrayList<>();
+  private final List<EmbeddedChannel> clients = new ArrayList<>();
   private Optional<Exchange> late = Optional.empty();
+
+  @AfterEach
+  void disconnect() {
+    clients.forEach(EmbeddedChannel::finishAndReleaseAll);
+  }
 
   @Test
   void theHandlerGetsWhatCounts() {
@@ -328,7 +335,7 @@ final class HttpConnectionTest {
       for (char c : first.toCharArray()) {
         send(client, String.valueOf(c));
       }
-      client.close();
+      client.finishAndReleaseAll();
     }
     assertEquals("PRI * HTTP/2.0\r\n\r\nSM", String.join("", taken));
     assertEquals(List.of("PUT / {} "), asked);
@@ -352,6 +359,7 @@ final class HttpConnectionTest {
 
   private EmbeddedChannel client() {
     EmbeddedChannel socket = new EmbeddedChannel();
+    clients.add(socket);
     new HttpConnection(socket, new Echo(), connections).start();
     return socket;
   }
