@@ -262,7 +262,10 @@ public final class GenerateMessages {
     /** Returns which member of the oneof is set. */
     public Case %sCase() {
     %s  return Case.NOT_SET;
-    }
+        }
+
+        /** Returns the member of the oneof that is set, if it is a message. */
+        public Optional<Message> %2$s() { return oneofMessage(); }
     """
         .formatted(
             join(members, ", ", field -> constant(field.getName())),
@@ -301,6 +304,9 @@ public final class GenerateMessages {
     String template =
         (field.isRepeated() ? repeatedTemplate(field) : singleTemplate(field))
             + "public $M without$F() { return ($M) copyWithout($S); }\n";
+    if (field.getLabel() == Field.Label.OPTIONAL) {
+      template += "public boolean has$F() { return isSet($S); }\n";
+    }
     return javadoc(field.getDocumentation())
         + template
             .replace("{ put", field.isOneOf() ? "{ clearOneof(); put" : "{ put")

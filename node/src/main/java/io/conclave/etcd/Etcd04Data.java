@@ -1,5 +1,6 @@
 package io.conclave.etcd;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,7 +10,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
-import io.conclave.etcd.format.Message;
+import io.conclave.net.grpc.Etcd04Entry;
 import io.conclave.raft.core.LogPosition;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -121,18 +122,18 @@ final class Etcd04Data {
       if (length > content.length() - at) {
         return; // a torn write
       }
-      Message entry = Message.of(content.slice(at, at + (int) length));
+      Etcd04Entry entry = decode(Etcd04Entry::parse, content.slice(at, at + (int) length));
       at += (int) length;
-      long index = entry.number(1);
+      long index = entry.index();
       if (index > position.index()) {
         if (index != position.index() + 1) {
           throw new IOException(
               "entries are missing in " + log + " after index " + position.index());
         }
-        position = new LogPosition(entry.number(2), index);
-        Bytes command = entry.bytes(4);
+        position = new LogPosition(entry.term(), index);
+        Bytes command = entry.command();
         apply(
-            entry.bytes(3).utf8(),
+            entry.commandName(),
             command.isEmpty() ? JSON.createObjectNode() : JSON.readTree(command.unsafeArray()));
       }
     }

@@ -1,5 +1,7 @@
 package io.conclave.etcd;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -7,7 +9,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
-import io.conclave.etcd.format.Message;
+import io.conclave.net.grpc.ConfChange;
+import io.conclave.net.grpc.LoggedAttributes;
+import io.conclave.net.grpc.LoggedMember;
+import io.conclave.net.grpc.LoggedRequest;
+import io.conclave.net.grpc.LoggedV2Request;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,11 +45,6 @@ final class EtcdEntries {
           .map(Bytes::utf8)
           .collect(Collectors.toSet());
 
-  /** Field numbers of requests that etcd 3.5 uses where earlier versions set keys. */
-  private static final int SET_VERSION = 1300;
-
-  private static final int SET_ATTRIBUTES = 1301;
-
   private static final int CHANGE_OF_MEMBERS = 1;
 
   private final EtcdStore store;
@@ -61,55 +62,56 @@ final class EtcdEntries {
     String version = before;
     for (EtcdLog.Entry entry : entries) {
       if (entry.type() != CHANGE_OF_MEMBERS) {
-        Message request = request(entry.data());
-        if (request.bytes(3).equals(VERSION_KEY)) {
-          version = request.bytes(4).utf8();
-        } else if (request.has(SET_VERSION)) {
-          version = Message.of(request.bytes(SET_VERSION)).bytes(1).utf8();
+        Bytes data = entry.data();
+        LoggedRequest request = decode(LoggedRequest::parse, data);
+        LoggedV2Request v2 = v2Request(request, data);
+        if (v2.path().equals(VERSION_KEY)) {
+          version = v2.value().utf8();
+        } else if (request.setVersion().isPresent()) {
+          version = request.setVersion().get().version();
         }
       }
     }
     return version;
   }
 
-  /** Decodes a request. Some 3.x versions wrap a v2 request in another message. */
-  private static Message request(Bytes data) {
-    Message outer = Message.of(data);
-    Bytes method = outer.bytes(2);
-    return method.isEmpty() || METHODS.contains(method) ? outer : Message.of(method);
+  /** Decodes a v2 request, which some 3.x versions wrap. The result is empty for a v3 request. */
+  private static LoggedV2Request v2Request(LoggedRequest request, Bytes data) {
+    return decode(LoggedV2Request::parse, METHODS.contains(request.v2()) ? data : request.v2());
   }
 
   void apply(EtcdLog.Entry entry) throws IOException {
+    Bytes data = entry.data();
     if (entry.type() == CHANGE_OF_MEMBERS) {
-      reconfigure(Message.of(entry.data()));
+      reconfigure(decode(ConfChange::parse, data));
       return;
     }
-    Message request = request(entry.data());
-    if (request.has(SET_VERSION)) {
-      Bytes version = Message.of(request.bytes(SET_VERSION)).bytes(1);
+    LoggedRequest request = decode(LoggedRequest::parse, data);
+    if (request.setVersion().isPresent()) {
+      Bytes version = request.setVersion().get().versionBytes();
       store.set(VERSION_KEY, false, version, EtcdStore.NEVER, false);
-    } else if (request.has(SET_ATTRIBUTES)) {
-      attributes(Message.of(request.bytes(SET_ATTRIBUTES)));
+    } else if (request.setAttributes().isPresent()) {
+      attributes(request.setAttributes().get());
     } else {
-      apply(request);
+      apply(v2Request(request, data));
     }
   }
 
-  private void apply(Message request) {
-    Bytes path = request.bytes(3);
-    Bytes value = request.bytes(4);
-    boolean directory = request.isTrue(5);
-    var comparison = new Comparison(request.bytes(6), request.number(7));
-    long expires = request.number(9) == 0 ? EtcdStore.NEVER : request.number(9);
-    boolean refresh = request.isTrue(17);
-    switch (request.bytes(2).utf8()) {
+  private void apply(LoggedV2Request request) {
+    Bytes path = request.path();
+    Bytes value = request.value();
+    boolean directory = request.dir();
+    var comparison = new Comparison(request.prevValue(), request.prevIndex());
+    long expires = request.expiration() == 0 ? EtcdStore.NEVER : request.expiration();
+    boolean refresh = request.refresh();
+    switch (request.method()) {
       case "POST" -> store.create(path, directory, value, expires, true);
       case "PUT" -> {
-        if (request.has(8) && !request.isTrue(8)) {
+        if (request.hasPrevExist() && !request.prevExist()) {
           store.create(path, directory, value, expires, false);
         } else if (comparison.isGiven()) {
           store.compareAndSwap(path, comparison, value, expires, refresh);
-        } else if (request.has(8)) {
+        } else if (request.hasPrevExist()) {
           store.update(path, value, expires, refresh);
         } else if (!isOfRemovedMember(path)) {
           store.set(path, directory, value, expires, refresh);
@@ -119,10 +121,10 @@ final class EtcdEntries {
         if (comparison.isGiven()) {
           store.compareAndDelete(path, comparison);
         } else {
-          store.delete(path, directory, request.isTrue(12));
+          store.delete(path, directory, request.recursive());
         }
       }
-      case "SYNC" -> store.expire(request.number(15));
+      case "SYNC" -> store.expire(request.time());
       default -> {} // a read, or a request of the v3 API
     }
   }
@@ -140,16 +142,16 @@ final class EtcdEntries {
   }
 
   /** Applies the request with which an etcd 3.5 member publishes its name and client URLs. */
-  private void attributes(Message request) {
-    String member = Long.toHexString(request.number(1));
+  private void attributes(LoggedMember request) {
+    String member = Long.toHexString(request.id());
     if (!isRemoved(member)) {
-      Message attributes = Message.of(request.bytes(2));
+      LoggedAttributes attributes = request.attributesOrEmpty();
       ObjectNode json = JSON.createObjectNode();
-      if (attributes.has(1)) {
-        json.put("name", attributes.bytes(1).utf8());
+      if (attributes.hasName()) {
+        json.put("name", attributes.name());
       }
-      if (attributes.has(2)) {
-        attributes.texts(2).forEach(json.putArray("clientURLs")::add);
+      if (!attributes.clientUrls().isEmpty()) {
+        attributes.clientUrls().forEach(json.putArray("clientURLs")::add);
       }
       set(MEMBERS + "/" + member + "/attributes", json);
     }
@@ -160,14 +162,15 @@ final class EtcdEntries {
   }
 
   /** Adds, removes or updates a member. A change that etcd would reject has no effect. */
-  private void reconfigure(Message change) throws IOException {
-    String id = Long.toHexString(change.number(3));
+  private void reconfigure(ConfChange change) throws IOException {
+    String id = Long.toHexString(change.memberId());
     String member = MEMBERS + "/" + id;
     boolean known = store.find(member) != null;
     if (isRemoved(id)) {
       return;
     }
-    JsonNode context = change.bytes(4).isEmpty() ? JSON.createObjectNode() : json(change.bytes(4));
+    JsonNode context =
+        change.context().isEmpty() ? JSON.createObjectNode() : json(change.context());
     ObjectNode raft = JSON.createObjectNode();
     raft.set("peerURLs", context.path("peerURLs"));
     if (context.path("isLearner").asBoolean()) {
@@ -175,8 +178,8 @@ final class EtcdEntries {
     }
     Bytes attributes = Bytes.utf8(member + "/raftAttributes");
     boolean isFree = Collections.disjoint(urls(context), peerUrls(id));
-    switch ((int) change.number(2)) {
-      case 0, 3 -> {
+    switch (change.action()) {
+      case ADD, ADD_LEARNER -> {
         if (context.path("isPromote").asBoolean()) {
           if (known) {
             ObjectNode promoted = (ObjectNode) json(store.find(member + "/raftAttributes").value);
@@ -187,18 +190,19 @@ final class EtcdEntries {
           store.create(attributes, false, Bytes.utf8(raft.toString()), EtcdStore.NEVER, false);
         }
       }
-      case 1 -> {
+      case REMOVE -> {
         if (known) {
           store.delete(Bytes.utf8(member), true, true);
           store.create(Bytes.utf8(REMOVED + id), false, Bytes.EMPTY, EtcdStore.NEVER, false);
         }
       }
-      case 2 -> {
+      case UPDATE -> {
         if (known && isFree) {
           store.update(attributes, Bytes.utf8(raft.toString()), EtcdStore.NEVER, false);
         }
       }
-      default -> throw new IOException("the log holds an unknown type of membership change");
+      case UNRECOGNIZED ->
+          throw new IOException("the log holds an unknown type of membership change");
     }
   }
 

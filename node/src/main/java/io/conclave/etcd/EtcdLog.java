@@ -1,10 +1,14 @@
 package io.conclave.etcd;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
 import static java.nio.file.StandardOpenOption.READ;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
-import io.conclave.etcd.format.Message;
+import io.conclave.net.grpc.WalEntry;
+import io.conclave.net.grpc.WalMetadata;
+import io.conclave.net.grpc.WalRecord;
+import io.conclave.net.grpc.WalSnapshot;
 import io.conclave.raft.core.LogPosition;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
@@ -70,7 +74,8 @@ final class EtcdLog implements Closeable {
           throw new IOException("the log has become shorter while it was read");
         }
       }
-      return Message.of(Message.of(Bytes.adopt(record.array())).bytes(3)).bytes(4);
+      Bytes entry = decode(WalRecord::parse, Bytes.adopt(record.array())).data();
+      return decode(WalEntry::parse, entry).data();
     }
   }
 
@@ -198,15 +203,15 @@ final class EtcdLog implements Closeable {
    * @return false if the record is malformed or its checksum is wrong
    */
   private boolean readRecord(Bytes encoded, FileChannel file, long offset) throws IOException {
-    Message record;
+    WalRecord record;
     try {
-      record = Message.of(encoded);
+      record = decode(WalRecord::parse, encoded);
     } catch (MalformedData unreadable) {
       return false;
     }
-    int storedCrc = (int) record.number(2);
-    Bytes data = record.bytes(3);
-    if (record.number(1) == CRC) { // the CRC of all earlier files; 0 at the log's start
+    int storedCrc = (int) record.crc();
+    Bytes data = record.data();
+    if (record.walRecordType() == CRC) { // the CRC of all earlier files; 0 at the log's start
       boolean continues = crc == 0 || crc == storedCrc;
       crc = storedCrc;
       return continues;
@@ -215,22 +220,23 @@ final class EtcdLog implements Closeable {
     if (crc != storedCrc) {
       return false;
     }
-    Message content = Message.of(data);
-    switch ((int) record.number(1)) {
+    switch ((int) record.walRecordType()) {
       case METADATA -> {
         if (!metadata.isEmpty() && !metadata.equals(data)) {
           throw new IOException("files of several members are mixed in the log");
         }
         metadata = data;
       }
-      case ENTRY ->
-          add(
-              content.number(3),
-              new Entry(
-                  (int) content.number(1), content.number(2), file, offset, encoded.length()));
-      case SNAPSHOT ->
-          hasSnapshotRecord |=
-              snapshot.equals(new LogPosition(content.number(2), content.number(1)));
+      case ENTRY -> {
+        WalEntry entry = decode(WalEntry::parse, data);
+        add(
+            entry.index(),
+            new Entry((int) entry.walEntryType(), entry.term(), file, offset, encoded.length()));
+      }
+      case SNAPSHOT -> {
+        WalSnapshot taken = decode(WalSnapshot::parse, data);
+        hasSnapshotRecord |= snapshot.equals(new LogPosition(taken.term(), taken.index()));
+      }
       case STATE -> {}
       default -> throw new IOException("a record of an unknown type in the log");
     }
@@ -293,11 +299,11 @@ final class EtcdLog implements Closeable {
 
   /** Returns the member id. Like the cluster id, it is unsigned. */
   long memberId() {
-    return Message.of(metadata).number(1);
+    return decode(WalMetadata::parse, metadata).memberId();
   }
 
   long clusterId() {
-    return Message.of(metadata).number(2);
+    return decode(WalMetadata::parse, metadata).clusterId();
   }
 
   @Override

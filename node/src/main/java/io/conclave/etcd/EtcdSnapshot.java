@@ -1,5 +1,6 @@
 package io.conclave.etcd;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
 import static java.nio.file.StandardOpenOption.READ;
 
 import com.fasterxml.jackson.core.JsonFactory;
@@ -13,9 +14,10 @@ import io.conclave.base.MalformedData;
 import io.conclave.etcd.EtcdStore.Event;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.etcd.EtcdStore.View;
-import io.conclave.etcd.format.Message;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.state.StoreStats.Counter;
+import io.conclave.net.grpc.SnapMetadata;
+import io.conclave.net.grpc.SnapTrailer;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.io.InputStream;
@@ -87,11 +89,9 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
       long store = known - in.remaining();
       long metadataOffset = store + storeLength;
       require(metadataOffset <= file.size() && file.size() - metadataOffset <= BUFFER_BYTES, path);
-      Message metadata =
-          Message.of(
-              Message.of(read(file, metadataOffset, (int) (file.size() - metadataOffset)))
-                  .bytes(2));
-      return new EtcdSnapshot(path, new LogPosition(metadata.number(3), metadata.number(2)), store);
+      Bytes trailer = read(file, metadataOffset, (int) (file.size() - metadataOffset));
+      SnapMetadata metadata = decode(SnapTrailer::parse, trailer).metadataOrEmpty();
+      return new EtcdSnapshot(path, new LogPosition(metadata.term(), metadata.index()), store);
     } catch (MalformedData unreadable) {
       throw damage(path);
     }

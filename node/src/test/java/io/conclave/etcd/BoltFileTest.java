@@ -1,5 +1,6 @@
 package io.conclave.etcd;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.etcd.format.Message;
+import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -42,9 +43,10 @@ final class BoltFileTest {
     List<Bytes> values = values();
     assertEquals(62, values.size());
     for (int i = 0; i < 60; i++) {
-      assertEquals("%0200d".formatted(i + 1), Message.of(values.get(i)).bytes(5).utf8());
+      assertEquals(
+          "%0200d".formatted(i + 1), decode(KeyValue::parse, values.get(i)).value().utf8());
     }
-    assertEquals("%020000d".formatted(1), Message.of(values.get(60)).bytes(5).utf8());
+    assertEquals("%020000d".formatted(1), decode(KeyValue::parse, values.get(60)).value().utf8());
   }
 
   @Test

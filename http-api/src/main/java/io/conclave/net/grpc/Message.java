@@ -294,6 +294,15 @@ public abstract class Message {
     return values[slot] instanceof List<?> list ? (List<T>) list : List.of();
   }
 
+  final Optional<Message> oneofMessage() {
+    for (Field field : type.fields()) {
+      if (field.inOneof() && valueOrNull(field) instanceof Message member) {
+        return Optional.of(member);
+      }
+    }
+    return Optional.empty();
+  }
+
   final void clearOneof() {
     for (Field field : type.fields()) {
       if (field.inOneof()) {

@@ -53,7 +53,7 @@ public final class MessageJson {
   private static Message readMessage(
       JsonParser parser, MessageType type, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
-    ReadLimits.checkDepth(depth);
+    limits.checkDepth(depth);
     if (parser.currentToken() != JsonToken.START_OBJECT) {
       throw new MalformedMessage("json: expected an object for " + type.name());
     }

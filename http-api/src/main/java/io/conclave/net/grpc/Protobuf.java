@@ -55,10 +55,10 @@ public final class Protobuf {
     return new Reader(all, new ReadLimits()).readInto(type.create(), all.length, 0);
   }
 
-  /** Decodes a response in a client, without the limit on the number of fields. */
+  /** Decodes a server's response or a stored record, without the limit on the number of fields. */
   public static Message decodeResponse(MessageType type, Bytes bytes) throws MalformedMessage {
     byte[] all = bytes.unsafeArray();
-    return new Reader(all, ReadLimits.ofResponse()).readInto(type.create(), all.length, 0);
+    return new Reader(all, ReadLimits.trusted()).readInto(type.create(), all.length, 0);
   }
 
   /** Returns the encoded size. It is needed twice for each message, so it is cached. */
@@ -189,7 +189,7 @@ public final class Protobuf {
 
     /** Merges the fields up to {@code end} into the message, as protobuf does for duplicates. */
     private Message readInto(Message message, int end, int depth) throws MalformedMessage {
-      ReadLimits.checkDepth(depth);
+      limits.checkDepth(depth);
       while (at < end) {
         long tag = tag(end);
         long number = tag >>> TAG_BITS;
@@ -247,7 +247,7 @@ public final class Protobuf {
         case FIXED32 -> skip(Integer.BYTES, end);
         case LENGTH -> skip(varint(end), end);
         case START_GROUP -> {
-          ReadLimits.checkDepth(depth + 1);
+          limits.checkDepth(depth + 1);
           long endTag = tag - START_GROUP + END_GROUP;
           for (long inner = tag(end); inner != endTag; inner = tag(end)) {
             skipField(inner, end, depth + 1);

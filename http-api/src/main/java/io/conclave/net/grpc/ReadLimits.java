@@ -13,12 +13,17 @@ final class ReadLimits {
 
   private static final int VALUES_MAX = 50_000;
 
-  private long left = VALUES_MAX;
+  /** Allows 256 nested transactions in etcd's log, twice its default, and protects the stack. */
+  private static final int TRUSTED_DEPTH_MAX = 515;
 
-  /** Returns the limits for a server's response, which may list any number of keys. */
-  static ReadLimits ofResponse() {
+  private long left = VALUES_MAX;
+  private int depthMax = DEPTH_MAX;
+
+  /** Returns the limits for a server's response or a file, which may list any number of keys. */
+  static ReadLimits trusted() {
     var limits = new ReadLimits();
     limits.left = Long.MAX_VALUE;
+    limits.depthMax = TRUSTED_DEPTH_MAX;
     return limits;
   }
 
@@ -28,9 +33,9 @@ final class ReadLimits {
     }
   }
 
-  static void checkDepth(int depth) throws MalformedMessage {
-    if (depth > DEPTH_MAX) {
-      throw new MalformedMessage("the message is nested deeper than " + DEPTH_MAX);
+  void checkDepth(int depth) throws MalformedMessage {
+    if (depth > depthMax) {
+      throw new MalformedMessage("the message is nested deeper than " + depthMax);
     }
   }
 }

@@ -1,11 +1,15 @@
 package io.conclave.etcd.v3;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
+
 import io.conclave.auth.Scope;
-import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.etcd.format.Message;
+import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.StoredRole;
+import io.conclave.net.grpc.StoredUser;
+import io.conclave.net.grpc.UserAddOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -15,7 +19,7 @@ import java.util.TreeMap;
 
 /**
  * The content of etcd's buckets {@code auth}, {@code authUsers} and {@code authRoles}, in etcd's
- * terms. The field numbers are those of etcd's {@code auth.proto}.
+ * terms.
  */
 final class AuthRecords {
   private static final String AUTH = "auth";
@@ -25,9 +29,6 @@ final class AuthRecords {
   private static final String REVISION = "authRevision";
   private static final Bytes TRUE = Bytes.adopt(new byte[] {1});
   private static final Bytes FALSE = Bytes.adopt(new byte[] {0});
-
-  /** A field that etcd does not define and ignores. See {@link V3Auth} for its content. */
-  private static final int ORIGINAL = 100;
 
   final NavigableMap<Bytes, UserRecord> users = new TreeMap<>();
   final NavigableMap<Bytes, RoleRecord> roles = new TreeMap<>();
@@ -68,8 +69,15 @@ final class AuthRecords {
     static final long WRITE = 1;
     static final long BOTH = 2;
 
-    static Permission of(Message encoded) {
-      return new Permission(encoded.number(1), new Scope(encoded.bytes(2), encoded.bytes(3)));
+    static Permission of(io.conclave.net.grpc.Permission message) {
+      return new Permission(message.permTypeNumber(), new Scope(message.key(), message.rangeEnd()));
+    }
+
+    io.conclave.net.grpc.Permission message() {
+      return new io.conclave.net.grpc.Permission()
+          .permTypeNumber(type)
+          .key(keys.key())
+          .rangeEnd(keys.end());
     }
 
     /** etcd sorts an empty key after all others, so a permission that starts there is void. */
@@ -97,23 +105,24 @@ final class AuthRecords {
       throw new MalformedData("the revision of the users and roles does not have 8 bytes");
     }
     records.revision = Math.max(1, revision.asBuffer().getLong());
-    database.forEach(USERS, (name, user) -> records.users.put(name, user(Message.of(user))));
-    database.forEach(ROLES, (name, role) -> records.roles.put(name, role(Message.of(role))));
+    database.forEach(USERS, (name, user) -> records.users.put(name, user(user)));
+    database.forEach(ROLES, (name, role) -> records.roles.put(name, role(role)));
     return records;
   }
 
-  private static UserRecord user(Message user) {
-    List<Bytes> roles =
-        user.fields().stream()
-            .filter(field -> field.number() == 3)
-            .map(Message.Field::bytes)
-            .toList();
-    return new UserRecord(user.bytes(2), roles, user.message(4).isTrue(1), user.bytes(ORIGINAL));
+  private static UserRecord user(Bytes encoded) {
+    StoredUser user = decode(StoredUser::parse, encoded);
+    return new UserRecord(
+        user.passwordHash(),
+        user.rolesBytes(),
+        user.optionsOrEmpty().noPassword(),
+        user.original());
   }
 
-  private static RoleRecord role(Message role) {
+  private static RoleRecord role(Bytes encoded) {
+    StoredRole role = decode(StoredRole::parse, encoded);
     return new RoleRecord(
-        role.messages(2).stream().map(Permission::of).toList(), role.bytes(ORIGINAL));
+        role.permissions().stream().map(Permission::of).toList(), role.original());
   }
 
   /** Returns the entries of the three buckets, by the bucket's name. */
@@ -128,37 +137,24 @@ final class AuthRecords {
   }
 
   private static Bytes encode(Bytes name, UserRecord user) {
-    var out = new BinaryWriter(128);
-    field(out, 1, name);
-    field(out, 2, user.hash);
-    user.roles.forEach(role -> out.writeVarint(3 << 3 | 2).writeBytes(role));
     // Some releases of etcd fail on a user without options, so even empty ones are written.
-    out.writeVarint(4 << 3 | 2)
-        .writeBytes(user.noPassword ? Bytes.adopt(new byte[] {1 << 3, 1}) : Bytes.EMPTY);
-    field(out, ORIGINAL, user.original);
-    return out.finish();
+    return Protobuf.encode(
+        new StoredUser()
+            .name(name)
+            .passwordHash(user.hash)
+            .rolesBytes(user.roles)
+            .options(new UserAddOptions().noPassword(user.noPassword))
+            .original(user.original));
   }
 
   private static Bytes encode(Bytes name, RoleRecord role) {
-    var out = new BinaryWriter(128);
-    field(out, 1, name);
-    for (Permission permission : role.permissions) {
-      var inner = new BinaryWriter(64);
-      if (permission.type != Permission.READ) {
-        inner.writeVarint(1 << 3).writeVarint(permission.type);
-      }
-      field(inner, 2, permission.keys.key());
-      field(inner, 3, permission.keys.end());
-      field(out, 2, inner.finish());
-    }
-    field(out, ORIGINAL, role.original);
-    return out.finish();
-  }
-
-  private static void field(BinaryWriter out, int number, Bytes value) {
-    if (!value.isEmpty()) {
-      out.writeVarint(number << 3 | 2).writeBytes(value);
-    }
+    var permissions =
+        role.permissions.stream()
+            .map(Permission::message)
+            .filter(each -> each.encodedBytes() > 0)
+            .toList();
+    return Protobuf.encode(
+        new StoredRole().name(name).permissions(permissions).original(role.original));
   }
 
   private static Bytes number(long value) {

@@ -5,11 +5,23 @@ import io.conclave.auth.Role;
 import io.conclave.auth.Scope;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
-import io.conclave.etcd.format.Message;
 import io.conclave.etcd.v3.AuthRecords.Permission;
 import io.conclave.etcd.v3.AuthRecords.RoleRecord;
 import io.conclave.etcd.v3.AuthRecords.UserRecord;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.AuthDisableRequest;
+import io.conclave.net.grpc.AuthEnableRequest;
+import io.conclave.net.grpc.AuthRoleAddRequest;
+import io.conclave.net.grpc.AuthRoleDeleteRequest;
+import io.conclave.net.grpc.AuthRoleGrantPermissionRequest;
+import io.conclave.net.grpc.AuthRoleRevokePermissionRequest;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthUserAddRequest;
+import io.conclave.net.grpc.AuthUserChangePasswordRequest;
+import io.conclave.net.grpc.AuthUserDeleteRequest;
+import io.conclave.net.grpc.AuthUserGrantRoleRequest;
+import io.conclave.net.grpc.AuthUserRevokeRoleRequest;
+import io.conclave.net.grpc.LoggedHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -24,19 +36,6 @@ import java.util.stream.Stream;
  * @see "etcd 3.4 auth/store.go, etcdserver/etcdserverpb/raft_internal.proto"
  */
 final class AuthReplay {
-  // Fields of InternalRaftRequest.
-  private static final int ENABLE = 1000;
-  private static final int DISABLE = 1011;
-  private static final int USER_ADD = 1100;
-  private static final int USER_DELETE = 1101;
-  private static final int USER_CHANGE_PASSWORD = 1103;
-  private static final int USER_GRANT_ROLE = 1104;
-  private static final int USER_REVOKE_ROLE = 1105;
-  private static final int ROLE_ADD = 1200;
-  private static final int ROLE_DELETE = 1201;
-  private static final int ROLE_GRANT_PERMISSION = 1203;
-  private static final int ROLE_REVOKE_PERMISSION = 1204;
-  private static final int CLUSTER_FIRST = 1300;
 
   /** etcd's default. The log does not record {@code --bcrypt-cost}. */
   private static final int BCRYPT_COST = 10;
@@ -52,14 +51,6 @@ final class AuthReplay {
    */
   private boolean mayRepeat;
 
-  /**
-   * The header of a logged request.
-   *
-   * @param user empty without credentials
-   * @param authRevision the revision of the users and roles at which the credentials were checked
-   */
-  record Header(long id, Bytes user, long authRevision) {}
-
   AuthReplay(AuthRecords records, boolean isBefore35) {
     this.records = records;
     this.isBefore35 = isBefore35;
@@ -68,49 +59,42 @@ final class AuthReplay {
     this.mayRepeat = isBefore35;
   }
 
-  /** Whether a field of a request belongs to the service {@code Auth}. */
-  static boolean isAuthField(int field) {
-    return field >= ENABLE && field < CLUSTER_FIRST;
-  }
-
   /** Notes that an entry has changed keys, so that the database contains no later entry. */
   void keysChanged() {
     mayRepeat = false;
   }
 
-  /** Applies one field of a request, and returns whether users, roles or the switch changed. */
-  boolean apply(int field, Message request, Header header) {
-    if (records.isEnabled && !hasRootRole(header.user)) {
+  /** Applies a request, and returns whether users, roles or the switch changed. */
+  boolean apply(AuthService.Request request, LoggedHeader header) {
+    if (records.isEnabled && !hasRootRole(header.user())) {
       return false;
     }
-    if (field == ENABLE) {
+    if (request instanceof AuthEnableRequest) {
       return enable();
     }
-    Bytes name = request.bytes(1);
     boolean changed =
-        switch (field) {
-          case DISABLE -> disable();
-          case USER_ADD -> addUser(name, request, header);
-          case USER_DELETE -> !isProtected(name) && records.users.remove(name) != null;
-          case USER_CHANGE_PASSWORD -> changePassword(name, request, header);
-          case USER_GRANT_ROLE -> grantRole(name, request.bytes(2));
-          case USER_REVOKE_ROLE ->
-              !(isProtected(name) && isProtected(request.bytes(2)))
-                  && revokeRole(name, request.bytes(2));
-          case ROLE_ADD ->
-              !name.isEmpty()
-                  && records.roles.putIfAbsent(name, new RoleRecord(List.of(), Bytes.EMPTY))
-                      == null;
-          case ROLE_GRANT_PERMISSION ->
-              request.has(2) && grantPermission(name, Permission.of(request.message(2)));
-          case ROLE_REVOKE_PERMISSION ->
-              revokePermission(name, new Scope(request.bytes(2), request.bytes(3)));
-          case ROLE_DELETE -> deleteRole(name);
+        switch (request) {
+          case AuthDisableRequest disable -> disable();
+          case AuthUserAddRequest add -> addUser(add, header);
+          case AuthUserDeleteRequest delete ->
+              !isProtected(delete.nameBytes()) && records.users.remove(delete.nameBytes()) != null;
+          case AuthUserChangePasswordRequest change -> changePassword(change, header);
+          case AuthUserGrantRoleRequest grant -> grantRole(grant.userBytes(), grant.roleBytes());
+          case AuthUserRevokeRoleRequest revoke ->
+              !(isProtected(revoke.nameBytes()) && isProtected(revoke.roleBytes()))
+                  && revokeRole(revoke.nameBytes(), revoke.roleBytes());
+          case AuthRoleAddRequest add -> addRole(add.nameBytes());
+          case AuthRoleGrantPermissionRequest grant ->
+              grant.perm().isPresent()
+                  && grantPermission(grant.nameBytes(), Permission.of(grant.perm().get()));
+          case AuthRoleRevokePermissionRequest revoke ->
+              revokePermission(revoke.roleBytes(), new Scope(revoke.key(), revoke.rangeEnd()));
+          case AuthRoleDeleteRequest delete -> deleteRole(delete.roleBytes());
           default -> false;
         };
     // Counting a change twice would make all later writes look stale, and so lose them.
     boolean isCounted =
-        mayRepeat && header.authRevision > 0 && header.authRevision < storedRevision;
+        mayRepeat && header.authRevision() > 0 && header.authRevision() < storedRevision;
     records.revision += changed && !isCounted ? 1 : 0;
     return changed;
   }
@@ -141,28 +125,39 @@ final class AuthReplay {
     return changed;
   }
 
-  private boolean addUser(Bytes name, Message request, Header header) {
+  private boolean addRole(Bytes name) {
+    return !name.isEmpty()
+        && records.roles.putIfAbsent(name, new RoleRecord(List.of(), Bytes.EMPTY)) == null;
+  }
+
+  private boolean addUser(AuthUserAddRequest request, LoggedHeader header) {
+    Bytes name = request.nameBytes();
     if (name.isEmpty() || records.users.containsKey(name)) {
       return false;
     }
-    var user = new UserRecord(Bytes.EMPTY, List.of(), request.message(3).isTrue(1), Bytes.EMPTY);
-    return putWithPassword(name, user, request.bytes(2), request.bytes(4), header);
+    var user =
+        new UserRecord(Bytes.EMPTY, List.of(), request.optionsOrEmpty().noPassword(), Bytes.EMPTY);
+    return putWithPassword(
+        name, user, request.passwordBytes(), request.hashedPasswordBytes(), header);
   }
 
-  private boolean changePassword(Bytes name, Message request, Header header) {
+  private boolean changePassword(AuthUserChangePasswordRequest request, LoggedHeader header) {
+    Bytes name = request.nameBytes();
     UserRecord user = records.users.get(name);
-    return user != null && putWithPassword(name, user, request.bytes(2), request.bytes(3), header);
+    return user != null
+        && putWithPassword(
+            name, user, request.passwordBytes(), request.hashedPasswordBytes(), header);
   }
 
   /** etcd 3.5 logs the hash in base64, and earlier versions log the password itself. */
   private boolean putWithPassword(
-      Bytes name, UserRecord user, Bytes password, Bytes base64, Header header) {
+      Bytes name, UserRecord user, Bytes password, Bytes base64, LoggedHeader header) {
     Bytes hash;
     if (user.noPassword()) {
       hash = Bytes.EMPTY;
     } else if (base64.isEmpty() && (isBefore35 || !password.isEmpty())) {
       // The request's id is unique, and every reader of this log derives the same hash from it.
-      byte[] salt = ByteBuffer.allocate(16).putLong(header.id).putLong(records.revision).array();
+      byte[] salt = ByteBuffer.allocate(16).putLong(header.id()).putLong(records.revision).array();
       hash = Passwords.hash(password, BCRYPT_COST, salt);
     } else {
       try {

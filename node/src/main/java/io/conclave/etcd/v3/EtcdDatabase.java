@@ -1,5 +1,6 @@
 package io.conclave.etcd.v3;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
 import static io.conclave.etcd.v3.KeyBucket.REVISION_BYTES;
 
 import io.conclave.base.BinaryReader;
@@ -9,11 +10,12 @@ import io.conclave.base.HeapTooSmall;
 import io.conclave.base.MalformedData;
 import io.conclave.base.Value;
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.etcd.format.Message;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpaceImport;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.StoredLease;
 import io.conclave.persistence.Progress;
 import java.io.IOException;
 import java.util.Arrays;
@@ -76,11 +78,11 @@ final class EtcdDatabase {
     database.forEach(
         "lease",
         (id, encoded) -> {
-          Message lease = Message.of(encoded);
-          if (lease.number(1) == 0) {
+          StoredLease lease = decode(StoredLease::parse, encoded);
+          if (lease.id() == 0) {
             throw new MalformedData("a lease has no id");
           }
-          secondsById.put(lease.number(1), Math.clamp(lease.number(2), 1, LEASE_SECONDS_MAX));
+          secondsById.put(lease.id(), Math.clamp(lease.ttl(), 1, LEASE_SECONDS_MAX));
         });
     return secondsById;
   }
@@ -128,23 +130,23 @@ final class EtcdDatabase {
       throw new MalformedData("a record of bucket key is not named by a revision");
     }
     long revision = revision(position);
-    Message record = Message.of(encoded);
-    Bytes key = record.bytes(1);
+    KeyValue record = decode(KeyValue::parse, encoded);
+    Bytes key = record.key();
     if (key.isEmpty()) {
       store.advanceTo(revision); // as written by etcdutl snapshot restore --bump-revision
     } else if (isDelete) {
       store.delete(key, revision);
     } else {
-      store.put(key, value(record, encoded, offset), revisions(record, revision), record.number(6));
+      store.put(key, value(record, encoded, offset), revisions(record, revision), record.lease());
     }
     checkHeap();
     progress.add(encoded.length());
   }
 
-  private static Revisions revisions(Message record, long revision) {
-    long created = record.number(2);
-    long version = record.number(4);
-    if (record.number(3) != revision
+  private static Revisions revisions(KeyValue record, long revision) {
+    long created = record.createRevision();
+    long version = record.version();
+    if (record.modRevision() != revision
         || created < 0
         || created > revision
         || version < 1
@@ -154,14 +156,14 @@ final class EtcdDatabase {
     return new Revisions(created, revision, version);
   }
 
-  private Value value(Message record, Bytes encoded, long offset) {
-    Bytes value = record.bytes(5);
+  private Value value(KeyValue record, Bytes encoded, long offset) {
+    Bytes value = record.value();
     if (value.length() < HeapBytes.SHARED_VALUE_BYTES_MIN) {
       return value;
     }
     // etcd writes the fields in order, so only the lease follows the value.
     int leaseBytes =
-        record.has(6) ? 1 + new BinaryWriter(0).writeVarint(record.number(6)).length() : 0;
+        record.lease() != 0 ? 1 + new BinaryWriter(0).writeVarint(record.lease()).length() : 0;
     int end = encoded.length() - leaseBytes;
     int start = end - value.length();
     boolean isThere =

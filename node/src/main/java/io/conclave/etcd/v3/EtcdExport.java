@@ -6,6 +6,8 @@ import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.StoredLease;
 import io.conclave.persistence.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import java.io.Closeable;
@@ -101,10 +103,8 @@ public final class EtcdExport implements Closeable {
     for (boolean negative : List.of(false, true)) {
       for (Lease lease : tree.allLeases()) {
         if (lease.id() < 0 == negative) {
-          BinaryWriter record = new BinaryWriter(32);
-          record.writeByte(0x08).writeVarint(lease.id());
-          record.writeByte(0x10).writeVarint(lease.seconds());
-          entries.put(number(lease.id()), record.finish());
+          var record = new StoredLease().id(lease.id()).ttl(lease.seconds());
+          entries.put(number(lease.id()), Protobuf.encode(record));
         }
       }
     }

@@ -1,10 +1,12 @@
 package io.conclave.etcd.v3;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
+
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.etcd.format.Message;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -70,7 +72,7 @@ public record KeysHash(long hash, long revision, long compacted) {
         "key",
         (position, record) -> {
           if (EtcdDatabase.revision(position) <= revision) {
-            Bytes key = Message.of(record).bytes(1);
+            Bytes key = decode(KeyValue::parse, record).key();
             if (EtcdDatabase.isDelete(position)) {
               positionByKey.remove(key);
             } else {

@@ -2,7 +2,6 @@ package io.conclave.etcd.v3;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
-import io.conclave.etcd.format.Message;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Bounds;
 import io.conclave.keyspace.command.KeyOperation.Compare;
@@ -15,75 +14,80 @@ import io.conclave.keyspace.command.KeyOperation.SortTarget;
 import io.conclave.keyspace.command.KeyOperation.Target;
 import io.conclave.keyspace.command.KeyOperation.Txn;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
 import java.util.List;
 
 /**
- * Decodes the KV requests in etcd's log, with the field numbers of {@code rpc.proto}. etcd has
- * validated them, so the limits of our API don't apply. What only shapes a response is left out.
+ * Converts the KV requests in etcd's log to operations. etcd has validated them, so the limits of
+ * our API don't apply. What only shapes a response is left out.
  */
 final class LoggedOperations {
-  /** Twice what etcd accepts by default. The limit protects the stack. */
-  private static final int DEPTH_MAX = 256;
-
   private LoggedOperations() {}
 
-  static Put put(Message put) {
+  static Put put(PutRequest put) {
     return new Put(
-        key(put, 1), put.bytes(2), put.number(3), put.isTrue(5), put.isTrue(6), put.isTrue(4));
+        key(put.key()),
+        put.value(),
+        put.lease(),
+        put.ignoreValue(),
+        put.ignoreLease(),
+        put.prevKv());
   }
 
-  static DeleteRange delete(Message delete) {
-    return new DeleteRange(new KeyRange(key(delete, 1), delete.bytes(2)), delete.isTrue(3));
+  static DeleteRange delete(DeleteRangeRequest delete) {
+    return new DeleteRange(new KeyRange(key(delete.key()), delete.rangeEnd()), delete.prevKv());
   }
 
-  static Txn txn(Message txn) {
-    return txn(txn, 0);
-  }
-
-  private static Txn txn(Message txn, int depth) {
-    if (depth > DEPTH_MAX) {
-      throw new MalformedData("a transaction is nested deeper than " + DEPTH_MAX + " levels");
-    }
+  static Txn txn(TxnRequest txn) {
     return new Txn(
-        txn.messages(1).stream().map(LoggedOperations::compare).toList(),
-        branch(txn.messages(2), depth),
-        branch(txn.messages(3), depth));
+        txn.compare().stream().map(LoggedOperations::compare).toList(),
+        branch(txn.success()),
+        branch(txn.failure()));
   }
 
-  private static List<KeyOperation> branch(List<Message> requests, int depth) {
+  private static List<KeyOperation> branch(List<RequestOp> requests) {
     KeyOperation[] operations = new KeyOperation[requests.size()];
     for (int i = 0; i < operations.length; i++) {
-      operations[i] = operation(requests.get(i), depth);
+      operations[i] = operation(requests.get(i));
     }
     return List.of(operations);
   }
 
-  private static KeyOperation operation(Message request, int depth) {
-    int field = request.fields().isEmpty() ? 0 : request.fields().getFirst().number();
-    return switch (field) {
-      case 1 -> range(request.message(field));
-      case 2 -> put(request.message(field));
-      case 3 -> delete(request.message(field));
-      case 4 -> txn(request.message(field), depth + 1);
-      default -> throw new MalformedData("a transaction has an unknown operation");
+  private static KeyOperation operation(RequestOp request) {
+    return switch (request.requestCase()) {
+      case REQUEST_RANGE -> range(request.requestRangeOrEmpty());
+      case REQUEST_PUT -> put(request.requestPutOrEmpty());
+      case REQUEST_DELETE_RANGE -> delete(request.requestDeleteRangeOrEmpty());
+      case REQUEST_TXN -> txn(request.requestTxnOrEmpty());
+      case NOT_SET -> throw new MalformedData("a transaction has an unknown operation");
     };
   }
 
-  private static Range range(Message range) {
-    var keys = new KeyRange(key(range, 1), range.bytes(2));
-    long revision = range.number(4);
+  private static Range range(RangeRequest range) {
+    var keys = new KeyRange(key(range.key()), range.rangeEnd());
+    long revision = range.revision();
     return new Range(
         keys, 0, Order.NONE, SortTarget.KEY, false, false, Bounds.NONE, Bounds.NONE, revision);
   }
 
-  private static Compare compare(Message compare) {
-    Target target = constant(Target.values(), compare.number(2));
+  private static Compare compare(io.conclave.net.grpc.Compare compare) {
+    Target target = constant(Target.values(), compare.targetNumber());
     return new Compare(
-        new KeyRange(key(compare, 3), compare.bytes(64)),
+        new KeyRange(key(compare.key()), compare.rangeEnd()),
         target,
-        constant(Relation.values(), compare.number(1)),
-        compare.number(4 + target.ordinal()), // The operands are in the order of the targets.
-        compare.bytes(7));
+        constant(Relation.values(), compare.resultNumber()),
+        switch (target) {
+          case VERSION -> compare.version();
+          case CREATE -> compare.createRevision();
+          case MOD -> compare.modRevision();
+          case LEASE -> compare.lease();
+          case VALUE -> 0;
+        },
+        compare.value());
   }
 
   private static <T> T constant(T[] all, long number) {
@@ -93,10 +97,10 @@ final class LoggedOperations {
     return all[(int) number];
   }
 
-  private static Bytes key(Message request, int field) {
-    if (request.bytes(field).isEmpty()) {
+  private static Bytes key(Bytes key) {
+    if (key.isEmpty()) {
       throw new MalformedData("a request has no key");
     }
-    return request.bytes(field);
+    return key;
   }
 }

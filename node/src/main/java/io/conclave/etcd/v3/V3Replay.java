@@ -1,11 +1,11 @@
 package io.conclave.etcd.v3;
 
+import static io.conclave.etcd.format.StoredMessages.decode;
+
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.etcd.format.Message;
-import io.conclave.etcd.v3.AuthReplay.Header;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Put;
@@ -14,9 +14,25 @@ import io.conclave.keyspace.command.KeyOperation.Txn;
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpaceImport;
+import io.conclave.net.grpc.AlarmMember;
+import io.conclave.net.grpc.AlarmRequest;
+import io.conclave.net.grpc.AlarmRequest.AlarmAction;
+import io.conclave.net.grpc.AlarmType;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LoggedHeader;
+import io.conclave.net.grpc.LoggedRequest;
+import io.conclave.net.grpc.LoggedV3Request;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.TxnRequest;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -29,21 +45,6 @@ import java.util.stream.Stream;
  * @see "etcd 3.4 etcdserver/apply.go, apply_auth.go, etcdserverpb/raft_internal.proto"
  */
 public final class V3Replay {
-  // Fields of InternalRaftRequest. Lease checkpoints are ignored: leases get their whole TTL.
-  private static final int V2 = 2;
-  private static final int PUT = 4;
-  private static final int DELETE_RANGE = 5;
-  private static final int TXN = 6;
-  private static final int COMPACTION = 7;
-  private static final int LEASE_GRANT = 8;
-  private static final int LEASE_REVOKE = 9;
-  private static final int ALARM = 10;
-  private static final int HEADER = 100;
-
-  private static final long ACTIVATE = 1;
-  private static final long DEACTIVATE = 2;
-  private static final long NOSPACE = 1;
-  private static final long CORRUPT = 2;
 
   /** The shortest TTL that etcd grants with its default election timeout. */
   private static final long LEASE_SECONDS_MIN = 2;
@@ -59,7 +60,7 @@ public final class V3Replay {
   private boolean storeHasAuth;
 
   /** An alarm that a member has raised. */
-  record Alarm(long member, long type) {}
+  record Alarm(long member, AlarmType type) {}
 
   /**
    * @param records the users and roles of the database; the replay changes them
@@ -93,33 +94,42 @@ public final class V3Replay {
     database.forEach(
         "alarm",
         (encoded, value) -> {
-          Message alarm = Message.of(encoded);
-          alarms.add(new Alarm(alarm.number(1), alarm.number(2)));
+          AlarmMember alarm = decode(AlarmMember::parse, encoded);
+          alarms.add(new Alarm(alarm.memberId(), alarm.alarm()));
         });
     return alarms;
   }
 
   /** Whether etcd had found that the stores of its members differ. */
   static boolean isCorrupt(Set<Alarm> alarms) {
-    return has(alarms, CORRUPT);
+    return has(alarms, AlarmType.CORRUPT);
   }
 
   /** Returns the members that the alarm CORRUPT names. */
   static List<Long> accused(Set<Alarm> alarms) {
-    return alarms.stream().filter(alarm -> alarm.type == CORRUPT).map(Alarm::member).toList();
+    return alarms.stream()
+        .filter(alarm -> alarm.type == AlarmType.CORRUPT)
+        .map(Alarm::member)
+        .toList();
   }
 
-  private static boolean has(Set<Alarm> alarms, long type) {
+  private static boolean has(Set<Alarm> alarms, AlarmType type) {
     return alarms.stream().anyMatch(alarm -> alarm.type == type);
   }
 
   /** Whether the data of a log entry is a request that may change v3 keys, leases or users. */
   public static boolean isV3Request(Bytes entry) {
-    Message request = Message.of(entry);
-    return !request.has(V2)
-        && request.fields().stream()
-            .mapToInt(Message.Field::number)
-            .anyMatch(field -> field >= PUT && field < ALARM || AuthReplay.isAuthField(field));
+    return v3Request(entry)
+        .request()
+        .filter(request -> !(request instanceof AlarmRequest))
+        .isPresent();
+  }
+
+  /** The result is empty for a v2 request, whose fields have the same numbers but other types. */
+  private static LoggedV3Request v3Request(Bytes entry) {
+    return decode(LoggedRequest::parse, entry).hasV2()
+        ? new LoggedV3Request()
+        : decode(LoggedV3Request::parse, entry);
   }
 
   /**
@@ -128,59 +138,56 @@ public final class V3Replay {
    * @throws IOException if its effect can't be determined; the message is part of a sentence
    */
   public void apply(Bytes entry) throws IOException {
-    Message request = Message.of(entry);
-    if (request.has(V2)) {
-      return; // A bare v2 request has its method in this field.
+    LoggedV3Request logged = v3Request(entry);
+    Optional<Message> request = logged.request();
+    if (request.isEmpty()) {
+      return;
     }
-    Message given = request.message(HEADER);
-    Header header = new Header(given.number(1), given.bytes(2), given.number(3));
     long before = store.revision();
-    for (Message.Field field : request.fields()) {
-      if (field.number() == ALARM) {
-        alarm(Message.of(field.bytes()));
-      } else if (AuthReplay.isAuthField(field.number())) {
-        storeHasAuth &= !auth.apply(field.number(), Message.of(field.bytes()), header);
-      } else if (!isCorrupt(alarms)) {
-        applyToKeys(field.number(), field.bytes(), header);
-      }
+    if (request.get() instanceof AlarmRequest alarm) {
+      alarm(alarm);
+    } else if (request.get() instanceof AuthService.Request change) {
+      storeHasAuth &= !auth.apply(change, logged.headerOrEmpty());
+    } else if (!isCorrupt(alarms)) {
+      applyToKeys(request.get(), logged.headerOrEmpty());
     }
     if (store.revision() > before) {
       auth.keysChanged();
     }
   }
 
-  private void applyToKeys(int field, Bytes request, Header header) throws IOException {
-    switch (field) {
-      case PUT -> operate(LoggedOperations.put(Message.of(request)), header);
-      case DELETE_RANGE -> operate(LoggedOperations.delete(Message.of(request)), header);
-      case TXN -> operate(LoggedOperations.txn(Message.of(request)), header);
-      case COMPACTION -> store.apply(new Command.Compact(Message.of(request).number(1)));
-      case LEASE_GRANT -> grant(Message.of(request));
-      case LEASE_REVOKE -> revoke(Message.of(request).number(1), header);
-      default -> {} // Reads, logins and changes of the cluster leave the store unchanged.
+  private void applyToKeys(Message request, LoggedHeader header) throws IOException {
+    switch (request) {
+      case PutRequest put -> operate(LoggedOperations.put(put), header);
+      case DeleteRangeRequest delete -> operate(LoggedOperations.delete(delete), header);
+      case TxnRequest txn -> operate(LoggedOperations.txn(txn), header);
+      case CompactionRequest compaction -> store.apply(new Command.Compact(compaction.revision()));
+      case LeaseGrantRequest grant -> grant(grant);
+      case LeaseRevokeRequest revoke -> revoke(revoke.id(), header);
+      default -> throw new IllegalArgumentException(request.type().name() + " has no replay");
     }
   }
 
-  private void alarm(Message request) {
-    Alarm alarm = new Alarm(request.number(2), request.number(3));
-    if (request.number(1) == ACTIVATE) {
+  private void alarm(AlarmRequest request) {
+    Alarm alarm = new Alarm(request.memberId(), request.alarm());
+    if (request.action() == AlarmAction.ACTIVATE) {
       alarms.add(alarm);
-    } else if (request.number(1) == DEACTIVATE) {
+    } else if (request.action() == AlarmAction.DEACTIVATE) {
       alarms.remove(alarm);
     }
   }
 
-  private void grant(Message request) {
-    long seconds = Math.max(LEASE_SECONDS_MIN, request.number(1));
-    if (request.number(2) != 0
+  private void grant(LeaseGrantRequest request) {
+    long seconds = Math.max(LEASE_SECONDS_MIN, request.ttl());
+    if (request.id() != 0
         && seconds <= EtcdDatabase.LEASE_SECONDS_MAX
-        && !has(alarms, NOSPACE)) {
-      store.apply(new Command.Grant(request.number(2), seconds));
+        && !has(alarms, AlarmType.NOSPACE)) {
+      store.apply(new Command.Grant(request.id(), seconds));
     }
   }
 
   /** etcd checks only the keys of the lease, so anyone may revoke a lease without keys. */
-  private void revoke(long id, Header header) {
+  private void revoke(long id, LoggedHeader header) {
     Command revoke = new Command.Revoke(id);
     if (store.current().lease(id).filter(lease -> !lease.lazyKeys().isEmpty()).isEmpty()
         || allows(header, revoke)) {
@@ -188,9 +195,9 @@ public final class V3Replay {
     }
   }
 
-  private void operate(KeyOperation operation, Header header) throws IOException {
+  private void operate(KeyOperation operation, LoggedHeader header) throws IOException {
     boolean isRejected =
-        has(alarms, NOSPACE) && outermost(operation).anyMatch(Put.class::isInstance)
+        has(alarms, AlarmType.NOSPACE) && outermost(operation).anyMatch(Put.class::isInstance)
             || !allows(header, operation)
             || readsMissingRevision(operation);
     if (isRejected) {
@@ -221,7 +228,7 @@ public final class V3Replay {
    * Unlike us, etcd does not check nested transactions, nor the lease and the previous value of a
    * put within a transaction. Its newer patch releases do, but the log does not name the release.
    */
-  private boolean allows(Header header, KeyOperation operation) {
+  private boolean allows(LoggedHeader header, KeyOperation operation) {
     if (!(operation instanceof Txn txn)) {
       return allows(header, new Command.Operate(operation));
     }
@@ -238,7 +245,7 @@ public final class V3Replay {
         || allows(header, new Command.Operate(new Txn(txn.compares(), checked, List.of())));
   }
 
-  private boolean allows(Header header, Command command) {
+  private boolean allows(LoggedHeader header, Command command) {
     if (!records.isEnabled) {
       return true;
     }

@@ -107,6 +107,29 @@ final class V3ReplayTest {
     assertTrue(message.contains("unknown value 99"), message);
   }
 
+  @Test
+  void transactionsMayBeNestedTwiceAsDeepAsEtcdAllowsByDefault() throws IOException {
+    replay(false, byRoot(10, nestedPut(256)));
+    assertEquals(2, store.revision());
+    assertThrows(MalformedData.class, () -> replay(false, byRoot(10, nestedPut(257))));
+  }
+
+  @Test
+  void aBareV2RequestIsNotMistakenForAPut() throws IOException {
+    replay(
+        false,
+        Bytes.join(List.of(text(2, "PUT"), text(3, "/1/a"), text(4, "value"), number(5, 0))));
+    assertEquals(1, store.revision());
+  }
+
+  private static Bytes nestedPut(int levels) {
+    Bytes txn = field(2, field(2, text(1, "key")));
+    for (int i = 0; i < levels; i++) {
+      txn = field(2, field(4, txn));
+    }
+    return field(6, txn);
+  }
+
   private void replay(boolean isBefore35, Bytes... entries) throws IOException {
     var replay = new V3Replay(store, auth, new HashSet<>(), isBefore35, warnings::add);
     for (Bytes entry : entries) {
