@@ -50,6 +50,7 @@ final class PackageTest {
     assertEquals("etcdctl version 2.3.8\n", run(home, tree + "/bin/etcdctl", "--version"));
     assertTrue(run(home, tree + "/bin/etcdutl", "version").startsWith("etcdutl version: 3."));
     assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/install.md");
+    assertExist(tree, "proto/conclavepb/history.proto", "proto/etcdserverpb/header.proto");
     String readme = Files.readString(tree.resolve("README.md"));
     assertTrue(readme.contains(" conclavectl get /message") && readme.contains("License"), readme);
     assertEquals(
