@@ -66,6 +66,39 @@ class DifferingMemberTest {
     }
   }
 
+  @Test
+  void anotherMemberListsTheAlarmUntilAMajorityDecides() throws Exception {
+    var command = LaunchCommand.member(List.of("-Dconclave.raft.snapshot.growth-max=0"));
+    cluster = ProcessCluster.prepare(command, 3, home);
+    try (ProcessCluster running = cluster) {
+      running.form(SNAPSHOTS, "--corrupt-check-time=1s");
+      MemberProcess leader = running.awaitLeader();
+      MemberProcess member = running.others(leader).getFirst();
+      MemberProcess third = running.others(leader).getLast();
+      String id = idOf(member);
+      send(member, WireRequest.form("PUT", KEY, "value=" + RIGHT));
+      falsify(member);
+      third.kill();
+      running.start(member, SNAPSHOTS);
+      member.awaitReady();
+      running.awaitFact("the alarm", () -> alarms(leader).contains(id + "\",\"alarm\":\"CORRUPT"));
+
+      running.start(third, SNAPSHOTS);
+      running.awaitFact("the right value", () -> ProcessCluster.ask(member, KEY).contains(RIGHT));
+      running.awaitFact("no alarm", () -> !alarms(leader).contains("CORRUPT"));
+    }
+  }
+
+  private static String alarms(MemberProcess member) {
+    return send(member, WireRequest.form("POST", "/v3/maintenance/alarm", "{}")).body().utf8();
+  }
+
+  private static String idOf(MemberProcess member) {
+    String hex =
+        ProcessCluster.ask(member, "/v2/stats/self").split("\"id\":\"", -1)[1].split("\"", -1)[0];
+    return Long.toUnsignedString(Long.parseUnsignedLong(hex, 16));
+  }
+
   private void awaitAlarm(MemberProcess member) throws Exception {
     cluster.awaitFact("the alarm", () -> hasRaisedAlarm(member));
   }
@@ -94,9 +127,7 @@ class DifferingMemberTest {
   }
 
   private void leadUntilAlarm(MemberProcess member) throws Exception {
-    String hex = ProcessCluster.ask(member, "/v2/stats/self").split("\"id\":\"")[1].split("\"")[0];
-    String body =
-        "{\"targetID\":\"%s\"}".formatted(Long.toUnsignedString(Long.parseUnsignedLong(hex, 16)));
+    String body = "{\"targetID\":\"%s\"}".formatted(idOf(member));
     WireRequest transfer = WireRequest.form("POST", "/v3/maintenance/transfer-leadership", body);
     // Only this member checks every second, and only while it leads.
     cluster.awaitFact(
