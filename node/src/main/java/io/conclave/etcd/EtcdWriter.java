@@ -48,6 +48,9 @@ public final class EtcdWriter {
   /** The directory that a killed writer leaves behind. The next one replaces it. */
   public static final String UNFINISHED = "member.tmp";
 
+  /** An empty file beside a restored database. Version 1.0.0 did not write it. */
+  public static final String RESTORED = "restored";
+
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final KeySpace tree;
@@ -171,6 +174,7 @@ public final class EtcdWriter {
     try (OutputStream out = open(file, "copying the v3 store", copy.sizeBytes())) {
       copy.writeTo(out);
     }
+    DurableFiles.open(file.resolveSibling(RESTORED)).close();
     DurableFiles.force(file);
     return copy.sizeBytes();
   }

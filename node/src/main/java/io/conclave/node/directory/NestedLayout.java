@@ -7,6 +7,7 @@ import static io.conclave.node.directory.DataLayout.commandToMoveAside;
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
+import io.conclave.etcd.EtcdWriter;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.Backup;
 import io.conclave.raft.core.LogPosition;
@@ -155,7 +156,8 @@ public final class NestedLayout {
    */
   private static boolean isPlainCopy(DataLayout layout, TakeoverNote note) {
     try {
-      if (!hasLostItsTimes(layout)) {
+      if (Files.exists(layout.etcdSnapshots().resolve(EtcdWriter.RESTORED))
+          || !hasLostItsTimes(layout)) {
         return false;
       }
       EtcdData etcd =

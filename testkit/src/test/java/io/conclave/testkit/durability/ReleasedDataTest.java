@@ -2,12 +2,14 @@ package io.conclave.testkit.durability;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
+import io.conclave.etcd.EtcdWriter;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.wire.Readiness;
@@ -30,6 +32,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -74,6 +77,14 @@ final class ReleasedDataTest {
         member.ended().toCompletableFuture().join();
       }
     }
+  }
+
+  @Test
+  void aNewRestoreIntoACopyOfANestedDirectoryIsRefused() throws Exception {
+    unpack(Path.of(getClass().getResource("/released/1.0.0-from-etcd.zip").toURI()));
+    Files.createFile(directory.resolve("data/member/snap").resolve(EtcdWriter.RESTORED));
+    String message = assertThrows(Exception.class, this::start).getMessage();
+    assertTrue(message.contains("or they were restored"), message);
   }
 
   private void unpack(Path archive) throws IOException {
