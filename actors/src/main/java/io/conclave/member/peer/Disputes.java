@@ -79,7 +79,7 @@ final class Disputes {
   /** Records that {@code witness} also refuses {@code peer}, which this member trusts. */
   void shared(MemberId witness, MemberId peer) {
     if (refusing.containsKey(witness)) {
-      sharedAt.computeIfAbsent(witness, _ -> new TreeMap<>()).put(peer, now);
+      sharedAt.computeIfAbsent(witness, unused -> new TreeMap<>()).put(peer, now);
     }
   }
 
