@@ -83,9 +83,27 @@ public sealed interface AuthChange {
     /**
      * The change was rejected, and no user or role was modified.
      *
-     * @param status the HTTP status of the response
-     * @param message etcd's error message
+     * @param message etcd 2's error message
      */
-    record Refused(int status, String message) implements Result {}
+    record Refused(Reason reason, String message) implements Result {}
+  }
+
+  /** The reason for a refusal. Each API translates it into an error of its own. */
+  enum Reason {
+    INVALID,
+    USER_EXISTS,
+    USER_NOT_FOUND,
+    ROLE_EXISTS,
+    ROLE_NOT_FOUND,
+    ROLE_ALREADY_GRANTED,
+    ROLE_NOT_GRANTED,
+    PERMISSION_ALREADY_GRANTED,
+    PERMISSION_NOT_GRANTED,
+    ROOT_USER_MISSING,
+    ROOT_USER_NEEDED,
+    ROOT_ROLE_FIXED,
+    ALREADY_SWITCHED,
+    TOO_MANY_PATTERNS,
+    FULL
   }
 }

@@ -1,5 +1,6 @@
 package io.conclave.auth;
 
+import io.conclave.auth.AuthChange.Reason;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
@@ -202,7 +203,7 @@ public record AuthState(
   private Applied put(AuthChange.PutUser put) {
     boolean merges = !put.grant().isEmpty() || !put.revoke().isEmpty();
     if (merges && !put.roles().isEmpty()) {
-      return refused(400, "User JSON contains both roles and grant/revoke");
+      return refused(Reason.INVALID, "User JSON contains both roles and grant/revoke");
     }
     boolean mayExist = put.roles().isEmpty();
     return merges || mayExist && usersByName.containsKey(put.name()) ? update(put) : create(put);
@@ -211,10 +212,12 @@ public record AuthState(
   private Applied create(AuthChange.PutUser put) {
     String name = put.name().utf8();
     if (put.passwordHash().isEmpty()) {
-      return refused(400, "auth: Cannot create user " + name + " with an empty password");
+      return refused(
+          Reason.INVALID, "auth: Cannot create user " + name + " with an empty password");
     }
     if (usersByName.containsKey(put.name())) {
-      return failed(Step.CREATE_FAILED, 409, "auth: User " + name + " already exists.");
+      return failed(
+          Step.CREATE_FAILED, Reason.USER_EXISTS, "auth: User " + name + " already exists.");
     }
     User user = new User(put.name(), put.passwordHash(), put.roles()).withRootRole();
     return changed(Step.CREATED, with(user), new Result.UserPut(user, put.roles().isEmpty()));
@@ -224,39 +227,48 @@ public record AuthState(
     String name = put.name().utf8();
     Optional<User> before = userAsGranted(put.name());
     if (before.isEmpty()) {
-      return refused(404, "auth: User " + name + " does not exist.");
+      return refused(Reason.USER_NOT_FOUND, "auth: User " + name + " does not exist.");
     }
     TreeSet<Bytes> merged = before.get().roles().sorted();
     for (Bytes role : put.grant()) {
       if (!merged.add(role)) {
-        return refused(409, "auth: Granting duplicate role " + role.utf8() + " for user " + name);
+        return refused(
+            Reason.ROLE_ALREADY_GRANTED,
+            "auth: Granting duplicate role " + role.utf8() + " for user " + name);
       }
     }
     for (Bytes role : put.revoke()) {
       if (!merged.remove(role)) {
-        return refused(409, "auth: Revoking ungranted role " + role.utf8() + " for user " + name);
+        return refused(
+            Reason.ROLE_NOT_GRANTED,
+            "auth: Revoking ungranted role " + role.utf8() + " for user " + name);
       }
     }
     Bytes hash = put.passwordHash().isEmpty() ? before.get().passwordHash() : put.passwordHash();
     User after = new User(put.name(), hash, Names.of(List.copyOf(merged)));
     return after.equals(before.get())
-        ? refused(400, "auth: User not updated. Use grant/revoke/password to update the user.")
+        ? refused(
+            Reason.INVALID, "auth: User not updated. Use grant/revoke/password to update the user.")
         : changed(Step.UPDATED, with(after), new Result.UserPut(after, false));
   }
 
   private Applied deleteUser(Bytes name) {
     if (isEnabled && name.equals(User.ROOT)) {
-      return refused(403, "auth: Cannot delete root user while auth is enabled.");
+      return refused(
+          Reason.ROOT_USER_NEEDED, "auth: Cannot delete root user while auth is enabled.");
     }
     return usersByName.containsKey(name)
         ? changed(Step.DELETED, withUsers(users -> users.remove(name)), new Result.Done())
-        : failed(Step.DELETE_FAILED, 404, "auth: User " + name.utf8() + " does not exist");
+        : failed(
+            Step.DELETE_FAILED,
+            Reason.USER_NOT_FOUND,
+            "auth: User " + name.utf8() + " does not exist");
   }
 
   private Applied put(AuthChange.PutRole put, boolean mayBeRoot) {
     boolean merges = !put.grant().isEmpty() || !put.revoke().isEmpty();
     if (merges && !put.permissions().isEmpty()) {
-      return refused(400, "Role JSON contains both permissions and grant/revoke");
+      return refused(Reason.INVALID, "Role JSON contains both permissions and grant/revoke");
     }
     if (!mayBeRoot && put.name().equals(Role.ROOT)) {
       return rejectRootRoleChange();
@@ -267,10 +279,11 @@ public record AuthState(
       Role role = new Role(put.name(), put.permissions(), put.grant(), put.revoke());
       return before == null
           ? changed(Step.CREATED, with(role), new Result.RolePut(role, true))
-          : failed(Step.CREATE_FAILED, 409, "auth: Role " + name + " already exists.");
+          : failed(
+              Step.CREATE_FAILED, Reason.ROLE_EXISTS, "auth: Role " + name + " already exists.");
     }
     return before == null
-        ? refused(404, "auth: Role " + name + " does not exist.")
+        ? refused(Reason.ROLE_NOT_FOUND, "auth: Role " + name + " does not exist.")
         : merge(before, put.grant(), put.revoke());
   }
 
@@ -281,13 +294,13 @@ public record AuthState(
         firstDuplicate(grant.read(), read, "read")
             .or(() -> firstDuplicate(grant.write(), write, "write"));
     if (twice.isPresent()) {
-      return refused(409, twice.get());
+      return refused(Reason.PERMISSION_ALREADY_GRANTED, twice.get());
     }
     revoke.read().list().forEach(read::remove);
     revoke.write().list().forEach(write::remove);
     Role after = Role.of(before.name(), permissions(read, write));
     return after.equals(before)
-        ? refused(400, "auth: Role not updated. Use grant/revoke to update the role.")
+        ? refused(Reason.INVALID, "auth: Role not updated. Use grant/revoke to update the role.")
         : changed(Step.UPDATED, with(after), new Result.RolePut(after, false));
   }
 
@@ -315,7 +328,10 @@ public record AuthState(
     }
     return rolesByName.containsKey(name)
         ? changed(Step.DELETED, withRoles(roles -> roles.remove(name)), new Result.Done())
-        : failed(Step.DELETE_FAILED, 404, "auth: Role " + name.utf8() + " doesn't exist.");
+        : failed(
+            Step.DELETE_FAILED,
+            Reason.ROLE_NOT_FOUND,
+            "auth: Role " + name.utf8() + " doesn't exist.");
   }
 
   private Applied permit(AuthChange.Permit permit, boolean mayBeRoot) {
@@ -325,13 +341,15 @@ public record AuthState(
     String name = permit.role().utf8();
     Role before = rolesByName.get(permit.role());
     if (before == null) {
-      return refused(404, "auth: Role " + name + " does not exist.");
+      return refused(Reason.ROLE_NOT_FOUND, "auth: Role " + name + " does not exist.");
     }
     TreeSet<Bytes> read = before.permissions().read().sorted();
     TreeSet<Bytes> write = before.permissions().write().sorted();
     boolean had = read.remove(permit.pattern()) | write.remove(permit.pattern());
     if (!had && !permit.read() && !permit.write()) {
-      return refused(409, "auth: Role " + name + " has no pattern " + permit.pattern().utf8());
+      return refused(
+          Reason.PERMISSION_NOT_GRANTED,
+          "auth: Role " + name + " has no pattern " + permit.pattern().utf8());
     }
     if (permit.read()) {
       read.add(permit.pattern());
@@ -344,7 +362,7 @@ public record AuthState(
   }
 
   private Applied rejectRootRoleChange() {
-    return refused(403, "auth: Cannot modify role root: is root role.");
+    return refused(Reason.ROOT_ROLE_FIXED, "auth: Cannot modify role root: is root role.");
   }
 
   /**
@@ -352,10 +370,10 @@ public record AuthState(
    */
   private Applied enable(boolean forGuests) {
     if (isEnabled) {
-      return refused(409, "auth: already enabled");
+      return refused(Reason.ALREADY_SWITCHED, "auth: already enabled");
     }
     if (!usersByName.containsKey(User.ROOT)) {
-      return refused(409, "auth: No root user available, please create one");
+      return refused(Reason.ROOT_USER_MISSING, "auth: No root user available, please create one");
     }
     if (!forGuests || rolesByName.containsKey(Role.GUEST)) {
       AuthState closed =
@@ -377,18 +395,18 @@ public record AuthState(
   private Applied disable() {
     return isEnabled
         ? changed(Step.UPDATED, switched(false), new Result.Done())
-        : refused(409, "auth: already disabled");
+        : refused(Reason.ALREADY_SWITCHED, "auth: already disabled");
   }
 
   /** Rejects a change that etcd rejects before it accesses its store. */
-  private Applied refused(int status, String message) {
-    return new Applied(this, new Result.Refused(status, message), List.of());
+  private Applied refused(Reason reason, String message) {
+    return new Applied(this, new Result.Refused(reason, message), List.of());
   }
 
   /** Rejects a change that fails in etcd's store, which has been initialized for auth by then. */
-  private Applied failed(Step step, int status, String message) {
+  private Applied failed(Step step, Reason reason, String message) {
     AuthState after = new AuthState(true, switches, isEnabled, usersByName, rolesByName, marks);
-    return new Applied(after, new Result.Refused(status, message), steps(step));
+    return new Applied(after, new Result.Refused(reason, message), steps(step));
   }
 
   private Applied changed(Step step, AuthState after, Result result) {

@@ -39,13 +39,12 @@ public final class MemberAccess {
   public static final String TOO_MANY_REQUESTS = new Failure.Refused(Refusal.OVERLOADED).cause();
 
   /** Cause of a refusal: the Raft subtree is starting, or starting again. */
-  public static final String STARTING = "etcdserver: not started";
+  public static final String STARTING = Failure.NOT_STARTED;
 
   /** Cause of a refusal or a failed request: the member is being stopped. */
   public static final String STOPPED = new Failure.Stopped().cause();
 
-  private static final Optional<Failure> TOO_MANY =
-      Optional.of(new Failure.NotYet(TOO_MANY_REQUESTS));
+  private static final Optional<Failure> TOO_MANY = Optional.of(new Failure.Busy());
 
   /**
    * Limits on pending requests.

@@ -2,8 +2,10 @@ package io.conclave.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.auth.AuthChange.Reason;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.Role.Names;
 import io.conclave.base.Bytes;
@@ -27,17 +29,18 @@ final class AuthStateTest {
     auth = applied.after();
   }
 
-  private int refusal(AuthChange change) {
+  private Reason refusal(AuthChange change) {
     AuthState.Applied applied = auth.apply(change);
-    return applied.result() instanceof Result.Refused(int status, String message) ? status : 0;
+    return assertInstanceOf(Result.Refused.class, applied.result()).reason();
   }
 
   @Test
   void aUserIsAddedOnceAndThenGetsNewPasswords() {
     var password = new AuthChange.SetPassword(ANN, Bytes.utf8("2"), false);
-    assertEquals(404, refusal(password));
+    assertEquals(Reason.USER_NOT_FOUND, refusal(password));
     change(new AuthChange.SetPassword(ANN, Bytes.utf8("1"), true));
-    assertEquals(409, refusal(new AuthChange.SetPassword(ANN, Bytes.utf8("3"), true)));
+    assertEquals(
+        Reason.USER_EXISTS, refusal(new AuthChange.SetPassword(ANN, Bytes.utf8("3"), true)));
     change(password);
     assertEquals(Bytes.utf8("2"), auth.user(ANN).orElseThrow().passwordHash());
   }
@@ -97,10 +100,10 @@ final class AuthStateTest {
   void enablingAddsTheRoleRootWhichIsDeletedOnlyWhileAuthenticationIsOff() {
     addRootUser();
     AuthChange delete = v3(new AuthChange.DropRole(Role.ROOT));
-    assertEquals(404, refusal(delete));
+    assertEquals(Reason.ROLE_NOT_FOUND, refusal(delete));
     change(v3(new AuthChange.Enable()));
-    assertEquals(409, refusal(v3(newRole(Role.ROOT))));
-    assertEquals(403, refusal(delete));
+    assertEquals(Reason.ROLE_EXISTS, refusal(v3(newRole(Role.ROOT))));
+    assertEquals(Reason.ROOT_ROLE_FIXED, refusal(delete));
     change(new AuthChange.Switch(false));
     change(delete);
     assertTrue(auth.v3RoleNames().isEmpty());
@@ -114,7 +117,7 @@ final class AuthStateTest {
     AuthChange revoke = rolesOfRoot(List.of(), List.of(Role.ROOT));
     change(revoke);
     assertFalse(auth.userAsGranted(User.ROOT).orElseThrow().hasRole(Role.ROOT));
-    assertEquals(409, refusal(revoke));
+    assertEquals(Reason.ROLE_NOT_GRANTED, refusal(revoke));
     change(rolesOfRoot(List.of(Role.ROOT), List.of()));
     change(revoke);
     change(v3(new AuthChange.Enable()));
@@ -149,9 +152,10 @@ final class AuthStateTest {
   /** A new permission replaces the previous one for the same keys. */
   @Test
   void aPermissionReplacesTheOneBefore() {
-    assertEquals(404, refusal(new AuthChange.Permit(APP, KEYS, true, true)));
+    assertEquals(Reason.ROLE_NOT_FOUND, refusal(new AuthChange.Permit(APP, KEYS, true, true)));
     addRole();
-    assertEquals(409, refusal(new AuthChange.Permit(APP, KEYS, false, false)));
+    assertEquals(
+        Reason.PERMISSION_NOT_GRANTED, refusal(new AuthChange.Permit(APP, KEYS, false, false)));
     change(new AuthChange.Permit(APP, KEYS, true, true));
     change(new AuthChange.Permit(APP, KEYS, false, true));
     assertEquals(List.of(), auth.role(APP).orElseThrow().permissions().read().list());
@@ -172,12 +176,12 @@ final class AuthStateTest {
     change(new AuthChange.DeleteUser(ANN));
     addRole();
     assertEquals(before, auth.bytes());
-    assertEquals(403, refusal(new AuthChange.DropRole(Role.ROOT)));
+    assertEquals(Reason.ROOT_ROLE_FIXED, refusal(new AuthChange.DropRole(Role.ROOT)));
   }
 
   @Test
   void v3SwitchesAuthenticationOnWithoutRightsForGuests() {
-    assertEquals(409, refusal(new AuthChange.Enable()));
+    assertEquals(Reason.ROOT_USER_MISSING, refusal(new AuthChange.Enable()));
     change(new AuthChange.SetPassword(User.ROOT, ANN, true));
     change(new AuthChange.Enable());
     assertTrue(auth.isEnabled());

@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class MemberAccessTest {
   private static final Bytes TEN_BYTES = Bytes.utf8("0123456789");
-  private static final MemberReply<Outcome> TOO_MANY =
-      new MemberReply.Failed<>(new Failure.NotYet(MemberAccess.TOO_MANY_REQUESTS));
+  private static final MemberReply<Outcome> TOO_MANY = new MemberReply.Failed<>(new Failure.Busy());
   private static final LogPosition POSITION = new LogPosition(2, 9);
 
   private final MemberAccess access = new MemberAccess(new MemberAccess.Limits(3, 25, 2));
@@ -81,9 +80,7 @@ final class MemberAccessTest {
     access.read(0);
     access.read(0);
     CompletionStage<MemberReply<KeySpace>> third = access.read(0);
-    assertEquals(
-        new MemberReply.Failed<>(new Failure.NotYet(MemberAccess.TOO_MANY_REQUESTS)),
-        third.toCompletableFuture().join());
+    assertEquals(new MemberReply.Failed<>(new Failure.Busy()), third.toCompletableFuture().join());
     session.takeAll(taken::add);
     taken.getFirst().failed(new Failure.NotTaken(false, false));
     assertFalse(access.read(0).toCompletableFuture().isDone());

@@ -7,6 +7,7 @@ import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import java.io.IOException;
 import java.time.Duration;
@@ -179,7 +180,8 @@ final class ComparedCluster implements AutoCloseable {
     try {
       return client.call(name, request, PAGE_TIMEOUT);
     } catch (CallFailure failure) {
-      boolean isDenied = failure.text().matches(".*(permission denied|user name is empty)");
+      boolean isDenied =
+          failure.is(EtcdError.PERMISSION_DENIED) || failure.is(EtcdError.USER_EMPTY);
       throw cluster.failure(
           "cannot read %s (%s)%s"
               .formatted(

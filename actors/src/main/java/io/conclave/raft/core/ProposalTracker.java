@@ -26,6 +26,9 @@ import java.util.function.Predicate;
 public final class ProposalTracker<R> {
   /** The reason for which a proposal got no outcome. */
   public sealed interface Failure {
+    /** The cause while a member is starting. */
+    String NOT_STARTED = "etcdserver: not started";
+
     /** The error text, in etcd's words where etcd has them (spec v2-keys §19). */
     String cause();
 
@@ -47,6 +50,14 @@ public final class ProposalTracker<R> {
 
     /** The command was not proposed, for a reason that may be temporary. */
     record NotYet(String cause) implements Failure {}
+
+    /** The request was not admitted, because too many are waiting at this member. */
+    record Busy() implements Failure {
+      @Override
+      public String cause() {
+        return Refusal.OVERLOADED.cause();
+      }
+    }
 
     /** The command was not proposed, because the data that it would add does not fit in memory. */
     record NoRoom(String cause) implements Failure {}

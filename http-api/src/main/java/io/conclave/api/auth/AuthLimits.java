@@ -1,6 +1,7 @@
 package io.conclave.api.auth;
 
 import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthChange.Reason;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
@@ -26,13 +27,13 @@ public final class AuthLimits {
   public static Optional<Result.Refused> refusal(AuthState auth, AuthChange change) {
     if (hasTooManyPatterns(auth, change)) {
       String many = "a role has at most %d patterns".formatted(PATTERNS_MAX);
-      return Optional.of(new Result.Refused(400, many));
+      return Optional.of(new Result.Refused(Reason.TOO_MANY_PATTERNS, many));
     }
     if (adds(change)
         && auth.bytes() + CommandCodec.encode(new Command.ChangeAuth(change)).length()
             > STATE_BYTES_MAX) {
       String full = "users and roles take %d MiB, which is the limit; delete some";
-      return Optional.of(new Result.Refused(507, full.formatted(STATE_BYTES_MAX >> 20)));
+      return Optional.of(new Result.Refused(Reason.FULL, full.formatted(STATE_BYTES_MAX >> 20)));
     }
     return Optional.empty();
   }

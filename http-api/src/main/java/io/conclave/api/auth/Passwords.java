@@ -262,7 +262,7 @@ public final class Passwords {
 
   /** Returns the error for a hash that {@link #adopt} refuses. */
   public String unusableHashMessage() {
-    return "etcdserver: hashedPassword must be the base64 of a bcrypt hash with a cost from %d to %d"
+    return "hashedPassword must be the base64 of a bcrypt hash with a cost from %d to %d"
         .formatted(AccessSettings.BCRYPT_COST_MIN, adoptedCostMax);
   }
 

@@ -8,6 +8,7 @@ import io.conclave.api.auth.AuthLimits;
 import io.conclave.api.v2.AuthJsonReader.GivenRole;
 import io.conclave.api.v2.AuthJsonReader.GivenUser;
 import io.conclave.auth.AuthChange;
+import io.conclave.auth.AuthChange.Reason;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
@@ -305,7 +306,25 @@ public final class AuthRoute {
       case Result.UserPut(User user, boolean isNew) ->
           ok(isNew ? 201 : 200, AuthJson.changed(user));
       case Result.RolePut(Role role, boolean isNew) -> ok(isNew ? 201 : 200, AuthJson.role(role));
-      case Result.Refused(int status, String message) -> error(status, message);
+      case Result.Refused(Reason reason, String message) -> error(status(reason), message);
+    };
+  }
+
+  private static int status(Reason reason) {
+    return switch (reason) {
+      case INVALID, TOO_MANY_PATTERNS -> 400;
+      case ROOT_USER_NEEDED, ROOT_ROLE_FIXED -> 403;
+      case USER_NOT_FOUND, ROLE_NOT_FOUND -> 404;
+      case USER_EXISTS,
+          ROLE_EXISTS,
+          ROLE_ALREADY_GRANTED,
+          ROLE_NOT_GRANTED,
+          PERMISSION_ALREADY_GRANTED,
+          PERMISSION_NOT_GRANTED,
+          ROOT_USER_MISSING,
+          ALREADY_SWITCHED ->
+          409;
+      case FULL -> 507;
     };
   }
 

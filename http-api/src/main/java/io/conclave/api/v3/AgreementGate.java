@@ -5,12 +5,12 @@ import io.conclave.member.agreement.Agreement;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Service;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
 import java.util.Set;
@@ -22,8 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * streams. The code is UNAVAILABLE, so that clients continue at another member.
  */
 public final class AgreementGate implements Calls {
-  private static final Status REFUSED =
-      new Status(Code.UNAVAILABLE, "etcdserver: " + Agreement.REFUSAL);
+  private static final Status REFUSED = EtcdError.UNAVAILABLE.status(Agreement.REFUSAL);
 
   /** Operators need the unary calls of these services to see and solve the problem. */
   private static final Set<Service> OPEN_SERVICES =
@@ -62,7 +61,7 @@ public final class AgreementGate implements Calls {
     return gateways.agreement().differs()
             && !OPEN_SERVICES.contains(call.service())
             && !call.name().equals("Authenticate")
-        ? Reply.now(Reply.failed(REFUSED.code(), REFUSED.message()))
+        ? Reply.now(new Reply.Failed(REFUSED))
         : tracked(calls.handle(call, request, from));
   }
 
@@ -80,7 +79,7 @@ public final class AgreementGate implements Calls {
   @Override
   public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
     if (gateways.agreement().differs()) {
-      return StreamedCall.failed(REFUSED.code(), REFUSED.message());
+      return StreamedCall.failed(REFUSED);
     }
     GatedStream stream = new GatedStream(calls.open(call, from, wakeUp), wakeUp);
     streams.add(stream);

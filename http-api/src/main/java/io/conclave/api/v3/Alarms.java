@@ -4,9 +4,9 @@ import io.conclave.api.MemberGateways;
 import io.conclave.cluster.KnownStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusBoard;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.ArrayList;
@@ -89,9 +89,7 @@ final class Alarms {
   /** Refuses to raise an alarm, and to clear one of this member while its cause remains. */
   Reply change(Message request) {
     if (request.number("action") != DEACTIVATE) {
-      return Reply.failed(
-          Code.UNIMPLEMENTED,
-          "etcdserver: alarms cannot be activated: they follow the space and the data of a member");
+      return EtcdError.NO_ALARM_ACTIVATION.reply();
     }
     long member = request.number("memberID");
     List<Alarm> cleared = new ArrayList<>();
@@ -103,9 +101,7 @@ final class Alarms {
         }
         Optional<String> remaining = ownProblem(type);
         if (remaining.isPresent()) {
-          return Reply.failed(
-              Code.FAILED_PRECONDITION,
-              "etcdserver: " + remaining.get() + "; the alarm then clears by itself");
+          return EtcdError.ALARM_REMAINS.reply(remaining.get());
         }
         cleared.add(new Alarm(self, type));
       }

@@ -21,13 +21,14 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
+import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.Comparator;
@@ -56,10 +57,6 @@ public final class AuthCalls implements Calls {
   /** The end of a range that has no upper bound. */
   private static final Bytes NO_END = Bytes.utf8("\0");
 
-  private static final String NO_USER = "etcdserver: user name not found";
-  private static final String NO_ROLE = "etcdserver: role name not found";
-  private static final String INVALID_MANAGEMENT = "etcdserver: invalid auth management";
-
   private final MemberGateways gateways;
   private final V3Access access;
   private final ReplyHeader header;
@@ -84,17 +81,14 @@ public final class AuthCalls implements Calls {
                           : answer(
                               new CallContext(
                                   call, request, from, tree, access.caller(from, tree)));
-                  case MemberReply.Failed(Failure why) -> failed(Code.UNAVAILABLE, why.cause());
+                  case MemberReply.Failed(Failure why) ->
+                      Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(why.cause()));
                 });
-  }
-
-  private static CompletionStage<Reply> failed(Code code, String message) {
-    return Reply.now(Reply.failed(code, message));
   }
 
   private CompletionStage<Reply> authenticate(KeySpace tree, Message request, Credentials from) {
     if (!tree.auth().isEnabled()) {
-      return failed(Code.FAILED_PRECONDITION, "etcdserver: authentication is not enabled");
+      return Reply.now(EtcdError.AUTH_NOT_ENABLED.reply());
     }
     return access
         .shared()
@@ -104,22 +98,18 @@ public final class AuthCalls implements Calls {
         .handle(
             (caller, failure) -> {
               if (failure != null) {
-                return failed(Code.UNAVAILABLE, AccessControl.cause(failure));
+                return Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(AccessControl.cause(failure)));
               }
               return caller instanceof Caller.Known known
                   ? access.token(known, tree).thenApply(token -> loggedIn(token, tree))
-                  : failed(
-                      Code.INVALID_ARGUMENT,
-                      "etcdserver: authentication failed, invalid user ID or password");
+                  : Reply.now(EtcdError.AUTH_FAILED.reply());
             })
         .thenCompose(reply -> reply);
   }
 
   private Reply loggedIn(Optional<String> token, KeySpace tree) {
     return token.isEmpty()
-        ? Reply.failed(
-            Code.FAILED_PRECONDITION,
-            "etcdserver: this member only verifies tokens: its --auth-token has no priv-key")
+        ? EtcdError.CANNOT_SIGN_TOKENS.reply()
         : Reply.of(
             Message.of("AuthenticateResponse")
                 .set("header", header.at(tree.revision()))
@@ -176,33 +166,33 @@ public final class AuthCalls implements Calls {
       case "UserGet" ->
           auth.userAsGranted(context.get("name"))
               .map(user -> names(context, "roles", user.roles().list().stream().sorted()))
-              .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_USER));
+              .orElseGet(() -> Reply.now(EtcdError.USER_NOT_FOUND.reply()));
       case "RoleGet" ->
           auth.role(context.get("role"))
               .filter(role -> isListedOrGranted(auth, role.name()))
               .map(role -> Reply.now(Reply.of(response(context).setAll("perm", permissions(role)))))
-              .orElseGet(() -> failed(Code.FAILED_PRECONDITION, NO_ROLE));
+              .orElseGet(() -> Reply.now(EtcdError.ROLE_NOT_FOUND.reply()));
       case "UserAdd" ->
           context.get("name").isEmpty()
-              ? failed(Code.INVALID_ARGUMENT, "etcdserver: user name is empty")
+              ? Reply.now(EtcdError.USER_EMPTY.reply())
               : setPassword(context, true);
       case "UserChangePassword" -> setPassword(context, false);
       case "UserDelete" -> change(context, new AuthChange.DeleteUser(context.get("name")));
       case "UserGrantRole" ->
           auth.user(context.get("user")).isPresent() && auth.role(context.get("role")).isEmpty()
-              ? failed(Code.FAILED_PRECONDITION, NO_ROLE)
+              ? Reply.now(EtcdError.ROLE_NOT_FOUND.reply())
               : change(
                   context, roles(context.get("user"), List.of(context.get("role")), List.of()));
       case "UserRevokeRole" ->
           auth.isEnabled()
                   && context.get("name").equals(User.ROOT)
                   && context.get("role").equals(Role.ROOT)
-              ? failed(Code.INVALID_ARGUMENT, INVALID_MANAGEMENT)
+              ? Reply.now(EtcdError.INVALID_AUTH_MANAGEMENT.reply())
               : change(
                   context, roles(context.get("name"), List.of(), List.of(context.get("role"))));
       case "RoleAdd" ->
           context.get("name").isEmpty()
-              ? failed(Code.INVALID_ARGUMENT, "etcdserver: role name is empty")
+              ? Reply.now(EtcdError.ROLE_EMPTY.reply())
               : change(context, newRole(context.get("name")));
       case "RoleDelete" -> change(context, new AuthChange.DropRole(context.get("role")));
       case "RoleGrantPermission" -> permit(context);
@@ -277,15 +267,16 @@ public final class AuthCalls implements Calls {
         && context.get("password").isEmpty()
         && !context.get("hashedPassword").isEmpty()) {
       if (context.tree.commandVersion() < HASHED_PASSWORD_VERSION) {
-        return failed(
-            Code.UNAVAILABLE, context.tree.unsupportedVersionMessage(HASHED_PASSWORD_VERSION));
+        return Reply.now(
+            EtcdError.UNAVAILABLE_PLAIN.reply(
+                context.tree.unsupportedVersionMessage(HASHED_PASSWORD_VERSION)));
       }
       Passwords passwords = access.shared().passwords();
       return passwords
           .adopt(context.get("hashedPassword"))
           .map(
               hash -> change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew)))
-          .orElseGet(() -> failed(Code.INVALID_ARGUMENT, passwords.unusableHashMessage()));
+          .orElseGet(() -> Reply.now(EtcdError.INVALID.reply(passwords.unusableHashMessage())));
     }
     // A user without a password gets a random one, and logs in with a certificate.
     Bytes password =
@@ -300,7 +291,7 @@ public final class AuthCalls implements Calls {
             (hash, failure) ->
                 failure == null
                     ? change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew))
-                    : failed(Code.UNAVAILABLE, AccessControl.cause(failure)))
+                    : Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(AccessControl.cause(failure))))
         .thenCompose(reply -> reply);
   }
 
@@ -318,11 +309,11 @@ public final class AuthCalls implements Calls {
     Message wanted = context.request.message("perm").orElseGet(() -> Message.of("Permission"));
     long type = wanted.number("permType");
     if (wanted.bytes("key").isEmpty() || type < READ || type > BOTH) {
-      return failed(Code.INVALID_ARGUMENT, "etcdserver: permission not given");
+      return Reply.now(EtcdError.PERMISSION_NOT_GIVEN.reply());
     }
     Bytes end = wanted.bytes("range_end");
     if (!end.isEmpty() && !end.equals(NO_END) && end.compareTo(wanted.bytes("key")) <= 0) {
-      return failed(Code.INVALID_ARGUMENT, INVALID_MANAGEMENT);
+      return Reply.now(EtcdError.INVALID_AUTH_MANAGEMENT.reply());
     }
     Bytes pattern = new Scope(wanted.bytes("key"), end).pattern();
     return change(
@@ -332,7 +323,7 @@ public final class AuthCalls implements Calls {
   private CompletionStage<Reply> change(CallContext context, AuthChange change) {
     Optional<Result.Refused> refusal = AuthLimits.refusal(context.tree.auth(), change);
     if (refusal.isPresent()) {
-      return failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + refusal.get().message());
+      return Reply.now(refused(context, refusal.get()));
     }
     Command command =
         access
@@ -368,43 +359,35 @@ public final class AuthCalls implements Calls {
 
   private Reply changed(CallContext context, MemberReply<Outcome> reply) {
     return switch (reply) {
-      case MemberReply.Done(Outcome.AuthChanged(Result.Refused(int status, String why)), var at) ->
-          refused(context, status, why);
+      case MemberReply.Done(Outcome.AuthChanged(Result.Refused refusal), var at) ->
+          refused(context, refusal);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition at) ->
           new Reply.Failed(V3Access.refusal(context.caller));
-      case MemberReply.Done<Outcome> done -> done(context);
-      case MemberReply.Failed(Failure why) -> Reply.failed(Code.UNAVAILABLE, why.cause());
+      case MemberReply.Done(Outcome.AuthChanged changed, var at) -> done(context);
+      case MemberReply.Done(Outcome other, var at) -> EtcdError.INTERNAL.reply(other);
+      case MemberReply.Failed(Failure why) -> EtcdError.UNAVAILABLE_PLAIN.reply(why.cause());
     };
   }
 
-  /**
-   * @param status the HTTP status that v2 returns for this refusal
-   */
-  private Reply refused(CallContext context, int status, String why) {
-    String call = context.call.name();
-    return switch (status) {
-      case 403 ->
-          switch (call) {
-            // During an upgrade, the role root is built in and has all permissions.
-            case "RoleAdd", "RoleGrantPermission" -> done(context);
-            default -> Reply.failed(Code.INVALID_ARGUMENT, INVALID_MANAGEMENT);
-          };
-      case 404 ->
-          Reply.failed(Code.FAILED_PRECONDITION, call.startsWith("User") ? NO_USER : NO_ROLE);
-      case 409 ->
-          switch (call) {
-            case "AuthEnable" -> conflict("root user does not exist");
-            case "UserAdd" -> conflict("user name already exists");
-            case "UserRevokeRole" -> conflict("role is not granted to the user");
-            case "RoleAdd" -> conflict("role name already exists");
-            case "RoleRevokePermission" -> conflict("permission is not granted to the role");
-            default -> done(context); // the user has this role already
-          };
-      default -> Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: " + why);
+  private Reply refused(CallContext context, Result.Refused refusal) {
+    return switch (refusal.reason()) {
+      case ROLE_ALREADY_GRANTED, PERMISSION_ALREADY_GRANTED, ALREADY_SWITCHED -> done(context);
+      // During an upgrade, the role root is built in and has all permissions.
+      case ROOT_ROLE_FIXED ->
+          context.call.equals(AuthService.ROLE_ADD)
+                  || context.call.equals(AuthService.ROLE_GRANT_PERMISSION)
+              ? done(context)
+              : EtcdError.INVALID_AUTH_MANAGEMENT.reply();
+      case ROOT_USER_NEEDED -> EtcdError.INVALID_AUTH_MANAGEMENT.reply();
+      case ROOT_USER_MISSING -> EtcdError.ROOT_USER_MISSING.reply();
+      case USER_EXISTS -> EtcdError.USER_EXISTS.reply();
+      case USER_NOT_FOUND -> EtcdError.USER_NOT_FOUND.reply();
+      case ROLE_EXISTS -> EtcdError.ROLE_EXISTS.reply();
+      case ROLE_NOT_FOUND -> EtcdError.ROLE_NOT_FOUND.reply();
+      case ROLE_NOT_GRANTED -> EtcdError.ROLE_NOT_GRANTED.reply();
+      case PERMISSION_NOT_GRANTED -> EtcdError.PERMISSION_NOT_GRANTED.reply();
+      case INVALID -> EtcdError.INVALID.reply(refusal.message());
+      case TOO_MANY_PATTERNS, FULL -> EtcdError.EXHAUSTED.reply(refusal.message());
     };
-  }
-
-  private static Reply conflict(String why) {
-    return Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: " + why);
   }
 }

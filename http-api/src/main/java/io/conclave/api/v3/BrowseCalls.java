@@ -14,10 +14,10 @@ import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ public final class BrowseCalls {
             keys.readOn(
                 threads.of(caller, readable),
                 () -> new Listing(tree, caller, readable, request).reply(call.name()),
-                why -> new Reply.Failed(Writes.unavailable(why.cause()))));
+                why -> new Reply.Failed(EtcdError.of(why))));
   }
 
   /** Builds one response. */
@@ -99,7 +99,7 @@ public final class BrowseCalls {
       long needed = 2 * bytes + LongResponses.SEND_BYTES_MIN;
       Optional<Reservation> reservation = budget.reserve(needed);
       return reservation.isEmpty()
-          ? Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(needed))
+          ? EtcdError.EXHAUSTED.reply(budget.refusalMessage(needed))
           : new Reply.Done(response.set("header", header.at(tree.revision())), reservation);
     }
 

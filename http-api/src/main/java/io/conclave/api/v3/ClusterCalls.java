@@ -9,9 +9,9 @@ import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -29,7 +29,6 @@ import org.slf4j.LoggerFactory;
 /** Implements the v3 service {@code Cluster}, which lists and changes the members. */
 public final class ClusterCalls implements Calls {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterCalls.class);
-  private static final String NOT_FOUND = "etcdserver: member not found";
 
   private final MemberGateways gateways;
   private final V3Access access;
@@ -108,8 +107,7 @@ public final class ClusterCalls implements Calls {
   private static CompletionStage<Reply> withUrls(Message request, WithUrls use) {
     List<String> given = request.texts("peerURLs");
     return given.isEmpty() || MemberUrl.problemOf(given).isPresent()
-        ? Reply.now(
-            Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid"))
+        ? Reply.now(EtcdError.BAD_MEMBER_URLS.reply())
         : use.apply(MemberUrl.parse(given).stream().map(MemberUrl::toString).toList());
   }
 
@@ -148,22 +146,21 @@ public final class ClusterCalls implements Calls {
                 switch (reply) {
                   case MemberReply.Done(KeySpace tree, LogPosition applied) -> then.apply(tree);
                   case MemberReply.Failed(Failure why) ->
-                      Reply.now(Reply.failed(Code.UNAVAILABLE, why.cause()));
+                      Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(why.cause()));
                 });
   }
 
   private Reply reply(EtcdApi.Call call, Change change, Result result) {
     return switch (result) {
       case Result.Done() -> Reply.of(changed(call, change));
-      case Result.TooFew(String problem) ->
-          Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: " + problem);
+      case Result.TooFew(String problem) -> EtcdError.REFUSED.reply(problem);
       case Result.Unhealthy(String problem) -> {
         // Clients recognize this error by its exact text, so the numbers go to the log.
         LOG.atWarn().addKeyValue("cause", problem).log("refused to remove a member");
-        yield Reply.failed(Code.UNAVAILABLE, "etcdserver: unhealthy cluster");
+        yield EtcdError.UNHEALTHY.reply();
       }
       case Result.Refused(Refusal why) -> refused(why);
-      case Result.Undecided(String cause) -> Reply.failed(Code.UNAVAILABLE, cause);
+      case Result.Undecided(String cause) -> EtcdError.UNAVAILABLE_PLAIN.reply(cause);
     };
   }
 
@@ -181,18 +178,21 @@ public final class ClusterCalls implements Calls {
 
   private static Reply refused(Refusal why) {
     return switch (why) {
-      case MEMBER_EXISTS ->
-          Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: member ID already exist");
-      case PEER_URL_EXISTS ->
-          Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists");
-      case MEMBER_UNKNOWN, MEMBER_REMOVED -> Reply.failed(Code.NOT_FOUND, NOT_FOUND);
+      case MEMBER_EXISTS -> EtcdError.MEMBER_EXISTS.reply();
+      case PEER_URL_EXISTS -> EtcdError.PEER_URL_EXISTS.reply();
+      case MEMBER_UNKNOWN, MEMBER_REMOVED -> EtcdError.MEMBER_NOT_FOUND.reply();
       case NOT_A_LEARNER, LEARNER_NOT_READY, TOO_MANY_LEARNERS ->
-          Reply.failed(Code.FAILED_PRECONDITION, why.cause());
-      case TOO_MANY_MEMBERS ->
-          Reply.failed(
-              Code.FAILED_PRECONDITION,
-              "etcdserver: a cluster has at most %d members".formatted(Membership.MEMBERS_MAX));
-      default -> Reply.failed(Code.UNAVAILABLE, "etcdserver: " + why);
+          EtcdError.REFUSED_PLAIN.reply(why.cause());
+      case TOO_MANY_MEMBERS -> EtcdError.TOO_MANY_MEMBERS.reply(Membership.MEMBERS_MAX);
+      case NOT_LEADER,
+          TRANSFERRING,
+          OVERLOADED,
+          NO_SPACE,
+          CHANGE_IN_PROGRESS,
+          LAST_VOTER,
+          QUORUM_LOST,
+          LOG_FULL ->
+          EtcdError.UNAVAILABLE.reply(why);
     };
   }
 }

@@ -11,6 +11,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Message;
@@ -80,7 +81,7 @@ public final class ElectionCalls implements Calls {
   private static Message leaderOf(Message request) throws Refused {
     return request
         .message("leader")
-        .orElseThrow(() -> LockQueue.refused("\"leader\" field must be provided"));
+        .orElseThrow(() -> new Refused(EtcdError.LEADER_KEY_MISSING.status()));
   }
 
   private Message proclaim(LockQueue queue, Message request) throws Refused {
@@ -92,7 +93,7 @@ public final class ElectionCalls implements Calls {
             request.bytes("value"),
             leader.number("lease"));
     if (!((KeyResult.Decided) done.result()).succeeded()) {
-      throw LockQueue.refused("election: not leader");
+      throw new Refused(EtcdError.ELECTION_NOT_LEADER.status());
     }
     return Message.of("ProclaimResponse").set("header", header.at(done.revision()));
   }
@@ -112,7 +113,7 @@ public final class ElectionCalls implements Calls {
             LongReply.of(
                 () ->
                     leader(tree, name, header)
-                        .orElseThrow(() -> LockQueue.refused("election: no leader"))));
+                        .orElseThrow(() -> new Refused(EtcdError.ELECTION_NO_LEADER.status()))));
   }
 
   static Optional<Message> leader(KeySpace tree, Bytes name, ReplyHeader header) {

@@ -1,13 +1,12 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
-import io.conclave.member.MemberAccess;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.concurrent.CompletionStage;
 
@@ -30,7 +29,7 @@ public record EtcdCalls(
   @Override
   public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
     if (!gateways.published().caughtUp().isDone()) {
-      return StreamedCall.failed(Code.UNAVAILABLE, MemberAccess.STARTING);
+      return StreamedCall.failed(EtcdError.NOT_STARTED.status());
     }
     return switch (call.service()) {
       case WATCH -> values.loaded(watches.open(from, wakeUp), wakeUp);
@@ -49,7 +48,7 @@ public record EtcdCalls(
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     if (!gateways.published().caughtUp().isDone()) {
-      return Reply.now(Reply.failed(Code.UNAVAILABLE, MemberAccess.STARTING));
+      return Reply.now(EtcdError.NOT_STARTED.reply());
     }
     return switch (call.service()) {
       case KV -> values.loaded(keys.handle(call, request, from));

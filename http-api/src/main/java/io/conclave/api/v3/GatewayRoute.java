@@ -7,6 +7,7 @@ import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.MalformedMessage;
@@ -101,7 +102,7 @@ public final class GatewayRoute {
           .handle(call, MessageJson.read(call.request(), json), credentials(request))
           .thenApply(reply -> response(call, reply));
     } catch (MalformedMessage malformed) {
-      return failed(Code.INVALID_ARGUMENT, malformed.getMessage());
+      return failed(EtcdError.INVALID_PLAIN.status(malformed.getMessage()));
     }
   }
 
@@ -121,7 +122,7 @@ public final class GatewayRoute {
       HttpRequest request,
       Consumer<StreamedCall> opened) {
     if (body.isEmpty()) {
-      return failed(Code.RESOURCE_EXHAUSTED, Status.TOO_MANY_REQUESTS.message());
+      return failed(EtcdError.TOO_MANY_REQUESTS.status());
     }
     if (body.get().length() > JSON_GROWTH * requestBytesMax) {
       return tooLarge();
@@ -143,7 +144,7 @@ public final class GatewayRoute {
       }
       return reply.thenApply(given -> response(call, given));
     } catch (MalformedMessage malformed) {
-      return failed(Code.INVALID_ARGUMENT, malformed.getMessage());
+      return failed(EtcdError.INVALID_PLAIN.status(malformed.getMessage()));
     }
   }
 
@@ -167,17 +168,17 @@ public final class GatewayRoute {
     return switch (replyOrNull) {
       case null -> failure instanceof CancellationException ? Code.CANCELED : Code.INTERNAL;
       case Reply.Done done -> Code.OK;
-      case Reply.OverBudget overBudget -> Status.TOO_MANY_REQUESTS.code();
+      case Reply.OverBudget overBudget -> EtcdError.TOO_MANY_REQUESTS.status().code();
       case Reply.Failed(Status status) -> status.code();
     };
   }
 
   private static CompletionStage<HttpResponse> tooLarge() {
-    return failed(Code.INVALID_ARGUMENT, "etcdserver: request is too large");
+    return failed(EtcdError.REQUEST_TOO_LARGE.status());
   }
 
-  private static CompletionStage<HttpResponse> failed(Code code, String message) {
-    return Responses.now(error(new Status(code, message)));
+  private static CompletionStage<HttpResponse> failed(Status status) {
+    return Responses.now(error(status));
   }
 
   private CompletionStage<HttpResponse> stream(
@@ -217,8 +218,8 @@ public final class GatewayRoute {
                       .open(message, reservation, MessageJsonWriter.between("", ""))
                       .map(body -> Responses.streamed(HttpResponse.create(), Responses.JSON, body))
                   : whole(call, message, reservation))
-              .orElseGet(() -> error(Status.TOO_MANY_REQUESTS));
-      case Reply.OverBudget overBudget -> error(Status.TOO_MANY_REQUESTS);
+              .orElseGet(() -> error(EtcdError.TOO_MANY_REQUESTS.status()));
+      case Reply.OverBudget overBudget -> error(EtcdError.TOO_MANY_REQUESTS.status());
       case Reply.Failed(Status status) -> error(status);
     };
   }

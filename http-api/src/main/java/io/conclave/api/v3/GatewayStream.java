@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.json.JsonBytes;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJsonWriter;
@@ -128,9 +129,7 @@ final class GatewayStream implements StreamedBody {
     if (line.length() > ResponseBudget.SMALL_BYTES) {
       reservation = budget.reserve(line.length());
       if (reservation.isEmpty() && !budget.canEverFit(line.length())) {
-        end =
-            Optional.of(
-                new Status(Status.Code.RESOURCE_EXHAUSTED, budget.refusalMessage(line.length())));
+        end = Optional.of(EtcdError.EXHAUSTED_PLAIN.status(budget.refusalMessage(line.length())));
         return end.map(GatewayStream::error);
       }
       if (reservation.isEmpty()) {

@@ -1,9 +1,9 @@
 package io.conclave.api.v3;
 
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
 
@@ -21,7 +21,7 @@ public final class HealthCalls {
   public static Reply check(Message request) {
     return isKnown(request)
         ? Reply.of(response(SERVING))
-        : Reply.failed(Code.NOT_FOUND, "unknown service");
+        : EtcdError.UNKNOWN_HEALTH_SERVICE.reply();
   }
 
   /** Sends the status once and stays open until the client cancels or the member stops. */
@@ -69,8 +69,7 @@ public final class HealthCalls {
     @Override
     public Optional<Status> end() {
       return clientEnded && response.isEmpty()
-          ? Optional.of(
-              new Status(Code.INTERNAL, "the request ended before its message was complete"))
+          ? Optional.of(EtcdError.INCOMPLETE_MESSAGE.status())
           : Optional.empty();
     }
 

@@ -13,11 +13,10 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.time.Instant;
@@ -73,7 +72,7 @@ public final class HistoryCalls {
     }
     KeyRange range = new KeyRange(request.bytes("key"), request.bytes("range_end"));
     if (range.key().isEmpty()) {
-      return Reply.now(Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"));
+      return Reply.now(EtcdError.EMPTY_KEY.reply());
     }
     return reads.filtered(
         from,
@@ -86,7 +85,7 @@ public final class HistoryCalls {
   }
 
   private CompletionStage<Reply> readOn(Executor executor, Supplier<Reply> read) {
-    return keys.readOn(executor, read, why -> new Reply.Failed(Writes.unavailable(why.cause())));
+    return keys.readOn(executor, read, why -> new Reply.Failed(EtcdError.of(why)));
   }
 
   private static ChangeSearch.Query query(Message request, KeyRange range, KeyRanges readable) {
@@ -106,19 +105,18 @@ public final class HistoryCalls {
 
   private Reply changes(KeySpace tree, ChangeSearch.Query query) {
     if (!(tree.changes() instanceof PagedHistory history)) {
-      return Reply.failed(
-          Code.FAILED_PRECONDITION,
+      return EtcdError.REFUSED_PLAIN.reply(
           tree.unsupportedVersionMessage(KeySpaceBatch.VALUE_FILES_VERSION));
     }
     if (query.first() > 0 && query.first() < history.first()) {
-      return new Reply.Failed(Status.COMPACTED);
+      return EtcdError.COMPACTED.reply();
     }
     ChangeSearch.Result found = tree.searchChanges(query);
     long bytes =
         2 * found.bytes() + CHANGE_BYTES * found.changes().size() + LongResponses.SEND_BYTES_MIN;
     Optional<Reservation> reservation = budget.reserve(bytes);
     if (reservation.isEmpty()) {
-      return Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
+      return EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
     }
     try {
       List<Message> changes =
@@ -187,10 +185,7 @@ public final class HistoryCalls {
   private Reply revisionAt(KeySpace tree, long time) {
     OptionalLong revision = ChangeSearch.revisionAt(tree.changes(), time, tree.revision());
     if (revision.isEmpty()) {
-      return Reply.failed(
-          Code.OUT_OF_RANGE,
-          "etcdserver: the history has no change that is known to be as old as %s; name a revision"
-              .formatted(Instant.ofEpochMilli(time)));
+      return EtcdError.UNKNOWN_TIME.reply(Instant.ofEpochMilli(time));
     }
     return Reply.of(
         Message.of("RevisionGetResponse")

@@ -2,9 +2,9 @@ package io.conclave.api.v3;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -74,7 +74,7 @@ final class KeepAlive implements StreamedCall {
         outstanding++;
       }
     } else {
-      failed(Status.TOO_MANY_REQUESTS);
+      failed(EtcdError.TOO_MANY_REQUESTS.status());
     }
   }
 
@@ -112,7 +112,7 @@ final class KeepAlive implements StreamedCall {
 
   @Override
   public void clientEnds() {
-    endAfterResponses(new Status(Code.OK, ""));
+    endAfterResponses(Status.OK);
   }
 
   private synchronized void endAfterResponses(Status status) {

@@ -15,11 +15,10 @@ import io.conclave.keyspace.state.ResultSize;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -109,7 +108,7 @@ public final class KeyCalls implements Calls {
                 Permission.toRun(operation),
                 now ->
                     now.index() < index
-                        ? Reply.now(new Reply.Failed(Status.TOO_MANY_REQUESTS))
+                        ? Reply.now(EtcdError.TOO_MANY_REQUESTS.reply())
                         : run(from, now, operation, false)));
   }
 
@@ -131,7 +130,7 @@ public final class KeyCalls implements Calls {
             Reply.now(
                 tree.storage().clientCompactionOr(tree.changes().compacted()) == 0
                     ? compacted(tree.revision())
-                    : refused(Outcome.Rejected.COMPACTED)));
+                    : EtcdError.COMPACTED.reply()));
   }
 
   private Reply compacted(long currentRevision) {
@@ -157,10 +156,10 @@ public final class KeyCalls implements Calls {
           KeyCalls::tooLate);
     }
     if (past.lastKey() > tree.revision()) {
-      return Reply.now(refused(Outcome.Rejected.FUTURE_REVISION));
+      return Reply.now(EtcdError.FUTURE_REVISION.reply());
     }
     if (!tree.canReadAt(past.firstKey())) {
-      return Reply.now(refused(Outcome.Rejected.COMPACTED));
+      return Reply.now(EtcdError.COMPACTED.reply());
     }
     return runOnOldTrees(tree, operation, past, trees -> runWithPast(from, tree, operation, trees));
   }
@@ -195,7 +194,7 @@ public final class KeyCalls implements Calls {
   }
 
   private static Reply tooLate(Failure why) {
-    return new Reply.Failed(Writes.unavailable(why.cause()));
+    return new Reply.Failed(EtcdError.of(why));
   }
 
   private CompletionStage<Reply> runWithPast(
@@ -223,7 +222,7 @@ public final class KeyCalls implements Calls {
    */
   private Reply readReply(Outcome outcome, LongSupplier lazyBytes) {
     if (!(outcome instanceof Outcome.Operated operated)) {
-      return refused((Outcome.Rejected) outcome);
+      return new Reply.Failed(EtcdError.of((Outcome.Rejected) outcome));
     }
     KeyResult result = operated.result();
     keys.countRead(result);
@@ -284,33 +283,6 @@ public final class KeyCalls implements Calls {
   private Reply overBudget(long bytes) {
     return budget.canEverFit(bytes)
         ? new Reply.OverBudget(bytes)
-        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
-  }
-
-  /** Returns the reply to a rejected operation. */
-  public static Reply refused(Outcome.Rejected why) {
-    return new Reply.Failed(status(why));
-  }
-
-  /** Converts a rejected operation to etcd's error code and message. */
-  static Status status(Outcome.Rejected why) {
-    return switch (why) {
-      case KEY_NOT_FOUND -> new Status(Code.INVALID_ARGUMENT, "etcdserver: key not found");
-      case TOO_LARGE ->
-          new Status(
-              Code.INVALID_ARGUMENT,
-              "etcdserver: request is too large: it visits too many keys; compare fewer or narrower"
-                  + " ranges, or finish upgrading all members");
-      case COMPACTED -> Status.COMPACTED;
-      case FUTURE_REVISION ->
-          new Status(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision");
-      case LEASE_NOT_FOUND -> new Status(Code.NOT_FOUND, "etcdserver: requested lease not found");
-      case LEASE_EXISTS -> new Status(Code.FAILED_PRECONDITION, "etcdserver: lease already exists");
-      case LEASE_FULL ->
-          new Status(
-              Code.INVALID_ARGUMENT,
-              "etcdserver: request is too large: the lease has too many keys; the limit ends when"
-                  + " all members are upgraded");
-    };
+        : EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
   }
 }

@@ -14,10 +14,10 @@ import io.conclave.keyspace.command.KeyOperation.SortTarget;
 import io.conclave.keyspace.command.KeyOperation.Target;
 import io.conclave.keyspace.command.KeyOperation.Txn;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageType;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -54,9 +54,9 @@ final class KeyRequests {
 
     private final transient Status status;
 
-    private Refused(Code code, String message) {
-      super(message, null, false, false);
-      this.status = new Status(code, message);
+    private Refused(Status status) {
+      super(status.message(), null, false, false);
+      this.status = status;
     }
 
     Status status() {
@@ -67,17 +67,15 @@ final class KeyRequests {
   KeyOperation read(Message request) throws Refused {
     KeyOperation operation = read(request, limits.txnOperationsMax());
     if (depth(operation) > DEPTH_MAX) {
-      throw invalid("the transaction is nested deeper than %d levels".formatted(DEPTH_MAX));
+      throw new Refused(EtcdError.TXN_TOO_DEEP.status(DEPTH_MAX));
     }
     int rangesMax = Math.max(RANGES_MAX, 2 * limits.txnOperationsMax());
     if (ranges(operation) > rangesMax) {
-      throw invalid(
-          "the transaction and those nested in it have more than %d ranges; split it"
-              .formatted(rangesMax));
+      throw new Refused(EtcdError.TOO_MANY_RANGES.status(rangesMax));
     }
     if (operation instanceof Txn txn
         && (WrittenKeys.overlap(txn.success()) || WrittenKeys.overlap(txn.failure()))) {
-      throw invalid("etcdserver: duplicate key given in txn request");
+      throw new Refused(EtcdError.DUPLICATE_KEY.status());
     }
     if (!operation.isRead()) {
       checkSize(request.encodedBytes(), limits.requestBytesMax());
@@ -102,7 +100,7 @@ final class KeyRequests {
 
   private static void checkSize(long bytes, long bytesMax) throws Refused {
     if (bytes > bytesMax) {
-      throw invalid("etcdserver: request is too large");
+      throw new Refused(EtcdError.REQUEST_TOO_LARGE.status());
     }
   }
 
@@ -164,12 +162,12 @@ final class KeyRequests {
     Bytes value = request.bytes("value");
     boolean keepsValue = request.flag("ignore_value");
     if (keepsValue && !value.isEmpty()) {
-      throw invalid("etcdserver: value is provided");
+      throw new Refused(EtcdError.VALUE_PROVIDED.status());
     }
     boolean keepsLease = request.flag("ignore_lease");
     long lease = request.number("lease");
     if (keepsLease && lease != 0) {
-      throw invalid("etcdserver: lease is provided");
+      throw new Refused(EtcdError.LEASE_PROVIDED.status());
     }
     checkSize(value.length(), limits.valueBytesMax());
     return new Put(key, value, lease, keepsValue, keepsLease, request.flag("prev_kv"));
@@ -181,7 +179,7 @@ final class KeyRequests {
     List<Message> failure = request.messages("failure");
     int most = Math.max(compares.size(), Math.max(success.size(), failure.size()));
     if (most > operationsMax) {
-      throw invalid("etcdserver: too many operations in txn request");
+      throw new Refused(EtcdError.TOO_MANY_OPERATIONS.status());
     }
     List<Compare> wanted = new ArrayList<>();
     for (Message compare : compares) {
@@ -198,7 +196,7 @@ final class KeyRequests {
           REQUESTS.stream()
               .flatMap(name -> request.message(name).stream())
               .findFirst()
-              .orElseThrow(() -> invalid("etcdserver: key not found"));
+              .orElseThrow(() -> new Refused(EtcdError.KEY_NOT_FOUND.status()));
       operations.add(read(given, operationsMax));
     }
     return operations;
@@ -232,20 +230,18 @@ final class KeyRequests {
 
   private void checkKey(Bytes key, int rangeEndBytes) throws Refused {
     if (key.isEmpty()) {
-      throw invalid("etcdserver: key is not provided");
+      throw new Refused(EtcdError.EMPTY_KEY.status());
     }
     int length = Math.max(key.length(), rangeEndBytes);
     if (length > limits.keyBytesMax()) {
-      throw invalid(
-          "the key has %d bytes, the limit is %d".formatted(length, limits.keyBytesMax()));
+      throw new Refused(EtcdError.KEY_TOO_LONG.status(length, limits.keyBytesMax()));
     }
     int names = 1;
     for (byte each : key.unsafeArray()) {
       names += each == '/' ? 1 : 0;
     }
     if (names > limits.keyDepthMax()) {
-      throw invalid(
-          "the key has %d components, the limit is %d".formatted(names, limits.keyDepthMax()));
+      throw new Refused(EtcdError.KEY_TOO_DEEP.status(names, limits.keyDepthMax()));
     }
   }
 
@@ -255,12 +251,8 @@ final class KeyRequests {
     long number = request.number(name);
     if (number < 0 || number >= all.length) {
       MessageType type = request.type();
-      throw invalid("unknown value %d for %s of %s".formatted(number, name, type.name()));
+      throw new Refused(EtcdError.UNKNOWN_ENUM_VALUE.status(number, name, type.name()));
     }
     return all[(int) number];
-  }
-
-  private static Refused invalid(String message) {
-    return new Refused(Code.INVALID_ARGUMENT, message);
   }
 }

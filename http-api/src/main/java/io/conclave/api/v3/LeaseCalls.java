@@ -16,10 +16,10 @@ import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -97,7 +97,7 @@ public final class LeaseCalls implements Calls {
   private CompletionStage<Reply> grant(Message request, Credentials from) {
     long seconds = Math.max(secondsMin, request.number("TTL"));
     if (seconds > SECONDS_MAX) {
-      return Reply.now(Reply.failed(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"));
+      return Reply.now(EtcdError.LEASE_TTL_TOO_LARGE.reply());
     }
     long wanted = request.number("ID");
     long id = wanted == 0 ? ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE) : wanted;
@@ -165,8 +165,7 @@ public final class LeaseCalls implements Calls {
                 switch (reply) {
                   case MemberReply.Done(LeaseResponse response, LogPosition position) ->
                       Reply.of(message.set("TTL", response.seconds().getFirst()));
-                  case MemberReply.Failed(Failure why) ->
-                      new Reply.Failed(Writes.unavailable(why.cause()));
+                  case MemberReply.Failed(Failure why) -> new Reply.Failed(EtcdError.of(why));
                 });
   }
 

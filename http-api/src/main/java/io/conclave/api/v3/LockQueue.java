@@ -21,9 +21,9 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ValueReads;
 import java.util.List;
 import java.util.Optional;
@@ -169,7 +169,7 @@ final class LockQueue {
    * which loses the original code.
    */
   static Refused refused(String why) {
-    return new Refused(new Status(Code.UNKNOWN, why));
+    return new Refused(EtcdError.LOCK_FAILED.status(why));
   }
 
   /**
@@ -182,7 +182,7 @@ final class LockQueue {
       // The newest tree holds all keys that were created before this client's.
       KeySpace tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
       if (find(tree, get(entry.key), entry.revision).isEmpty()) {
-        throw refused("etcdserver: requested lease not found");
+        throw refused(EtcdError.LEASE_NOT_FOUND.message());
       }
       Optional<KeyValue> before = find(tree, last(name, entry.revision - 1), 0);
       if (before.isEmpty()) {

@@ -4,17 +4,15 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.cluster.StatusBoard;
-import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ValueReads;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
@@ -76,12 +74,7 @@ public final class MaintenanceCalls implements Calls {
                   ? Reply.of(alarms.list(request))
                   : alarms.change(request));
       case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
-      case "Downgrade" ->
-          Reply.now(
-              Reply.failed(
-                  Code.UNIMPLEMENTED,
-                  "etcdserver: Conclave has no downgrade: to go back to etcd, use"
-                      + " 'conclavectl backup --for-etcd'"));
+      case "Downgrade" -> Reply.now(EtcdError.NO_DOWNGRADE.reply());
       case "MoveLeader" -> moveLeader(new MemberId(request.number("targetID")));
       default -> hash(call, request, tree);
     };
@@ -90,10 +83,10 @@ public final class MaintenanceCalls implements Calls {
   private CompletionStage<Reply> moveLeader(MemberId to) {
     MemberView view = gateways.published().view().get();
     if (!view.leader().equals(view.self())) {
-      return Reply.now(Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: not leader"));
+      return Reply.now(EtcdError.NOT_LEADER.reply());
     }
     if (!keys.newest().membership().isVoter(to)) {
-      return Reply.now(Reply.failed(Code.FAILED_PRECONDITION, "etcdserver: bad leader transferee"));
+      return Reply.now(EtcdError.BAD_TRANSFEREE.reply());
     }
     if (to.equals(view.self())) {
       return Reply.now(Reply.of(moved()));
@@ -106,9 +99,7 @@ public final class MaintenanceCalls implements Calls {
             done ->
                 System.nanoTime() - deadlineNanos < 0
                     ? Reply.of(moved())
-                    : Reply.failed(
-                        Code.UNAVAILABLE,
-                        "etcdserver: request timed out, leader transfer took too long"));
+                    : EtcdError.TRANSFER_TIMED_OUT.reply());
   }
 
   private Message moved() {
@@ -120,7 +111,7 @@ public final class MaintenanceCalls implements Calls {
     MemberView view = gateways.published().view().get();
     List<String> errors = new ArrayList<>();
     if (!view.hasLeader()) {
-      errors.add("etcdserver: no leader");
+      errors.add(EtcdError.NO_LEADER.message());
     }
     errors.addAll(alarms.errors());
     return Message.of("StatusResponse")
@@ -138,14 +129,14 @@ public final class MaintenanceCalls implements Calls {
 
   private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {
     if (tree.isPlaceholder()) {
-      return Reply.now(new Reply.Failed(Writes.unavailable(MemberAccess.STARTING)));
+      return Reply.now(EtcdError.NOT_STARTED.reply());
     }
     long revision = call.name().equals("HashKV") ? request.number("revision") : 0;
     if (revision > tree.revision()) {
-      return Reply.now(KeyCalls.refused(Outcome.Rejected.FUTURE_REVISION));
+      return Reply.now(EtcdError.FUTURE_REVISION.reply());
     }
     if (revision > 0 && !tree.canReadAt(revision)) {
-      return Reply.now(KeyCalls.refused(Outcome.Rejected.COMPACTED));
+      return Reply.now(EtcdError.COMPACTED.reply());
     }
     // Hashing reads all values from the disk.
     return CompletableFuture.supplyAsync(

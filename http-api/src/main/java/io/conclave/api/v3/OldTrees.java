@@ -3,8 +3,8 @@ package io.conclave.api.v3;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,11 +22,7 @@ import java.util.function.LongSupplier;
  * page is a part of the same range at the same revision.
  */
 public final class OldTrees {
-  static final Reply TOO_LARGE =
-      Reply.failed(
-          Code.RESOURCE_EXHAUSTED,
-          "etcdserver: too many keys have changed since the requested revision to read them in"
-              + " this member's memory; read a smaller range or a newer revision");
+  static final Reply TOO_LARGE = EtcdError.OLD_KEYS_TOO_LARGE.reply();
 
   private static final long KEPT_NANOS = 10_000_000_000L;
 

@@ -9,9 +9,9 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
@@ -101,7 +101,7 @@ final class Reads {
                 switch (reply) {
                   case MemberReply.Done(KeySpace tree, LogPosition applied) -> read.apply(tree);
                   case MemberReply.Failed(Failure why) ->
-                      Reply.now(new Reply.Failed(Writes.unavailable(why.cause())));
+                      Reply.now(new Reply.Failed(EtcdError.of(why)));
                 });
   }
 
@@ -117,8 +117,7 @@ final class Reads {
                 switch (reply) {
                   case MemberReply.Done(Latest latest, LogPosition position) ->
                       access.rootRefusal(from, latest.tree()).or(() -> start(read, latest));
-                  case MemberReply.Failed(Failure why) ->
-                      Optional.of(Writes.unavailable(why.cause()));
+                  case MemberReply.Failed(Failure why) -> Optional.of(EtcdError.of(why));
                 });
   }
 
@@ -171,7 +170,7 @@ final class Reads {
 
   private Optional<Status> keysRefusal(Caller caller, KeySpace tree, Permission needed) {
     return tree.isPlaceholder()
-        ? Optional.of(Writes.unavailable(MemberAccess.STARTING))
+        ? Optional.of(EtcdError.NOT_STARTED.status())
         : refusal(caller, tree, needed);
   }
 

@@ -4,6 +4,7 @@ import io.conclave.api.MemberGateways;
 import io.conclave.keyspace.command.Command;
 import io.conclave.member.MemberReply;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Status;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -19,11 +20,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Renewals {
   /** More responses than this are sent from a thread of their own, not from the member's. */
   private static final int QUICK_RESPONSES_MAX = 64;
-
-  private static final Status UNCONFIRMED =
-      new Status(
-          Status.Code.UNAVAILABLE,
-          "the lease may be expiring, and the cluster cannot write to its log now; try again");
 
   /**
    * Limit on the renewals, over all clients, whose responses have not been sent. Each takes about
@@ -113,14 +109,14 @@ final class Renewals {
           long seconds = response.seconds().get(i);
           if (seconds == LeaseResponse.UNCONFIRMED) {
             release(1);
-            one.stream.failed(UNCONFIRMED);
+            one.stream.failed(EtcdError.LEASE_MAY_BE_EXPIRING.status());
           } else {
             one.stream.renewed(one.lease, Math.max(0, seconds), response.revision());
           }
         }
       }
       case MemberReply.Failed(Failure why) -> {
-        Status status = Writes.unavailable(why.cause());
+        Status status = EtcdError.of(why);
         release(batch.size());
         batch.forEach(one -> one.stream.failed(status));
       }

@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
@@ -136,7 +137,7 @@ public final class ResponseValues {
 
   /** Returns the status for a failure, if an unreadable value caused it. */
   Optional<Status> status(Throwable failure) {
-    return ValueReads.unreadable(failure).map(value -> Status.of(value, newest.get()));
+    return ValueReads.unreadable(failure).map(value -> EtcdError.of(value, newest.get()));
   }
 
   Optional<Reservation> reserve(Message message) {

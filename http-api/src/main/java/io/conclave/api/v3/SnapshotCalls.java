@@ -7,6 +7,7 @@ import io.conclave.api.keys.KeyGateway.Latest;
 import io.conclave.base.UnreadableValue;
 import io.conclave.log.Causes;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Status;
@@ -41,17 +42,7 @@ public final class SnapshotCalls {
   /** One blob is being filled, and one waits for the connection, which counts its own copy. */
   private static final int BLOBS_IN_MEMORY = 2;
 
-  private static final Status TOO_MANY =
-      new Status(
-          Code.RESOURCE_EXHAUSTED,
-          "etcdserver: this member is already sending %d snapshots; wait, or use another member"
-              .formatted(CONCURRENT_MAX));
-
-  private static final Status EVICTED =
-      new Status(
-          Code.RESOURCE_EXHAUSTED,
-          "etcdserver: the keys were rewritten while the snapshot was read, and their old versions"
-              + " no longer fit in memory; read it faster, or give the member a larger heap");
+  private static final Status TOO_MANY = EtcdError.TOO_MANY_SNAPSHOTS.status(CONCURRENT_MAX);
 
   private final SnapshotFile.Source files;
   private final Reads reads;
@@ -101,7 +92,7 @@ public final class SnapshotCalls {
     var reserved = budget.reserve(BLOBS_IN_MEMORY * SMALL_BLOB_BYTES);
     if (reserved.isEmpty()) {
       permits.release();
-      throw new Refused(Status.TOO_MANY_REQUESTS);
+      throw new Refused(EtcdError.TOO_MANY_REQUESTS.status());
     }
     String client = from.client().address().getHostAddress();
     Thread.ofPlatform()
@@ -112,12 +103,14 @@ public final class SnapshotCalls {
 
   /** Releases everything before the call ends, so that the client can start another one at once. */
   private void run(String client, Latest latest, SnapshotStream stream, Reservation memory) {
-    Status status = new Status(Code.INTERNAL, "etcdserver: the snapshot failed; see the log");
-    Runnable untrack = longResponses.track(latest.tree(), () -> stream.finish(EVICTED));
+    Status status = EtcdError.SNAPSHOT_CRASHED.status();
+    Runnable untrack =
+        longResponses.track(
+            latest.tree(), () -> stream.finish(EtcdError.SNAPSHOT_OVERTAKEN.status()));
     try {
       boolean isLarge = memory.tryGrow(BLOBS_IN_MEMORY * (BLOB_BYTES - SMALL_BLOB_BYTES));
       send(client, latest, stream, isLarge ? BLOB_BYTES : SMALL_BLOB_BYTES);
-      status = new Status(Code.OK, "");
+      status = Status.OK;
     } catch (IOException | RuntimeException failure) {
       status = statusOf(failure, latest);
       LOG.atWarn()
@@ -161,15 +154,14 @@ public final class SnapshotCalls {
 
   private static Status statusOf(Exception failure, Latest latest) {
     return switch (Causes.root(failure)) {
-      case UnreadableValue value -> Status.of(value, latest.tree());
+      case UnreadableValue value -> EtcdError.of(value, latest.tree());
       case SnapshotStream.Ended ended -> ended.status();
-      case IOException cause ->
-          new Status(Code.UNAVAILABLE, "etcdserver: the snapshot failed: " + cause.getMessage());
+      case IOException cause -> EtcdError.SNAPSHOT_FAILED.status(cause.getMessage());
       default -> internal(failure);
     };
   }
 
   private static Status internal(Throwable bug) {
-    return new Status(Code.INTERNAL, "etcdserver: " + Causes.unwrapped(bug));
+    return EtcdError.INTERNAL.status(Causes.unwrapped(bug));
   }
 }

@@ -1,8 +1,8 @@
 package io.conclave.api.v3;
 
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,7 +18,6 @@ import java.util.function.Consumer;
  * the event loop serves other connections between two messages. Thread-safe.
  */
 final class SnapshotStream implements StreamedCall {
-  private static final Status CANCELED = new Status(Code.CANCELED, "the call was canceled");
 
   private final Consumer<SnapshotStream> start;
   private final Runnable wakeUp;
@@ -158,6 +157,6 @@ final class SnapshotStream implements StreamedCall {
 
   @Override
   public void close() {
-    setEnd(CANCELED);
+    setEnd(EtcdError.CANCELED.status());
   }
 }

@@ -7,10 +7,10 @@ import io.conclave.keyspace.history.UsageSearch.Usage;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -54,9 +54,9 @@ final class UsageCalls {
 
   CompletionStage<Reply> handle(Message request, Credentials from) {
     if (!request.bytes("after").isEmpty() && !request.flag("by_name")) {
-      return Reply.now(Reply.failed(Code.INVALID_ARGUMENT, "etcdserver: after requires by_name"));
+      return Reply.now(EtcdError.AFTER_WITHOUT_BY_NAME.reply());
     }
-    Function<Failure, Reply> tooLate = why -> new Reply.Failed(Writes.unavailable(why.cause()));
+    Function<Failure, Reply> tooLate = why -> new Reply.Failed(EtcdError.of(why));
     return reads.filtered(
         from,
         request.flag("serializable"),
@@ -98,7 +98,7 @@ final class UsageCalls {
     Optional<Reservation> reservation = budget.reserve(bytes);
     return reservation.isPresent()
         ? new Reply.Done(response, reservation)
-        : Reply.failed(Code.RESOURCE_EXHAUSTED, "etcdserver: " + budget.refusalMessage(bytes));
+        : EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
   }
 
   private static Message message(Usage usage) {

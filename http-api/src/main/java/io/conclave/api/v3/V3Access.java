@@ -12,8 +12,8 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.log.LogInterval;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -142,17 +142,16 @@ public final class V3Access {
   /** Returns the error status for a denied call from {@code caller}. */
   static Status refusal(Caller caller) {
     return switch (caller) {
-      case Caller.Guest() -> new Status(Code.INVALID_ARGUMENT, "etcdserver: user name is empty");
-      case Caller.InvalidCredentials() ->
-          new Status(Code.UNAUTHENTICATED, "etcdserver: invalid auth token");
-      default -> new Status(Code.PERMISSION_DENIED, "etcdserver: permission denied");
+      case Caller.Guest() -> EtcdError.USER_EMPTY.status();
+      case Caller.InvalidCredentials() -> EtcdError.INVALID_TOKEN.status();
+      default -> EtcdError.PERMISSION_DENIED.status();
     };
   }
 
   /** Refuses a v3 call if this member has been cut off for too long to know the current rights. */
   Optional<Status> cutOffRefusal(KeySpace tree) {
     return control.isCutOff(tree)
-        ? Optional.of(new Status(Code.UNAVAILABLE, AccessControl.CUT_OFF_TEXT))
+        ? Optional.of(EtcdError.UNAVAILABLE_PLAIN.status(AccessControl.CUT_OFF_TEXT))
         : Optional.empty();
   }
 

@@ -12,9 +12,9 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.metrics.V3Metrics;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.ValueReads;
@@ -223,7 +223,7 @@ public final class WatchCalls {
       KeySpace newest = tree.get();
       if (newest.commandVersion() < KeySpaceBatch.LEASE_VERSION) {
         String why = newest.unsupportedVersionMessage(KeySpaceBatch.LEASE_VERSION);
-        fail(new Status(Code.UNAVAILABLE, why));
+        fail(EtcdError.UNAVAILABLE_PLAIN.status(why));
         return;
       }
       loop.streams.add(watches);
@@ -260,7 +260,7 @@ public final class WatchCalls {
 
     private void enforceLimits() {
       if (watches.responses() > UNREAD_MAX || !resizeReservation(watches.bytes())) {
-        fail(Status.TOO_MANY_REQUESTS);
+        fail(EtcdError.TOO_MANY_REQUESTS.status());
       }
     }
 
@@ -360,8 +360,8 @@ public final class WatchCalls {
       } else {
         fail(
             ValueReads.unreadable(failure)
-                .map(value -> Status.of(value, tree.get()))
-                .orElseGet(() -> new Status(Code.INTERNAL, "etcdserver: " + failure)));
+                .map(value -> EtcdError.of(value, tree.get()))
+                .orElseGet(() -> EtcdError.INTERNAL.status(failure)));
         wakeUp.run();
       }
     }

@@ -8,12 +8,11 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.ResultSize;
-import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -28,9 +27,6 @@ final class Writes {
   /** The reply to a command that this member denies without proposing it. */
   private static final MemberReply<Outcome> DENIED =
       new MemberReply.Done<>(new Outcome.Forbidden(), new LogPosition(0, 0));
-
-  private static final Status NO_SPACE =
-      new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
 
   private final KeyGateway keys;
   private final V3Access access;
@@ -61,13 +57,13 @@ final class Writes {
             reply ->
                 switch (reply) {
                   case MemberReply.Done(Outcome.Rejected why, LogPosition position) ->
-                      failed.apply(KeyCalls.status(why));
+                      failed.apply(EtcdError.of(why));
                   case MemberReply.Done(Outcome.Forbidden forbidden, LogPosition position) ->
                       failed.apply(write.denial);
                   case MemberReply.Done(Outcome outcome, LogPosition position) ->
                       done.apply(outcome);
                   case MemberReply.Failed(Failure why) ->
-                      failed.apply(isFull(why) ? NO_SPACE : unavailable(why.cause()));
+                      failed.apply(isFull(why) ? EtcdError.NO_SPACE.status() : EtcdError.of(why));
                 });
   }
 
@@ -110,15 +106,5 @@ final class Writes {
 
   private static boolean isFull(Failure why) {
     return why instanceof Failure.NoRoom || why.equals(new Failure.Refused(Refusal.NO_SPACE));
-  }
-
-  /**
-   * Returns the status for a request that this member cannot serve now. Clients then retry at
-   * another member.
-   */
-  static Status unavailable(String cause) {
-    return cause.equals(MemberAccess.TOO_MANY_REQUESTS)
-        ? Status.TOO_MANY_REQUESTS
-        : new Status(Code.UNAVAILABLE, cause);
   }
 }

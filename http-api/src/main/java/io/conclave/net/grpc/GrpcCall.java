@@ -1,7 +1,6 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamHandler;
 import io.conclave.net.wire.TransferBudget;
@@ -41,10 +40,6 @@ final class GrpcCall implements StreamHandler {
    * leader.
    */
   private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
-
-  private static final Status NO_LEADER = new Status(Code.UNAVAILABLE, "etcdserver: no leader");
-  private static final Status DEADLINE_EXCEEDED =
-      new Status(Code.DEADLINE_EXCEEDED, "context deadline exceeded");
 
   private final GrpcServer server;
   private final GrpcConnection connection;
@@ -125,20 +120,20 @@ final class GrpcCall implements StreamHandler {
       response.countAs(method);
     }
     if (!admitted) {
-      end(Status.TOO_MANY_REQUESTS);
+      end(EtcdError.TOO_MANY_REQUESTS.status());
       return;
     }
     if (!readDeadline(headers.get(TIMEOUT))) {
-      fail(Code.INTERNAL, "malformed grpc-timeout");
+      end(EtcdError.MALFORMED_TIMEOUT.status());
       return;
     }
     if (token(headers).length() + headers.get(PATH, "").length() > KEPT_METADATA_BYTES_MAX) {
-      fail(Code.INVALID_ARGUMENT, "the token and the path of a call are limited to 8 KiB");
+      end(EtcdError.HEADERS_TOO_LARGE.status());
       return;
     }
     boolean needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
     if (needsLeader && !server.hasLeader()) {
-      end(NO_LEADER);
+      end(EtcdError.NO_LEADER.status());
       return;
     }
     if (method != null) {
@@ -154,11 +149,10 @@ final class GrpcCall implements StreamHandler {
     }
     int slash = path.lastIndexOf('/');
     String service = path.substring(0, Math.max(0, slash));
-    fail(
-        Code.UNIMPLEMENTED,
+    end(
         slash > 0 && EtcdApi.hasService(service)
-            ? "unknown method %s for service %s".formatted(path.substring(slash + 1), service)
-            : "unknown service " + service);
+            ? EtcdError.UNKNOWN_METHOD.status(path.substring(slash + 1), service)
+            : EtcdError.UNKNOWN_SERVICE.status(service));
   }
 
   /** Returns false if the header is malformed. */
@@ -179,7 +173,10 @@ final class GrpcCall implements StreamHandler {
       long nanos = deadlineNanos.getAsLong() - System.nanoTime();
       deadlineNanos = OptionalLong.empty();
       deadlineTimer =
-          context.executor().schedule(() -> endNow(DEADLINE_EXCEEDED), nanos, TimeUnit.NANOSECONDS);
+          context
+              .executor()
+              .schedule(
+                  () -> endNow(EtcdError.DEADLINE_EXCEEDED.status()), nanos, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -216,7 +213,7 @@ final class GrpcCall implements StreamHandler {
       streamed.clientEnds();
       wakeUp();
     } else {
-      fail(Code.INTERNAL, "the request ended before its message was complete");
+      end(EtcdError.INCOMPLETE_MESSAGE.status());
     }
   }
 
@@ -226,9 +223,9 @@ final class GrpcCall implements StreamHandler {
     wantedBytes = read.readInt();
     int most = server.limits().requestBytesMax();
     if (compressed) {
-      fail(Code.UNIMPLEMENTED, "grpc: compressed messages are not supported");
+      end(EtcdError.COMPRESSED.status());
     } else if (wantedBytes < 0 || wantedBytes > most) {
-      fail(Code.INVALID_ARGUMENT, "etcdserver: request is too large");
+      end(EtcdError.REQUEST_TOO_LARGE.status());
     }
   }
 
@@ -241,7 +238,7 @@ final class GrpcCall implements StreamHandler {
       boolean isWhole = messageBytes + more == wantedBytes;
       // One connection may have thousands of incomplete messages, so these count in full.
       if (!requestReservation.hold(isWhole ? larger : TransferBudget.OWN_BYTES + larger, true)) {
-        end(Status.TOO_MANY_REQUESTS);
+        end(EtcdError.TOO_MANY_REQUESTS.status());
         return;
       }
       into = Arrays.copyOf(into, larger);
@@ -250,7 +247,7 @@ final class GrpcCall implements StreamHandler {
     data.readBytes(into, messageBytes, more);
     messageBytes += more;
     if (requestReservation.isEvicted()) {
-      end(Status.TOO_MANY_REQUESTS);
+      end(EtcdError.TOO_MANY_REQUESTS.status());
     }
   }
 
@@ -264,7 +261,7 @@ final class GrpcCall implements StreamHandler {
     if (isOverBudget
         || !requestReservation.hold(wantedBytes, false)
         || whole.length < wantedBytes) {
-      end(Status.TOO_MANY_REQUESTS);
+      end(EtcdError.TOO_MANY_REQUESTS.status());
       return;
     }
     server.counters().of(method).received();
@@ -283,9 +280,7 @@ final class GrpcCall implements StreamHandler {
         wakeUp();
       }
     } catch (MalformedMessage malformed) {
-      fail(
-          Code.INTERNAL,
-          "grpc: failed to unmarshal the received message " + malformed.getMessage());
+      end(EtcdError.MALFORMED_MESSAGE.status(malformed.getMessage()));
     } finally {
       calling = false;
       message = new byte[0];
@@ -296,7 +291,7 @@ final class GrpcCall implements StreamHandler {
   }
 
   private void respondOnEventLoop(Reply reply, Throwable bug) {
-    Reply given = bug == null ? reply : Reply.failed(Code.INTERNAL, "etcdserver: " + bug);
+    Reply given = bug == null ? reply : EtcdError.INTERNAL.reply(bug);
     if (context.executor().inEventLoop()) {
       response(given);
     } else {
@@ -306,15 +301,15 @@ final class GrpcCall implements StreamHandler {
 
   private void response(Reply reply) {
     switch (reply) {
-      case Reply.Failed(Status status) -> fail(status.code(), status.message());
-      case Reply.OverBudget overBudget -> end(Status.TOO_MANY_REQUESTS);
+      case Reply.Failed(Status status) -> end(status);
+      case Reply.OverBudget overBudget -> end(EtcdError.TOO_MANY_REQUESTS.status());
       case Reply.Done done when response.hasEnded() -> done.release(); // the client has gone
       case Reply.Done(Message result, Optional<Reservation> reservation) -> {
         if (response.send(result, reservation, true)) {
           break;
         }
         if (method.isRead()) {
-          fail(Code.UNAVAILABLE, "etcdserver: too many responses are waiting for slow clients");
+          end(EtcdError.SLOW_CLIENTS.status());
         } else {
           response.sendAnyway(result);
         }
@@ -338,7 +333,7 @@ final class GrpcCall implements StreamHandler {
     try {
       sendMore();
     } catch (RuntimeException bug) {
-      fail(Code.INTERNAL, "etcdserver: " + bug);
+      end(EtcdError.INTERNAL.status(bug));
     }
   }
 
@@ -362,9 +357,7 @@ final class GrpcCall implements StreamHandler {
           streamed.takeBack();
           waitForBudget(bytes);
         } else {
-          fail(
-              Code.RESOURCE_EXHAUSTED,
-              "etcdserver: " + server.responseBudget().refusalMessage(bytes));
+          end(EtcdError.EXHAUSTED.status(server.responseBudget().refusalMessage(bytes)));
         }
         break;
       }
@@ -377,10 +370,6 @@ final class GrpcCall implements StreamHandler {
     awaitedMemory = available;
   }
 
-  private void fail(Code code, String text) {
-    end(new Status(code, text));
-  }
-
   void end(Status status) {
     response.end(status, clientHasEnded);
     ended();
@@ -390,7 +379,7 @@ final class GrpcCall implements StreamHandler {
    * Ends the call because the member has had no leader for too long. May be called from any thread.
    */
   void failWithoutLeader() {
-    context.executor().execute(() -> endNow(NO_LEADER));
+    context.executor().execute(() -> endNow(EtcdError.NO_LEADER.status()));
   }
 
   private void endNow(Status status) {
@@ -408,7 +397,7 @@ final class GrpcCall implements StreamHandler {
   @Override
   public void stop() {
     if (streamed != null) {
-      fail(Code.UNAVAILABLE, "etcdserver: server stopped");
+      end(EtcdError.STOPPED.status());
     }
   }
 

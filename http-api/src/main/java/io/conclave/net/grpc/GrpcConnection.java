@@ -16,8 +16,6 @@ import io.netty.handler.codec.http2.Http2Stream;
  */
 final class GrpcConnection extends Http2ServerConnection {
   private static final Runnable NOTHING = () -> {};
-  private static final Status STARTING =
-      new Status(Status.Code.UNAVAILABLE, "etcdserver: the member is starting");
 
   private final GrpcServer server;
   private final Http2Setup setup;
@@ -47,7 +45,7 @@ final class GrpcConnection extends Http2ServerConnection {
     if (setup.admitsCalls().getAsBoolean()) {
       call.begin(headers, admitted);
     } else {
-      call.end(STARTING);
+      call.end(EtcdError.STARTING.status());
     }
   }
 

@@ -34,7 +34,6 @@ final class GrpcResponseWriter {
   private static final AsciiString STATUS = AsciiString.cached("grpc-status");
   private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");
   private static final AsciiString OK = AsciiString.cached("200");
-  private static final Status DONE = new Status(Code.OK, "");
   private static final Http2Headers HEAD =
       ReadOnlyHttp2Headers.serverHeaders(false, OK, CONTENT_TYPE, GRPC);
   private static final Http2Headers SUCCESS =
@@ -191,7 +190,7 @@ final class GrpcResponseWriter {
           sent(length, !isShort);
         });
     if (isLast) {
-      end(DONE, true);
+      end(Status.OK, true);
     }
     return true;
   }
@@ -201,11 +200,7 @@ final class GrpcResponseWriter {
     long length = message.encodedBytes();
     if (length > Integer.MAX_VALUE) {
       // Not ResourceExhausted: some clients would repeat a transaction that is applied.
-      throw new LongReply.Refused(
-          new Status(
-              Code.OUT_OF_RANGE,
-              "etcdserver: the request was carried out, but its response exceeds the 2 GiB of a"
-                  + " gRPC message; read the keys in pages"));
+      throw new LongReply.Refused(EtcdError.RESPONSE_TOO_LARGE.status());
     }
     // The prefix waits for the first piece, so that a value that fails early yields a status.
     AtomicBoolean prefixed = new AtomicBoolean();
@@ -257,7 +252,7 @@ final class GrpcResponseWriter {
       countMessage();
       closeBody();
       if (endsWithBody) {
-        end(DONE, true);
+        end(Status.OK, true);
       } else {
         onWritable.run();
       }

@@ -1,6 +1,5 @@
 package io.conclave.net.grpc;
 
-import io.conclave.net.grpc.Status.Code;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -61,9 +60,9 @@ public final class LongReply extends CompletableFuture<Reply> {
     } catch (Refused refused) {
       return new Reply.Failed(refused.status);
     } catch (InterruptedException gone) {
-      return Reply.failed(Code.UNAVAILABLE, "the client has disconnected");
+      return EtcdError.DISCONNECTED.reply();
     } catch (RuntimeException bug) {
-      return Reply.failed(Code.INTERNAL, "etcdserver: " + bug);
+      return EtcdError.INTERNAL.reply(bug);
     }
   }
 }

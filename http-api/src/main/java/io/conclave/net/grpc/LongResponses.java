@@ -104,7 +104,7 @@ public final class LongResponses {
           try {
             content.write(pieceBytes, values, pieces);
           } catch (UnreadableValue unreadable) {
-            throw new LongReply.Refused(Status.of(unreadable, newest.get()));
+            throw new LongReply.Refused(EtcdError.of(unreadable, newest.get()));
           }
         };
     return reserved

@@ -1,7 +1,6 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ReadAhead;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
@@ -78,7 +77,7 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
     } catch (LongReply.Refused refused) {
       fail(refused.status());
     } catch (RuntimeException bug) {
-      fail(new Status(Code.INTERNAL, "etcdserver: " + bug));
+      fail(EtcdError.INTERNAL.status(bug));
     } finally {
       values.release();
     }
@@ -98,7 +97,7 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
   @Override
   public void evict() {
     encoder.interrupt();
-    fail(new Status(Code.INTERNAL, "etcdserver: the response was read too slowly"));
+    fail(EtcdError.READ_TOO_SLOWLY.status());
   }
 
   private void fail(Status why) {

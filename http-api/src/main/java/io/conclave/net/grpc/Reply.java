@@ -23,7 +23,7 @@ public sealed interface Reply {
 
   /**
    * A call for whose response no memory could be reserved. It has changed nothing. Unless it is
-   * retried, the client gets {@link Status#TOO_MANY_REQUESTS}.
+   * retried, the client gets {@link EtcdError#TOO_MANY_REQUESTS}.
    *
    * @param bytes the size of the reservation that failed
    */
@@ -31,10 +31,6 @@ public sealed interface Reply {
 
   static Reply of(Message message) {
     return new Done(message, Optional.empty());
-  }
-
-  static Reply failed(Status.Code code, String message) {
-    return new Failed(new Status(code, message));
   }
 
   static CompletionStage<Reply> now(Reply reply) {

@@ -1,28 +1,10 @@
 package io.conclave.net.grpc;
 
-import io.conclave.base.UnreadableValue;
-import io.conclave.keyspace.state.KeySpace;
 import java.util.Locale;
 
 /** The status with which a call ends: a gRPC code and etcd's error message. Clients act on both. */
 public record Status(Code code, String message) {
-  public static final Status TOO_MANY_REQUESTS =
-      new Status(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
-
-  public static final Status COMPACTED =
-      new Status(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted");
-
-  /**
-   * Returns the status for a value that can't be read. If the cluster has other members, it makes
-   * clients try one of them while the value is repaired.
-   */
-  public static Status of(UnreadableValue value, KeySpace newest) {
-    if (value.reason() == UnreadableValue.Reason.RELEASED) {
-      return COMPACTED;
-    }
-    Code code = newest.membership().members().size() > 1 ? Code.UNAVAILABLE : Code.DATA_LOSS;
-    return new Status(code, "etcdserver: " + value.getMessage());
-  }
+  public static final Status OK = new Status(Code.OK, "");
 
   /** Formats the status as Go clients print it, and as etcd does in fields that hold only text. */
   public String toGoString() {

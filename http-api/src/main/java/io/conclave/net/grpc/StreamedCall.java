@@ -1,6 +1,5 @@
 package io.conclave.net.grpc;
 
-import io.conclave.net.grpc.Status.Code;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -100,8 +99,7 @@ public interface StreamedCall {
   }
 
   /** Returns a call that fails immediately with the given status. */
-  static StreamedCall failed(Code code, String message) {
-    Status status = new Status(code, message);
+  static StreamedCall failed(Status status) {
     return new StreamedCall() {
       @Override
       public void receive(Message request) {}

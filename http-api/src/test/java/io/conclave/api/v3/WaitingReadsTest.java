@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Status;
 import io.conclave.net.http.ResponseBudget;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +42,7 @@ final class WaitingReadsTest {
 
   @Test
   void whatABusyMemberRefusesDoesNotWait() {
-    Reply busy = new Reply.Failed(Status.TOO_MANY_REQUESTS);
+    Reply busy = new Reply.Failed(EtcdError.TOO_MANY_REQUESTS.status());
     assertSame(busy, ask(busy, CompletableFuture.completedFuture(FOUND)).join());
   }
 

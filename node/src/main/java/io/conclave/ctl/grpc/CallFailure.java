@@ -1,6 +1,7 @@
 package io.conclave.ctl.grpc;
 
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 
@@ -8,7 +9,7 @@ import io.conclave.net.grpc.Status.Code;
 public final class CallFailure extends Failure {
   private static final long serialVersionUID = 1L;
 
-  static final String DEADLINE_EXCEEDED = "context deadline exceeded";
+  static final String DEADLINE_EXCEEDED = EtcdError.DEADLINE_EXCEEDED.message();
 
   private final Code code;
   private final String description;
@@ -30,7 +31,7 @@ public final class CallFailure extends Failure {
 
   /** etcd's client prints its own errors without the gRPC code. */
   private static String text(Code code, String description) {
-    return description.startsWith("etcdserver: ") || description.equals(DEADLINE_EXCEEDED)
+    return EtcdError.isOfStore(description) || description.equals(DEADLINE_EXCEEDED)
         ? description
         : new Status(code, description).toGoString();
   }
@@ -77,8 +78,12 @@ public final class CallFailure extends Failure {
 
   /** Returns whether a new token is needed, or a first one after authentication was enabled. */
   public boolean isAboutToken() {
-    return description.endsWith("etcdserver: invalid auth token")
-        || description.endsWith("etcdserver: user name is empty")
-        || description.endsWith("etcdserver: revision of auth store is old");
+    return is(EtcdError.INVALID_TOKEN)
+        || is(EtcdError.USER_EMPTY)
+        || is(EtcdError.OLD_AUTH_REVISION);
+  }
+
+  public boolean is(EtcdError error) {
+    return error.isIn(description);
   }
 }

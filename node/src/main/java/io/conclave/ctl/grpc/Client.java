@@ -7,6 +7,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdApi.Call;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.MemberUrl;
@@ -143,7 +144,7 @@ public final class Client implements AutoCloseable {
           connection.close();
         }
       } catch (CallFailure refused) {
-        if (refused.description().startsWith("etcdserver: ")) {
+        if (EtcdError.isOfStore(refused.description())) {
           return true;
         }
       } catch (IOException unreachable) {
@@ -316,7 +317,7 @@ public final class Client implements AutoCloseable {
       tokenOrNull =
           unary(connection, named("Auth/Authenticate"), request, List.of()).bytes("token").utf8();
     } catch (CallFailure failure) {
-      if (failure.description().equals("etcdserver: authentication is not enabled")) {
+      if (failure.is(EtcdError.AUTH_NOT_ENABLED)) {
         tokenOrNull = "";
       } else {
         throw new CallFailure(

@@ -3,6 +3,7 @@ package io.conclave.ctl.history;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import java.io.IOException;
 import java.util.HashSet;
@@ -109,7 +110,7 @@ public final class Store {
               .set(newestFirst ? "max_revision" : "min_revision", next);
       response = call("History/ChangeList", rest);
       if (response.number("first_revision") > next) {
-        throw new StoreFailure("etcdserver: mvcc: required revision has been compacted");
+        throw new StoreFailure(EtcdError.COMPACTED.message());
       }
     }
   }

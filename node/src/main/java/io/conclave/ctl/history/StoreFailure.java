@@ -1,6 +1,7 @@
 package io.conclave.ctl.history;
 
 import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Status.Code;
 
 /** A request that failed, or a result with which the command cannot continue. */
@@ -21,35 +22,34 @@ public final class StoreFailure extends Exception {
         && (call.isTemporary()
             || call.code() == Code.INTERNAL
             || call.code() == Code.CANCELED
-            || says("too many requests"));
+            || is(EtcdError.TOO_MANY_REQUESTS));
   }
 
   boolean isCompacted() {
-    return says("required revision has been compacted");
+    return is(EtcdError.COMPACTED);
   }
 
   boolean isDenied() {
-    return says("permission denied") || says("user name is empty");
+    return is(EtcdError.PERMISSION_DENIED) || is(EtcdError.USER_EMPTY);
   }
 
   boolean isTooLarge() {
-    return says("request is too large");
+    return is(EtcdError.REQUEST_TOO_LARGE);
   }
 
   boolean hasTooManyOperations() {
-    return says("too many operations");
+    return is(EtcdError.TOO_MANY_OPERATIONS);
   }
 
   boolean isUnknownLease() {
-    return says("requested lease not found");
+    return is(EtcdError.LEASE_NOT_FOUND);
   }
 
   boolean isUnknownTime() {
-    return says("no change that is known to be as old");
+    return is(EtcdError.UNKNOWN_TIME);
   }
 
-  /** Like etcd's own client, this class tells errors apart by their text. */
-  private boolean says(String text) {
-    return getMessage().contains(text);
+  private boolean is(EtcdError error) {
+    return error.isIn(getMessage());
   }
 }

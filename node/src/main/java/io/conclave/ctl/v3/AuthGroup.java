@@ -6,6 +6,7 @@ import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Diagnosis;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class AuthGroup {
       try {
         send("AuthEnable");
       } catch (CallFailure failure) {
-        if (!failure.description().equals("etcdserver: root user does not have root role")) {
+        if (!failure.is(EtcdError.ROOT_ROLE_MISSING)) {
           throw failure;
         }
         grantRootRole();
@@ -66,7 +67,7 @@ final class AuthGroup {
       try {
         client().call("Auth/RoleAdd", Message.of("AuthRoleAddRequest").set("name", "root"));
       } catch (CallFailure failure) {
-        if (!failure.description().equals("etcdserver: role name already exists")) {
+        if (!failure.is(EtcdError.ROLE_EXISTS)) {
           throw failure;
         }
       }

@@ -5,6 +5,7 @@ import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
 import io.conclave.go.GoText;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import java.util.List;
 import java.util.Optional;
@@ -105,7 +106,7 @@ final class EndpointGroup {
       try {
         return Optional.of(endpoint.call(name, request));
       } catch (CallFailure failure) {
-        if (failure.description().equals("etcdserver: permission denied")) {
+        if (failure.is(EtcdError.PERMISSION_DENIED)) {
           return Optional.empty();
         }
         throw failure;

@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.LeaseRenewal;
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -245,7 +246,7 @@ final class LeaseCommands {
         throw failure.reworded(Failure.NO_CONNECTION, "%s");
       }
       if (once) {
-        throw Exit.BAD_CONNECTION.because("etcdserver: requested lease not found");
+        throw Exit.BAD_CONNECTION.because(EtcdError.LEASE_NOT_FOUND.message());
       }
       if (printer().format() == Printer.Format.SIMPLE) {
         printer().line("lease " + hex(id) + " expired or revoked.");

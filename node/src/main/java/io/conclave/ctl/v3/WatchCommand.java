@@ -6,8 +6,8 @@ import io.conclave.ctl.grpc.ResumingWatch;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
-import io.conclave.net.grpc.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,7 +121,7 @@ final class WatchCommand extends V3Command {
     if (canceled) {
       String reason =
           response.flag("compact_revision")
-              ? Status.COMPACTED.message()
+              ? EtcdError.COMPACTED.message()
               : response.bytes("cancel_reason").utf8();
       console().err().println("watch was canceled (" + reason + ")");
     } else if (response.flag("created")) {
