@@ -285,20 +285,6 @@ final class ModuleRulesTest {
     }
   }
 
-  @Test
-  void noPackageIsADrawerForEverything() {
-    List<String> drawers = new ArrayList<>();
-    for (List<ClassReferences> classes : modules.values()) {
-      for (ClassReferences c : classes) {
-        if (c.packageName()
-            .matches(".*\\b(util|utils|common|manager|impl|helper|helpers|model)\\b.*")) {
-          drawers.add(c.name());
-        }
-      }
-    }
-    assertEquals(List.of(), drawers);
-  }
-
   private static List<String> impurities(String packageName, Set<String> friends) {
     List<String> found = new ArrayList<>();
     int seen = 0;

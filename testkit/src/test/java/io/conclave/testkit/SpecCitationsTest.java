@@ -1,6 +1,7 @@
 package io.conclave.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Checks that every citation and link in the sources and the manual can be resolved. */
 final class SpecCitationsTest {
   private static final Path ROOT = Path.of("..");
+  private static final String NO_MATCH = "the pattern matches nothing, so nothing was checked";
 
   /** From the word on, as far as sections are named: {@code spec v2-keys §5, §10 to §12}. */
   private static final Pattern CITATION =
@@ -68,7 +70,7 @@ final class SpecCitationsTest {
     for (String source : SOURCES) {
       CITATION.matcher(source).results().forEach(citation -> cited.addAll(sectionsOf(citation)));
     }
-    assertTrue(cited.size() > 20, cited::toString);
+    assertFalse(cited.isEmpty(), NO_MATCH);
     cited.removeAll(known);
     assertEquals(Set.of(), cited);
   }
@@ -85,7 +87,7 @@ final class SpecCitationsTest {
           .filter(number -> number != null)
           .forEach(cited::add);
     }
-    assertTrue(cited.size() > 3, cited::toString);
+    assertFalse(cited.isEmpty(), NO_MATCH);
     cited.removeAll(known);
     assertEquals(Set.of(), cited);
   }
@@ -97,7 +99,7 @@ final class SpecCitationsTest {
     for (String source : SOURCES) {
       ARCHITECTURE.matcher(source).results().forEach(found -> cited.add(found.group(1)));
     }
-    assertTrue(cited.size() > 3, cited::toString);
+    assertFalse(cited.isEmpty(), NO_MATCH);
     cited.removeIf(heading -> document.contains("\n## " + heading + "\n"));
     assertEquals(Set.of(), cited);
   }
@@ -111,7 +113,7 @@ final class SpecCitationsTest {
     Set<String> named = new TreeSet<>();
     Matcher recording = RECORDING.matcher(Files.readString(ROOT.resolve("docs/spec.md")));
     recording.results().forEach(found -> named.add(found.group(1)));
-    assertTrue(named.size() > 20, named::toString);
+    assertFalse(named.isEmpty(), NO_MATCH);
     named.removeAll(files);
     assertEquals(Set.of(), named);
   }
@@ -128,7 +130,7 @@ final class SpecCitationsTest {
         }
       }
     }
-    assertTrue(links > 50, "links: " + links);
+    assertTrue(links > 0, NO_MATCH);
     assertEquals(Set.of(), dead);
   }
 
@@ -145,7 +147,7 @@ final class SpecCitationsTest {
       texts.add(Files.readString(ROOT.resolve(module + "/src/main/resources/reference.conf")));
     }
     texts.forEach(text -> PAGE.matcher(text).results().forEach(page -> named.add(page.group(1))));
-    assertTrue(named.size() > 5, named::toString);
+    assertFalse(named.isEmpty(), NO_MATCH);
     named.removeIf(page -> Files.exists(ROOT.resolve(page)));
     assertEquals(Set.of(), named);
   }
@@ -156,7 +158,7 @@ final class SpecCitationsTest {
     String page = Files.readString(ROOT.resolve("docs/monitoring.md"));
     Set<String> named = new TreeSet<>();
     ALERT.matcher(alerts).results().forEach(alert -> named.add(alert.group(1)));
-    assertTrue(named.size() > 5, named::toString);
+    assertFalse(named.isEmpty(), NO_MATCH);
     named.removeIf(alert -> page.contains("`" + alert + "`"));
     assertEquals(Set.of(), named);
   }

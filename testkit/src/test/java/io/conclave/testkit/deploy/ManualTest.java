@@ -1,5 +1,6 @@
 package io.conclave.testkit.deploy;
 
+import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -49,6 +50,32 @@ final class ManualTest {
       K=http://127.0.0.1:2379/v2/keys
       """;
 
+  /** The requests that each client in the table of rights needs, and one that it must not make. */
+  private static final Map<String, String> REQUESTS =
+      Map.of(
+          "Patroni, scope `main`",
+          """
+          curl -u $U:p "$K/service/main/initialize?prevExist=false" -XPUT -d value=1
+          curl -u $U:p "$K/service/main/leader?prevExist=false" -XPUT -d value=a -d ttl=30
+          curl -u $U:p "$K/service/main/leader?prevValue=a" -XPUT -d value=a -d ttl=30
+          curl -u $U:p "$K/service/main/members/a" -XPUT -d value=a -d ttl=30
+          curl -u $U:p "$K/service/main/?recursive=true"
+          curl -u $U:p "$K/service/main/leader?prevValue=a" -XDELETE
+          refused curl -u $U:p "$K/service/other/leader" -XPUT -d value=a
+          """,
+          "confd with prefix `/web`",
+          """
+          curl -u root:R00t "$K/web/port" -XPUT -d value=80
+          curl -u $U:p "$K/web?recursive=true&sorted=true&quorum=true"
+          refused curl -u $U:p "$K/web/port" -XPUT -d value=81
+          """,
+          "a lock service below `/locks`",
+          """
+          curl -u $U:p "$K/locks/one" -XPOST -d value=me -d ttl=30
+          curl -u $U:p "$K/locks/one?recursive=true&sorted=true"
+          refused curl -u $U:p "$K/other"
+          """);
+
   @TempDir private Path home;
 
   @ParameterizedTest
@@ -93,7 +120,7 @@ final class ManualTest {
   void usersGetTheirRightsAndALostPasswordIsReplaced() throws Exception {
     List<String> commands = commandsOf("docs/users.md");
     List<MatchResult> rows = RIGHTS.matcher(page("docs/users.md")).results().toList();
-    assertEquals(3, rows.size());
+    assertEquals(REQUESTS.keySet(), rows.stream().map(row -> row.group(1)).collect(toSet()));
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
       member.start(List.of("--debug"));
       member.awaitReady();
@@ -113,7 +140,8 @@ final class ManualTest {
               curl -u app:s3same $K/app/b
               """);
       for (MatchResult row : rows) {
-        type(member, NAMES + typical(row.group(1), row.group(2), row.group(3)));
+        String user = createUser("client" + rows.indexOf(row), row.group(2), row.group(3));
+        type(member, NAMES + user + REQUESTS.get(row.group(1)));
       }
       type(member, "curl http://127.0.0.1:2379/metrics http://127.0.0.1:2379/debug/vars > shown");
       String shown = member.log() + Files.readString(home.resolve("shown"));
@@ -153,47 +181,18 @@ final class ManualTest {
     return Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8));
   }
 
-  /**
-   * Returns commands that create the user of a table row and make that client's typical requests.
-   */
-  private static String typical(String who, String read, String write) {
-    String user = who.split("\\W")[0];
+  /** Returns commands that create a user with these rights, and put its name in {@code U}. */
+  private static String createUser(String user, String read, String write) {
     String patterns = write.isEmpty() ? "" : "\"" + write + "\"";
     String role =
         "{\"role\":\"%s\",\"permissions\":{\"kv\":{\"read\":[\"%s\"],\"write\":[%s]}}}"
             .formatted(user, read, patterns);
-    String create =
-        """
-        curl -u root:R00t $A/roles/%1$s -XPUT -d '%2$s'
-        curl -u root:R00t $A/users/%1$s -XPUT -d '{"user":"%1$s","password":"p","roles":["%1$s"]}'
-        """
-            .formatted(user, role);
-    return create
-        + switch (user) {
-          case "Patroni" ->
-              """
-              curl -u Patroni:p "$K/service/main/initialize?prevExist=false" -XPUT -d value=1
-              curl -u Patroni:p "$K/service/main/leader?prevExist=false" -XPUT -d value=a -d ttl=30
-              curl -u Patroni:p "$K/service/main/leader?prevValue=a" -XPUT -d value=a -d ttl=30
-              curl -u Patroni:p "$K/service/main/members/a" -XPUT -d value=a -d ttl=30
-              curl -u Patroni:p "$K/service/main/?recursive=true"
-              curl -u Patroni:p "$K/service/main/leader?prevValue=a" -XDELETE
-              refused curl -u Patroni:p "$K/service/other/leader" -XPUT -d value=a
-              """;
-          case "confd" ->
-              """
-              curl -u root:R00t "$K/web/port" -XPUT -d value=80
-              curl -u confd:p "$K/web?recursive=true&sorted=true&quorum=true"
-              refused curl -u confd:p "$K/web/port" -XPUT -d value=81
-              """;
-          case "a" ->
-              """
-              curl -u a:p "$K/locks/one" -XPOST -d value=me -d ttl=30
-              curl -u a:p "$K/locks/one?recursive=true&sorted=true"
-              refused curl -u a:p "$K/other"
-              """;
-          default -> throw new AssertionError("what does " + who + " do?");
-        };
+    return """
+    U=%1$s
+    curl -u root:R00t $A/roles/%1$s -XPUT -d '%2$s'
+    curl -u root:R00t $A/users/%1$s -XPUT -d '{"user":"%1$s","password":"p","roles":["%1$s"]}'
+    """
+        .formatted(user, role);
   }
 
   /** Runs the commands, all of which must succeed, and returns their output. */
