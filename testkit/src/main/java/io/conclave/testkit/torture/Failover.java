@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -50,7 +51,7 @@ final class Failover {
       long begun = System.nanoTime();
       cluster.kill(leader);
       long took = TimeUnit.NANOSECONDS.toMillis(firstWrite(leader) - begun);
-      progress.accept(TortureCluster.name(leader) + " killed, written after " + took + " ms");
+      progress.accept(ProcessCluster.name(leader) + " killed, written after " + took + " ms");
       millis.add(took);
       cluster.heal();
     }

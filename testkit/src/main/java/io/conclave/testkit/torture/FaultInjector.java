@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.torture.PeerRelay.Link;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ final class FaultInjector {
     if (cluster.isRunning(member)) {
       int exit = cluster.terminate(member);
       if (exit != STOPPED) {
-        throw new IllegalStateException(TortureCluster.name(member) + " stopped with " + exit);
+        throw new IllegalStateException(ProcessCluster.name(member) + " stopped with " + exit);
       }
     }
     return describe(Fault.STOP, List.of(member));
@@ -146,7 +147,7 @@ final class FaultInjector {
 
   private static String names(List<Integer> members) {
     return members.stream()
-        .map(member -> " " + TortureCluster.name(member))
+        .map(member -> " " + ProcessCluster.name(member))
         .collect(Collectors.joining());
   }
 }

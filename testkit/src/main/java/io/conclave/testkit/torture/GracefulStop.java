@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.net.URI;
@@ -66,7 +67,7 @@ final class GracefulStop {
       TimeUnit.MILLISECONDS.sleep(SETTLE_MILLIS);
       int leader = cluster.leader().orElseThrow(() -> new TimeoutException("nobody leads"));
       Round round = stop(leader);
-      progress.accept(TortureCluster.name(leader) + " stopped: " + round);
+      progress.accept(ProcessCluster.name(leader) + " stopped: " + round);
       rounds.add(round);
       cluster.heal();
     }
@@ -88,7 +89,7 @@ final class GracefulStop {
       long signalled = System.nanoTime();
       int exit = cluster.terminate(leader);
       if (exit != STOPPED) {
-        throw new IllegalStateException(TortureCluster.name(leader) + " stopped with " + exit);
+        throw new IllegalStateException(ProcessCluster.name(leader) + " stopped with " + exit);
       }
       TimeUnit.MILLISECONDS.sleep(AFTER_MILLIS);
       ended.set(true);

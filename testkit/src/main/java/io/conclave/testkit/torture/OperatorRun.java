@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.process.ProcessCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,7 +95,7 @@ final class OperatorRun {
       runbook.carryOut(action, random.nextInt(cluster.size()));
       recovery.await();
       for (int member = 0; member < cluster.size(); member++) {
-        String name = TortureCluster.name(member);
+        String name = ProcessCluster.name(member);
         check(writes, cluster, member).ifPresent(problem -> violations.add(name + " " + problem));
       }
     }

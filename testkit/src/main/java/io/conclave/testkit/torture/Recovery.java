@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -35,7 +36,7 @@ final class Recovery {
     long begun = System.nanoTime();
     long deadline = begun + limit.toNanos();
     for (int member = 0; member < cluster.size(); member++) {
-      String key = "/v2/keys/torture-health/" + TortureCluster.name(member);
+      String key = "/v2/keys/torture-health/" + ProcessCluster.name(member);
       URI url = cluster.clientUrls().get(member);
       awaitDone(member, url, WireRequest.form("PUT", key, "value=1"), deadline);
       awaitDone(member, url, WireRequest.get(key + "?quorum=true"), deadline);
@@ -69,7 +70,7 @@ final class Recovery {
         throw new TimeoutException(
             "%s does not serve %s %s after %d s without faults; last: %s"
                 .formatted(
-                    TortureCluster.name(member),
+                    ProcessCluster.name(member),
                     request.method(),
                     request.target(),
                     limit.toSeconds(),

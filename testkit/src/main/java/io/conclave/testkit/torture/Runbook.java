@@ -2,6 +2,7 @@ package io.conclave.testkit.torture;
 
 import io.conclave.persistence.DurableFiles;
 import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.torture.NumberedWrites.Expected;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,7 +76,7 @@ final class Runbook {
     for (int member = 0; member < cluster.size(); member++) {
       List<String> flags = new ArrayList<>(cluster.peerFlags(member));
       flags.addAll(
-          List.of("--name", TortureCluster.name(member), "--data-dir", restored.toString()));
+          List.of("--name", ProcessCluster.name(member), "--data-dir", restored.toString()));
       snapshotCommand("restore", flags);
       DurableFiles.deleteTree(cluster.memberDirectory(member));
       Files.move(restored.resolve("member"), cluster.memberDirectory(member));
@@ -110,7 +111,7 @@ final class Runbook {
   }
 
   private void tar(String mode, int member) throws IOException, InterruptedException {
-    Path archive = home.resolve(TortureCluster.name(member) + ".tar");
+    Path archive = home.resolve(ProcessCluster.name(member) + ".tar");
     run(
         List.of(
             "tar",

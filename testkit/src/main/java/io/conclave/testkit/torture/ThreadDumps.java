@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.process.ProcessCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,7 @@ final class ThreadDumps {
       throws IOException, InterruptedException {
     for (int member = 0; member < cluster.size(); member++) {
       if (cluster.isRunning(member)) {
-        Path file = directory.resolve("threads-" + TortureCluster.name(member) + ".txt");
+        Path file = directory.resolve("threads-" + ProcessCluster.name(member) + ".txt");
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         Process dump =
             new ProcessBuilder(jcmd, Long.toString(cluster.pid(member)), "Thread.print")

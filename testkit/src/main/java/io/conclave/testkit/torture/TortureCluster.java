@@ -1,15 +1,15 @@
 package io.conclave.testkit.torture;
 
+import static io.conclave.testkit.process.ProcessCluster.name;
+
 import io.conclave.persistence.DurableFiles;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.torture.PeerRelay.Link;
-import io.conclave.testkit.wire.WireConnection;
-import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,14 +24,15 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A cluster of real member processes, numbered from 0, whose peer traffic goes through {@link
- * PeerRelay}s in this process. Not thread-safe.
+ * Adds faults to a {@link ProcessCluster}. The members are numbered from 0, and their peer traffic
+ * goes through {@link PeerRelay}s in this process. Not thread-safe.
  */
 final class TortureCluster implements AutoCloseable {
   private static final Duration STATS_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration JOIN_LIMIT = Duration.ofSeconds(120);
   private static final int POLL_MILLIS = 50;
 
+  private final ProcessCluster processes;
   private final List<MemberProcess> members;
   private final List<PeerRelay> relays;
   private final Optional<Certificates> certificates;
@@ -45,8 +46,9 @@ final class TortureCluster implements AutoCloseable {
   private final String[] clusterStates;
 
   private TortureCluster(
-      List<MemberProcess> members, List<PeerRelay> relays, Optional<Certificates> certificates) {
-    this.members = List.copyOf(members);
+      ProcessCluster processes, List<PeerRelay> relays, Optional<Certificates> certificates) {
+    this.processes = processes;
+    this.members = processes.members();
     this.relays = new ArrayList<>(relays);
     this.certificates = certificates;
     this.running = new boolean[members.size()];
@@ -64,21 +66,17 @@ final class TortureCluster implements AutoCloseable {
       certificates = Optional.of(Certificates.generate(home.resolve("certificates")));
       certificates.get().use();
     }
-    List<MemberProcess> members = new ArrayList<>();
-    List<PeerRelay> relays = new ArrayList<>();
+    List<LaunchCommand> commands = new ArrayList<>();
     for (int member = 0; member < size; member++) {
-      String name = name(member);
-      Path directory = Files.createDirectories(home.resolve(name));
       LaunchCommand command = server.command(member, plan.jvmFlags());
-      command = certificates.map(command::secured).orElse(command);
-      members.add(MemberProcess.prepare(command, name, directory));
-      relays.add(PeerRelay.open(members.get(member).peerUrl(), size));
+      commands.add(certificates.map(command::secured).orElse(command));
     }
-    return new TortureCluster(members, relays, certificates);
-  }
-
-  static String name(int member) {
-    return "infra" + (member + 1);
+    ProcessCluster processes = ProcessCluster.prepare(commands::get, size, home);
+    List<PeerRelay> relays = new ArrayList<>();
+    for (MemberProcess member : processes.members()) {
+      relays.add(PeerRelay.open(member.peerUrl(), size));
+    }
+    return new TortureCluster(processes, relays, certificates);
   }
 
   int size() {
@@ -153,9 +151,7 @@ final class TortureCluster implements AutoCloseable {
     for (int member = 0; member < size(); member++) {
       start(member);
     }
-    for (MemberProcess member : members) {
-      member.awaitReady();
-    }
+    processes.awaitReady(members);
   }
 
   void kill(int member) throws InterruptedException {
@@ -271,25 +267,13 @@ final class TortureCluster implements AutoCloseable {
   OptionalInt leader() {
     return IntStream.range(0, size())
         .filter(this::isRunning)
-        .filter(member -> saysItLeads(clientUrls().get(member)))
+        .filter(member -> ProcessCluster.leads(members.get(member), STATS_TIMEOUT))
         .findFirst();
-  }
-
-  static boolean saysItLeads(URI member) {
-    try {
-      WireRequest request = WireRequest.get("/v2/stats/self");
-      return WireConnection.exchange(member, request, STATS_TIMEOUT)
-          .body()
-          .utf8()
-          .contains("\"StateLeader\"");
-    } catch (IOException unreachable) {
-      return false;
-    }
   }
 
   @Override
   public void close() throws IOException {
-    members.forEach(MemberProcess::close);
+    processes.close();
     for (PeerRelay relay : relays) {
       relay.close();
     }

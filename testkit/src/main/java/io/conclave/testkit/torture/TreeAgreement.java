@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
@@ -48,7 +49,7 @@ final class TreeAgreement {
       }
       if (System.nanoTime() - deadline > 0) {
         for (int member = 0; member < listings.size(); member++) {
-          String name = "tree-" + TortureCluster.name(member) + ".json";
+          String name = "tree-" + ProcessCluster.name(member) + ".json";
           Files.writeString(home.resolve(name), listings.get(member));
         }
         return Optional.of("members hold different keys: see the files tree-*");

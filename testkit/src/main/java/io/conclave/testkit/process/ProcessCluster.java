@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -23,13 +24,14 @@ public final class ProcessCluster implements AutoCloseable {
 
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(15);
 
-  private final LaunchCommand command;
+  private final IntFunction<LaunchCommand> commands;
   private final Path home;
   private final List<MemberProcess> founders;
   private final List<MemberProcess> members;
 
-  private ProcessCluster(LaunchCommand command, Path home, List<MemberProcess> founders) {
-    this.command = command;
+  private ProcessCluster(
+      IntFunction<LaunchCommand> commands, Path home, List<MemberProcess> founders) {
+    this.commands = commands;
     this.home = home;
     this.founders = List.copyOf(founders);
     this.members = new ArrayList<>(founders);
@@ -38,11 +40,17 @@ public final class ProcessCluster implements AutoCloseable {
   /** Makes members that are not started; they keep all their files below {@code home}. */
   public static ProcessCluster prepare(LaunchCommand command, int size, Path home)
       throws IOException {
+    return prepare(index -> command, size, home);
+  }
+
+  /** Makes members that each have the command for their index, which counts from 0. */
+  public static ProcessCluster prepare(IntFunction<LaunchCommand> commands, int size, Path home)
+      throws IOException {
     List<MemberProcess> founders = new ArrayList<>();
     for (int number = 1; number <= size; number++) {
-      founders.add(member(command, home, number));
+      founders.add(member(commands, home, number));
     }
-    return new ProcessCluster(command, home, founders);
+    return new ProcessCluster(commands, home, founders);
   }
 
   /** Starts all founders that don't run; they need not be ready when this returns. */
@@ -71,7 +79,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Makes one more member that is neither added nor started. */
   public MemberProcess prepareOneMore() throws IOException {
-    MemberProcess member = member(command, home, members.size() + 1);
+    MemberProcess member = member(commands, home, members.size() + 1);
     members.add(member);
     return member;
   }
@@ -118,14 +126,28 @@ public final class ProcessCluster implements AutoCloseable {
   public Optional<MemberProcess> leader() {
     return members.stream()
         .filter(MemberProcess::isAlive)
-        .filter(member -> ask(member, "/v2/stats/self").contains("\"state\":\"StateLeader\""))
+        .filter(member -> leads(member, QUESTION_TIMEOUT))
         .findFirst();
+  }
+
+  /** Returns whether the member reports within the timeout that it is the leader. */
+  public static boolean leads(MemberProcess member, Duration timeout) {
+    return ask(member, "/v2/stats/self", timeout).contains("\"state\":\"StateLeader\"");
+  }
+
+  /** Returns the name of the member with this index, which counts from 0. */
+  public static String name(int index) {
+    return "infra" + (index + 1);
   }
 
   /** Returns the body of the response to a GET; empty if there is none. */
   public static String ask(MemberProcess member, String path) {
+    return ask(member, path, QUESTION_TIMEOUT);
+  }
+
+  private static String ask(MemberProcess member, String path, Duration timeout) {
     try {
-      return WireConnection.exchange(member.clientUrl(), WireRequest.get(path), QUESTION_TIMEOUT)
+      return WireConnection.exchange(member.clientUrl(), WireRequest.get(path), timeout)
           .body()
           .utf8();
     } catch (IOException unreachable) {
@@ -161,9 +183,10 @@ public final class ProcessCluster implements AutoCloseable {
         .collect(Collectors.joining(","));
   }
 
-  private static MemberProcess member(LaunchCommand command, Path home, int number)
+  private static MemberProcess member(IntFunction<LaunchCommand> commands, Path home, int number)
       throws IOException {
-    String name = "infra" + number;
-    return MemberProcess.prepare(command, name, Files.createDirectories(home.resolve(name)));
+    String name = name(number - 1);
+    return MemberProcess.prepare(
+        commands.apply(number - 1), name, Files.createDirectories(home.resolve(name)));
   }
 }
