@@ -23,6 +23,7 @@
     <module>persistence</module>
     <module>http-api</module>
     <module>node</module>
+    <module>node/ctl</module>
     <module>testkit/junit</module>
     <module>testkit</module>
   </modules>
@@ -442,7 +443,165 @@
   </build>
 
   <profiles>
-    <!-- Writes a Maven repository to the release directory. The module node adds the packages. -->
+    <!-- The shipped programs, node and node/ctl, get their libraries, licence notices and AOT caches. -->
+    <profile>
+      <id>programs</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/java/io/conclave/aot</exists>
+        </file>
+      </activation>
+      <properties>
+        <!-- The notice of third-party licences, for everything that bundles the libraries. -->
+        <conclave.licenses>${project.build.directory}/licenses</conclave.licenses>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>libraries</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>copy-dependencies</goal>
+                </goals>
+                <configuration>
+                  <includeScope>runtime</includeScope>
+                  <outputDirectory>${project.build.directory}/lib</outputDirectory>
+                </configuration>
+              </execution>
+              <execution>
+                <id>license-files-of-libraries</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>unpack-dependencies</goal>
+                </goals>
+                <configuration>
+                  <includeScope>runtime</includeScope>
+                  <excludeGroupIds>io.conclave</excludeGroupIds>
+                  <includes>**/*LICENSE*,**/*NOTICE*,**/COPYING*</includes>
+                  <excludes>**/*.class</excludes>
+                  <outputDirectory>${conclave.licenses}/jars</outputDirectory>
+                  <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+                  <overWriteReleases>true</overWriteReleases>
+                  <silent>true</silent>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Both directories are shipped whole, so they must not keep the files of earlier versions. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>former-libraries</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}/lib</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${conclave.licenses}</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>license-texts</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${conclave.licenses}/texts</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${conclave.root}/deploy/package/licenses/texts</directory>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>third-party-notice</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>add-third-party</goal>
+                </goals>
+                <configuration>
+                  <includedScopes>compile,runtime</includedScopes>
+                  <excludedGroups>io\.conclave</excludedGroups>
+                  <fileTemplate>${conclave.root}/deploy/package/licenses/THIRD-PARTY.ftl</fileTemplate>
+                  <outputDirectory>${conclave.licenses}</outputDirectory>
+                  <force>true</force>
+                  <failOnMissing>true</failOnMissing>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- The launchers run the JDK that the build chose. Its file says that the module is complete. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>record-jdk</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>java</executable>
+                  <arguments>
+                    <argument>-XshowSettings:properties</argument>
+                    <argument>-version</argument>
+                  </arguments>
+                  <outputFile>${project.build.directory}/jdk.properties</outputFile>
+                </configuration>
+              </execution>
+              <!-- Members start in less than half the time with them; they start without them, too. -->
+              <execution>
+                <id>make-aot-caches</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <skip>${conclave.aot.skip}</skip>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>-c</argument>
+                    <argument>. "$0/jdk.sh"; find_jdk "$1/jdk.properties"; exec "$0/caches" "$1" "$CONCLAVE_JDK"</argument>
+                    <argument>${conclave.root}/deploy</argument>
+                    <argument>${project.build.directory}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Writes a Maven repository to the release directory. The module node/ctl adds the packages. -->
     <profile>
       <id>release</id>
       <build>

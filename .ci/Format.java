@@ -25,6 +25,7 @@ final class Format {
           "persistence/src",
           "http-api/src",
           "node/src",
+          "node/ctl/src",
           "testkit/src",
           "testkit/junit/src",
           "testkit/leaks/src",

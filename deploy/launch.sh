@@ -30,7 +30,7 @@ launch() {
   # nothing (JDK 25) and would mix their classes with those of the cache.
   conclave_cache=$conclave_target/${CONCLAVE_CACHE-$conclave_module}.aot
   if [ ! -f "$conclave_cache" ] ||
-    [ -n "$(find "$conclave_target/$conclave_module.jar" "$conclave_target/lib" -name '*.jar' -newer "$conclave_cache")" ]; then
+    [ -n "$(find "$conclave_target/${conclave_module##*/}.jar" "$conclave_target/lib" -name '*.jar' -newer "$conclave_cache")" ]; then
     conclave_cache=
   fi
   name_java
@@ -38,7 +38,7 @@ launch() {
   # shellcheck disable=SC2086
   exec "$conclave_java" "@$CONCLAVE_DEPLOY/${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
     ${conclave_cache:+"-XX:AOTCache=$conclave_cache" -Xlog:aot=off -Xlog:cds=off} ${JAVA_OPTS-} \
-    -classpath "$conclave_target/$conclave_module.jar" "$@"
+    -classpath "$conclave_target/${conclave_module##*/}.jar" "$@"
 }
 
 # name_java: sets conclave_java to the JVM under the name of the running script, so that pidof, pgrep, killall and
@@ -62,11 +62,12 @@ name_java() {
 
 # The build writes jdk.properties last.
 is_built() {
-  [ -f "$conclave_target/jdk.properties" ] && [ -f "$conclave_target/$conclave_module.jar" ] &&
+  [ -f "$conclave_target/jdk.properties" ] && [ -f "$conclave_target/${conclave_module##*/}.jar" ] &&
     [ -d "$conclave_target/lib" ]
 }
 
-# Builds the module; launchers started at the same time wait for the first.
+# Builds the module; launchers started at the same time wait for the first. The command line is always
+# included, because building it later would replace the jars of running members.
 build() {
   if ! command -v mvn >/dev/null; then
     echo "Nothing is built yet and there is no mvn to build it: install Maven 3.8 or later." >&2
@@ -81,7 +82,7 @@ build() {
   fi
   if ! is_built; then
     echo "Building Conclave; this happens once and takes a few minutes." >&2
-    mvn -B -f "$CONCLAVE_ROOT/pom.xml" -DskipTests -pl "$conclave_module" -am package 9<&- </dev/null 2>&1 | progress
+    mvn -B -f "$CONCLAVE_ROOT/pom.xml" -DskipTests -pl "node/ctl,$conclave_module" -am package 9<&- </dev/null 2>&1 | progress
   fi
   exec 9<&-
   if ! is_built; then

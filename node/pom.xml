@@ -10,12 +10,7 @@
   </parent>
   <artifactId>node</artifactId>
   <name>Conclave :: node</name>
-  <description>The Conclave server, its command-line client, and RunningMember for embedding a member.</description>
-
-  <properties>
-    <!-- The notice of third-party licences, for everything that bundles the libraries. -->
-    <conclave.licenses>${project.build.directory}/licenses</conclave.licenses>
-  </properties>
+  <description>The Conclave server, and RunningMember for embedding a member.</description>
 
   <dependencies>
     <dependency>
@@ -37,14 +32,6 @@
     <dependency>
       <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.github.java-diff-utils</groupId>
-      <artifactId>java-diff-utils</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -82,109 +69,19 @@
             </manifestEntries>
           </archive>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <!-- The tests of the command line share this module's samples and helpers. -->
           <execution>
-            <id>libraries</id>
-            <phase>package</phase>
             <goals>
-              <goal>copy-dependencies</goal>
+              <goal>test-jar</goal>
             </goals>
             <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
-            </configuration>
-          </execution>
-          <execution>
-            <id>license-files-of-libraries</id>
-            <phase>package</phase>
-            <goals>
-              <goal>unpack-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <excludeGroupIds>io.conclave</excludeGroupIds>
-              <includes>**/*LICENSE*,**/*NOTICE*,**/COPYING*</includes>
-              <excludes>**/*.class</excludes>
-              <outputDirectory>${conclave.licenses}/jars</outputDirectory>
-              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
-              <overWriteReleases>true</overWriteReleases>
-              <silent>true</silent>
+              <!-- The jar must exist even with -Dmaven.test.skip. -->
+              <skip>false</skip>
             </configuration>
           </execution>
         </executions>
       </plugin>
-      <!-- Both directories are shipped whole, so they must not keep the files of earlier versions. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-clean-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>former-libraries</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>clean</goal>
-            </goals>
-            <configuration>
-              <excludeDefaultDirectories>true</excludeDefaultDirectories>
-              <filesets>
-                <fileset>
-                  <directory>${project.build.directory}/lib</directory>
-                </fileset>
-                <fileset>
-                  <directory>${conclave.licenses}</directory>
-                </fileset>
-              </filesets>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-resources-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>license-texts</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-resources</goal>
-            </goals>
-            <configuration>
-              <outputDirectory>${conclave.licenses}/texts</outputDirectory>
-              <resources>
-                <resource>
-                  <directory>${conclave.root}/deploy/package/licenses/texts</directory>
-                </resource>
-              </resources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>license-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>third-party-notice</id>
-            <phase>package</phase>
-            <goals>
-              <goal>add-third-party</goal>
-            </goals>
-            <configuration>
-              <includedScopes>compile,runtime</includedScopes>
-              <excludedGroups>io\.conclave</excludedGroups>
-              <fileTemplate>${conclave.root}/deploy/package/licenses/THIRD-PARTY.ftl</fileTemplate>
-              <outputDirectory>${conclave.licenses}</outputDirectory>
-              <force>true</force>
-              <failOnMissing>true</failOnMissing>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- The launchers run the JDK that the build chose. Its file says that the module is complete. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -211,89 +108,8 @@
               </arguments>
             </configuration>
           </execution>
-          <execution>
-            <id>record-jdk</id>
-            <phase>package</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>java</executable>
-              <arguments>
-                <argument>-XshowSettings:properties</argument>
-                <argument>-version</argument>
-              </arguments>
-              <outputFile>${project.build.directory}/jdk.properties</outputFile>
-            </configuration>
-          </execution>
-          <!-- Members start in less than half the time with them; they start without them, too. -->
-          <execution>
-            <id>make-aot-caches</id>
-            <phase>package</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <skip>${conclave.aot.skip}</skip>
-              <executable>sh</executable>
-              <arguments>
-                <argument>-c</argument>
-                <argument>. "$0/jdk.sh"; find_jdk "$1/jdk.properties"; exec "$0/caches" "$1" "$CONCLAVE_JDK"</argument>
-                <argument>${project.basedir}/../deploy</argument>
-                <argument>${project.build.directory}</argument>
-              </arguments>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- The archive and the Debian package, which bring their own Java. -->
-    <profile>
-      <id>release</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>make-packages</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>sh</executable>
-                  <arguments>
-                    <argument>${project.basedir}/../deploy/package/make</argument>
-                    <argument>${project.version}</argument>
-                    <argument>${conclave.release.directory}</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-              <!-- For scripts that take the packages from where builds before 1.0.0 wrote them. -->
-              <execution>
-                <id>link-release</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>sh</executable>
-                  <arguments>
-                    <argument>-c</argument>
-                    <argument>rm -rf "$0" &amp;&amp; ln -s ../../target/release "$0"</argument>
-                    <argument>${project.build.directory}/release</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

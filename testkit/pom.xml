@@ -23,6 +23,12 @@
       <artifactId>node</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.conclave</groupId>
+      <artifactId>ctl</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

@@ -1,6 +1,6 @@
 package io.conclave.node;
 
-import io.conclave.ctl.process.Signals;
+import io.conclave.signal.Signals;
 import java.util.concurrent.TimeUnit;
 
 /**

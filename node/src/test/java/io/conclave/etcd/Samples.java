@@ -16,16 +16,16 @@ public final class Samples {
 
   /** Writes the members' directories and {@code expected.json} into {@code target}. */
   static void unpack(String sample, Path target) throws IOException {
-    unzip(DIRECTORY.resolve(sample + ".zip"), target);
+    unzip("/etcd/" + sample + ".zip", target);
   }
 
   /** Writes the cases that the script {@code etcd-v3/record} describes into {@code target}. */
   public static void unpackV3(Path target) throws IOException {
-    unzip(DIRECTORY.resolveSibling("etcd-v3").resolve("samples.zip"), target);
+    unzip("/etcd-v3/samples.zip", target);
   }
 
-  private static void unzip(Path archive, Path target) throws IOException {
-    try (var in = new ZipInputStream(Files.newInputStream(archive))) {
+  private static void unzip(String resource, Path target) throws IOException {
+    try (var in = new ZipInputStream(Samples.class.getResourceAsStream(resource))) {
       for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
         Path file = target.resolve(entry.getName());
         Files.createDirectories(file.getParent());

@@ -49,7 +49,8 @@ final class ModuleRulesTest {
   @BeforeAll
   static void readClasses() throws IOException {
     modules = new TreeMap<>();
-    for (String module : List.of("actors", "persistence", "http-api", "node", "testkit")) {
+    for (String module :
+        List.of("actors", "persistence", "http-api", "node", "node/ctl", "testkit")) {
       modules.put(module, ClassReferences.below(Path.of("..", module, "target", "classes")));
       assertFalse(modules.get(module).isEmpty(), "no classes of module " + module);
     }
@@ -225,7 +226,7 @@ final class ModuleRulesTest {
     forbid("actors", List.of("persistence", "net", "api", "client", "node", "testkit"), wrong);
     forbid("persistence", List.of("net", "api", "client", "node", "testkit"), wrong);
     forbid("http-api", List.of("persistence", "node", "testkit"), wrong);
-    forbid("node", List.of("testkit"), wrong);
+    forbid("node", List.of("ctl", "testkit"), wrong);
     assertEquals(List.of(), wrong);
   }
 

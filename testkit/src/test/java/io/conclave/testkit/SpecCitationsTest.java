@@ -46,7 +46,8 @@ final class SpecCitationsTest {
 
   @BeforeAll
   static void readSources() throws IOException {
-    for (String module : List.of("actors", "persistence", "http-api", "node", "testkit")) {
+    for (String module :
+        List.of("actors", "persistence", "http-api", "node", "node/ctl", "testkit")) {
       try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
         for (Path file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
           SOURCES.add(asOneLine(file));

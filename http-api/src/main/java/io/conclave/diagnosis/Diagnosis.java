@@ -1,0 +1,361 @@
+package io.conclave.diagnosis;
+
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.cluster.StatusGap;
+import io.conclave.raft.core.MemberId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * An assessment of a cluster's health for operators: a one-sentence summary, and advice for each
+ * problem. {@code conclavectl doctor}, {@code top} and {@code /ui} display it.
+ *
+ * @param state the state of the cluster as a whole
+ * @param headline a sentence on how many members are reachable, and how many more may fail
+ * @param findings the problems with their remedies, the most urgent first
+ * @param notes remarks that do not make the cluster unhealthy: learners, members that could not be
+ *     checked fully, and settings that protect less than they seem to
+ */
+public record Diagnosis(State state, String headline, List<String> findings, List<String> notes) {
+  /** The path at which a member serves its diagnosis, also with v2 off. */
+  public static final String PATH = "/v2/stats/cluster";
+
+  private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
+  private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(30);
+  private static final long SYNC_MICROS_MAX = 50_000;
+
+  /** Minimum number of syncs for judging a disk. The first after a start are slow on any disk. */
+  private static final long SYNCS_MIN = 200;
+
+  private static final double FULL = 0.8;
+  private static final long LAG_MAX = 1000;
+
+  /** The overall health of a cluster. */
+  public enum State {
+    /** The cluster tolerates the failure of another member, or consists of a single running one. */
+    HEALTHY,
+    /** The cluster works, but one more failure loses the quorum, or its members differ. */
+    AT_RISK,
+    /** The cluster has no quorum or no leader, so writes fail. */
+    DOWN
+  }
+
+  /** Diagnoses a cluster from a report for each of its members. */
+  public static Diagnosis of(List<MemberReport> members) {
+    var findings = new ArrayList<String>();
+    List<MemberReport> started = members.stream().filter(MemberReport::isStarted).toList();
+    List<MemberReport> voters = started.stream().filter(member -> !member.isLearner()).toList();
+    long running = voters.stream().filter(MemberReport::runs).count();
+    long mayFail = running - (voters.size() / 2 + 1);
+    voters.stream().filter(member -> !member.runs()).map(Diagnosis::down).forEach(findings::add);
+    if (mayFail < 0) {
+      findings.add(
+          "if these members are lost for good, follow \"Quorum lost for good\" in docs/backup.md.");
+    }
+    started.stream()
+        .filter(member -> member.isLearner() && !member.runs())
+        .forEach(member -> findings.add("the learner " + down(member)));
+    members.forEach(member -> checkMember(member, findings));
+    compare(members, findings);
+    if (voters.size() % 2 == 0 && running == voters.size() && voters.size() == members.size()) {
+      int fewer = voters.size() - 1;
+      findings.add(
+          "%d members tolerate %s, as %d would: an odd number is better."
+              .formatted(voters.size(), failures((voters.size() - 1) / 2), fewer));
+    }
+    Optional<String> anonymousAccess =
+        members.stream().flatMap(member -> member.anonymousAccess().stream()).findFirst();
+    List<String> notes =
+        Stream.concat(
+                anonymousAccess.stream(),
+                started.stream()
+                    .filter(MemberReport::runs)
+                    .flatMap(member -> notes(member).stream()))
+            .distinct()
+            .toList();
+    String count = "%d of %d members reachable".formatted(running, voters.size());
+    if (mayFail < 0) {
+      String text = "No quorum: %s, %d needed. Writes fail.".formatted(count, running - mayFail);
+      return new Diagnosis(State.DOWN, text, findings, notes);
+    }
+    if (lacksLeader(members)) {
+      String text = "No leader: %s. Writes fail.".formatted(count);
+      return new Diagnosis(State.DOWN, text, findings, notes);
+    }
+    if (members.stream().anyMatch(Diagnosis::hasOtherData)) {
+      String text = "At risk: %s, but their data differs.".formatted(count);
+      return new Diagnosis(State.AT_RISK, text, findings, notes);
+    }
+    if (mayFail == 0 && voters.size() > 1) {
+      String text = "At risk: %s. No further member may fail.".formatted(count);
+      return new Diagnosis(State.AT_RISK, text, findings, notes);
+    }
+    String verdict = anonymousAccess.isPresent() ? "Open to anonymous clients" : "Healthy";
+    String text =
+        voters.size() == 1
+            ? verdict + ": a single member, which may not fail."
+            : verdict + ": %s, %d may fail.".formatted(count, mayFail);
+    return new Diagnosis(State.HEALTHY, text, findings, notes);
+  }
+
+  private static boolean hasOtherData(MemberReport member) {
+    return member.current(Figure.DIFFERS).orElse(0) > 0
+        || member.current(Figure.NO_MAJORITY).orElse(0) > 0;
+  }
+
+  private static boolean lacksLeader(List<MemberReport> members) {
+    List<Role> roles =
+        members.stream().flatMap(one -> one.current().stream()).map(MemberStatus::role).toList();
+    return !roles.isEmpty() && roles.stream().allMatch(Role.NO_LEADER::equals);
+  }
+
+  private static String failures(int count) {
+    return count == 0 ? "no failure" : count == 1 ? "1 failure" : count + " failures";
+  }
+
+  private static String down(MemberReport member) {
+    return "%s is down%s: start it, or repair its machine or network.%s"
+        .formatted(member.title(), because(member), lastStatus(member));
+  }
+
+  private static String lastStatus(MemberReport member) {
+    return member
+        .status()
+        .map(known -> " Its last status is %d s old.".formatted(known.age().toSeconds()))
+        .orElse("");
+  }
+
+  private static List<String> notes(MemberReport member) {
+    List<String> notes = new ArrayList<>();
+    if (member.isLearner()) {
+      notes.add(
+          "%s is a learner: it has no vote and is not counted for the quorum."
+              .formatted(member.title()));
+    }
+    member.gap().ifPresent(gap -> notes.add(note(member, gap)));
+    if (member.current(Figure.CLIENT_CA_UNENFORCED).orElse(0) > 0) {
+      notes.add(
+          ("%s has a trusted CA, but accepts clients without a certificate: to require one, use"
+                  + " https client URLs and --client-cert-auth.")
+              .formatted(member.title()));
+    }
+    if (member.current(Figure.PEER_CA_UNENFORCED).orElse(0) > 0) {
+      notes.add(
+          ("%s has a trusted CA, but accepts peers without a certificate: to require one, use"
+                  + " https peer URLs and --peer-client-cert-auth.")
+              .formatted(member.title()));
+    }
+    return notes;
+  }
+
+  private static String note(MemberReport member, StatusGap gap) {
+    return switch (gap) {
+      case OLDER_VERSION ->
+          "%s runs an older version that publishes no status, so it is not checked in detail."
+              .formatted(member.title());
+      case CLUSTER_OFF ->
+          "conclave.cluster is off, so this member receives no status from the others."
+              + " 'conclavectl doctor' asks them directly.";
+      case NOT_RECEIVED ->
+          ("%s runs, but no current status of it has arrived through Pekko Cluster. That is normal"
+                  + " shortly after a start, or if it has conclave.cluster = off.%s")
+              .formatted(member.title(), lastStatus(member));
+    };
+  }
+
+  private static void checkMember(MemberReport member, List<String> findings) {
+    String name = member.title();
+    if (!member.isStarted()) {
+      findings.add(
+          ("%s was added but never started: start it with --initial-cluster-state existing, or"
+                  + " remove it with 'member remove %s'.")
+              .formatted(name, member.id()));
+      return;
+    }
+    if (member.runs() && !member.contact().problems().isEmpty()) {
+      findings.add(
+          ("%s does not respond at a client URL%s, but it was running a moment ago: check its"
+                  + " process and load, its --advertise-client-urls, and the network.")
+              .formatted(name, because(member)));
+    }
+    member
+        .contact()
+        .clockAhead()
+        .filter(ahead -> ahead.abs().compareTo(CLOCK_OFF_MAX) > 0)
+        .ifPresent(
+            ahead ->
+                findings.add(
+                    "the clock of %s is %d s %s this machine's: synchronize both with NTP."
+                        .formatted(
+                            name,
+                            ahead.abs().toSeconds(),
+                            ahead.isNegative() ? "behind" : "ahead of")));
+    member.current().ifPresent(status -> checkStatus(name, status, findings));
+  }
+
+  private static String because(MemberReport member) {
+    List<String> problems = member.contact().problems();
+    return problems.isEmpty() ? "" : " (" + String.join("; ", problems) + ")";
+  }
+
+  private static void checkStatus(String name, MemberStatus status, List<String> findings) {
+    if (status.role() == Role.NO_LEADER) {
+      findings.add(
+          "%s knows no leader: check that it can reach a quorum of the members at their peer URLs."
+              .formatted(name));
+    }
+    long syncs = status.get(Figure.SYNCS).orElse(0);
+    long syncMicros = status.get(Figure.SYNC_MICROS).orElse(0) / Math.max(1, syncs);
+    if (syncs >= SYNCS_MIN && syncMicros > SYNC_MICROS_MAX) {
+      findings.add(
+          ("the disk of %s takes %d ms for a write on average: give the data directory a faster"
+                  + " disk, or one of its own.")
+              .formatted(name, syncMicros / 1000));
+    }
+    checkStorage(name, status, findings);
+    long seconds = status.get(Figure.CERTIFICATE_SECONDS).orElse(Long.MAX_VALUE);
+    if (seconds < 0) {
+      findings.add("a certificate of %s has expired: replace it.".formatted(name));
+    } else if (seconds < CERTIFICATE_LEFT_MIN.toSeconds()) {
+      findings.add(
+          "a certificate of %s expires in %d days: replace it."
+              .formatted(name, Duration.ofSeconds(seconds).toDays()));
+    }
+  }
+
+  private static void checkStorage(String name, MemberStatus status, List<String> findings) {
+    double heap = heap(status);
+    double quota = quota(status);
+    boolean isFull = refusesKeys(status);
+    String refuses = ", which refuses writes (alarm NOSPACE)";
+    if (heap > FULL || isFull && heap > quota) {
+      findings.add(
+          "the keys use %.0f %% of their memory limit on %s%s: delete some, or give it a larger heap."
+              .formatted(100 * heap, name, isFull && heap > quota ? refuses : ""));
+    }
+    if (quota > FULL || isFull && heap <= quota) {
+      findings.add(
+          ("the keys use %.0f %% of the quota on %s%s: delete some, or restart the members with a"
+                  + " larger --quota-backend-bytes.")
+              .formatted(100 * quota, name, isFull && heap <= quota ? refuses : ""));
+    }
+    if (status.isDiskFull()) {
+      findings.add(
+          "the disk of %s is full, so it refuses writes: delete keys and compact, or enlarge it; no restart is needed."
+              .formatted(name));
+    }
+    if (status.get(Figure.DIFFERS).orElse(0) > 0) {
+      findings.add(
+          ("the data of %s differs from the majority's (alarm CORRUPT), so it serves no keys until"
+                  + " it has fetched their data: keep the other members running, and check its"
+                  + " hardware.")
+              .formatted(name));
+    }
+    if (status.get(Figure.NO_MAJORITY).orElse(0) > 0) {
+      findings.add(
+          ("%s has other data than another member, and no majority agrees (alarm CORRUPT): follow"
+                  + " \"Without a majority\" in docs/agreement.md.")
+              .formatted(name));
+    }
+    long damaged = status.get(Figure.DAMAGED_VALUES).orElse(0);
+    if (damaged > 0) {
+      findings.add(
+          "The disk of %s has damaged values (%d, alarm CORRUPT): check that disk. Unless a peer repairs them, write or delete the keys in its file member/damaged-keys and then compact to the current revision, or restore a backup."
+              .formatted(name, damaged));
+    }
+  }
+
+  /** Whether the keys are near or at one of their limits on some member. */
+  public static boolean isNearlyFull(List<MemberReport> members) {
+    return members.stream()
+        .flatMap(member -> member.current().stream())
+        .anyMatch(status -> refusesKeys(status) || Math.max(heap(status), quota(status)) > FULL);
+  }
+
+  private static boolean refusesKeys(MemberStatus status) {
+    return status.get(Figure.NO_SPACE).orElse(0) > 0 && !status.isDiskFull();
+  }
+
+  private static double heap(MemberStatus status) {
+    return share(status, Figure.KEY_BYTES, Figure.KEY_BYTES_MAX);
+  }
+
+  private static double quota(MemberStatus status) {
+    return share(status, Figure.DATA_BYTES, Figure.QUOTA_BYTES);
+  }
+
+  /** Returns the used share of a limit, or 0 if the member has no such limit. */
+  private static double share(MemberStatus status, Figure used, Figure limit) {
+    long max = status.get(limit).orElse(0);
+    return max > 0 ? (double) status.get(used).orElse(0) / max : 0;
+  }
+
+  private static void compare(List<MemberReport> members, List<String> findings) {
+    Set<String> versions =
+        members.stream()
+            .flatMap(member -> member.current().stream())
+            .map(MemberStatus::version)
+            .filter(version -> !version.isEmpty())
+            .collect(Collectors.toCollection(TreeSet::new));
+    if (versions.size() > 1) {
+      findings.add(
+          "the members run different versions (%s): upgrade the older ones, one after the other."
+              .formatted(String.join(", ", versions)));
+    }
+    for (MemberReport member : members) {
+      long lag = lag(member, members).orElse(0);
+      if (lag > LAG_MAX) {
+        findings.add(
+            "%s is %d changes behind: check whether its processor, disk or network is too slow."
+                .formatted(member.title(), lag));
+      }
+    }
+  }
+
+  /**
+   * Returns how many entries a member is behind: those that the leader has not replicated to it,
+   * plus those that it has not applied. The indexes of different members are compared only while
+   * there is no leader, because their statuses were measured at different times.
+   */
+  public static OptionalLong lag(MemberReport member, List<MemberReport> members) {
+    OptionalLong applied = member.current(Figure.APPLIED_INDEX);
+    if (applied.isEmpty()) {
+      return applied;
+    }
+    if (lacksLeader(members)) {
+      long newest =
+          members.stream()
+              .flatMapToLong(one -> one.current(Figure.APPLIED_INDEX).stream())
+              .max()
+              .orElseThrow();
+      return OptionalLong.of(newest - applied.getAsLong());
+    }
+    Optional<MemberStatus> leader =
+        members.stream()
+            .flatMap(one -> one.current().stream())
+            .filter(status -> status.role() == Role.LEADER)
+            .max(Comparator.comparingLong(status -> status.get(Figure.TERM).orElse(0)));
+    if (leader.isEmpty()) {
+      return OptionalLong.empty();
+    }
+    long unapplied = member.current(Figure.COMMIT_INDEX).orElse(0) - applied.getAsLong();
+    long unreplicated = leader.get().peerLag().getOrDefault(MemberId.parse(member.id()), 0L);
+    return OptionalLong.of(Math.max(0, unapplied) + unreplicated);
+  }
+
+  /** Returns the state as it is written in JSON, such as {@code at risk}. */
+  public String stateName() {
+    return state.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+}

@@ -1,0 +1,81 @@
+package io.conclave.diagnosis;
+
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.StatusGap;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Everything that is known about one member, as input to {@link Diagnosis}.
+ *
+ * @param name the member's name; empty if it has never started
+ * @param isLearner whether the member has no vote
+ * @param runs whether the member responded, or another member is in contact with it
+ * @param status the newest known status, which may be old
+ * @param gap the reason if the status is missing, incomplete or out of date
+ * @param anonymousAccess the member's {@link AccessWarning}, if it was asked and has one
+ */
+public record MemberReport(
+    String id,
+    String name,
+    boolean isLearner,
+    boolean runs,
+    Optional<KnownStatus> status,
+    Optional<StatusGap> gap,
+    Contact contact,
+    Optional<String> anonymousAccess) {
+
+  /**
+   * The result of a request to the member's client URLs.
+   *
+   * @param url the first URL that responded; empty if none did
+   * @param problems one error message for each URL that failed
+   * @param clockAhead how far the member's clock is ahead of this machine's, to about a second
+   */
+  public record Contact(String url, List<String> problems, Optional<Duration> clockAhead) {
+    /** No request was sent. */
+    public static final Contact NONE = new Contact("", List.of(), Optional.empty());
+
+    public boolean responded() {
+      return !url.isEmpty();
+    }
+
+    /** Whether requests were sent, and all of them failed. */
+    public boolean failed() {
+      return !responded() && !problems.isEmpty();
+    }
+  }
+
+  public boolean isStarted() {
+    return !name.isEmpty();
+  }
+
+  /** Returns the name to display: the member's name, or its id if it has never started. */
+  public String title() {
+    return isStarted() ? name : id;
+  }
+
+  /** Returns the status if the member runs and the status is young enough to judge it by. */
+  public Optional<MemberStatus> current() {
+    return status.filter(known -> runs && known.isCurrent()).map(KnownStatus::status);
+  }
+
+  /** Returns a figure of the {@link #current} status. */
+  public OptionalLong current(Figure figure) {
+    return current().map(known -> known.get(figure)).orElse(OptionalLong.empty());
+  }
+
+  /** Returns a figure of the newest status, however old that is. */
+  public OptionalLong lastKnown(Figure figure) {
+    return status.map(known -> known.status().get(figure)).orElse(OptionalLong.empty());
+  }
+
+  /** Returns the last known version; empty if there is none. */
+  public String version() {
+    return status.map(known -> known.status().version()).orElse("");
+  }
+}

@@ -1,0 +1,208 @@
+package io.conclave.diagnosis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.cluster.StatusGap;
+import io.conclave.diagnosis.Diagnosis.State;
+import io.conclave.diagnosis.MemberReport.Contact;
+import io.conclave.raft.core.MemberId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The headline and the advice for operators. */
+final class DiagnosisTest {
+  private static final Contact REFUSED =
+      new Contact("", List.of("http://c: Connection refused"), Optional.empty());
+
+  @Test
+  void allOfThreeAreWell() {
+    assertEquals(
+        new Diagnosis(
+            State.HEALTHY, "Healthy: 3 of 3 members reachable, 1 may fail.", List.of(), List.of()),
+        Diagnosis.of(well(3)));
+  }
+
+  @Test
+  void oneOfThreeIsDown() {
+    Diagnosis diagnosis = Diagnosis.of(with(well(2), withoutStatus("c", "infra3", false, REFUSED)));
+    assertEquals(State.AT_RISK, diagnosis.state());
+    assertEquals(
+        "At risk: 2 of 3 members reachable. No further member may fail.", diagnosis.headline());
+    assertEquals(
+        List.of(
+            "infra3 is down (http://c: Connection refused): start it, or repair its machine or"
+                + " network."),
+        diagnosis.findings());
+  }
+
+  @Test
+  void aRunningLearnerIsNoProblemAndDoesNotCountForTheQuorum() {
+    assertEquals(
+        new Diagnosis(
+            State.HEALTHY,
+            "Healthy: 3 of 3 members reachable, 1 may fail.",
+            List.of(),
+            List.of("spare is a learner: it has no vote and is not counted for the quorum.")),
+        Diagnosis.of(with(well(3), learner(true))));
+  }
+
+  @Test
+  void aLearnerThatIsDownIsReportedButLeavesTheClusterHealthy() {
+    Diagnosis diagnosis = Diagnosis.of(with(well(1), learner(false)));
+    assertEquals(State.HEALTHY, diagnosis.state());
+    assertEquals(
+        List.of("the learner spare is down: start it, or repair its machine or network."),
+        diagnosis.findings());
+  }
+
+  private static MemberReport learner(boolean runs) {
+    return new MemberReport(
+        "f",
+        "spare",
+        true,
+        runs,
+        Optional.empty(),
+        Optional.empty(),
+        Contact.NONE,
+        Optional.empty());
+  }
+
+  @Test
+  void twoOfThreeAreDown() {
+    Diagnosis diagnosis =
+        Diagnosis.of(
+            List.of(
+                running(1, status(Role.NO_LEADER, 100, 100, Map.of()), 0),
+                withoutStatus("b", "infra2", false, Contact.NONE),
+                withoutStatus("c", "infra3", false, Contact.NONE)));
+    assertEquals(State.DOWN, diagnosis.state());
+    assertEquals(
+        "No quorum: 1 of 3 members reachable, 2 needed. Writes fail.", diagnosis.headline());
+    assertTrue(diagnosis.findings().get(2).contains("\"Quorum lost for good\" in docs/backup.md"));
+  }
+
+  /** Such a member has no vote. */
+  @Test
+  void aMemberThatNeverStartedDoesNotCount() {
+    Diagnosis diagnosis = Diagnosis.of(with(well(3), withoutStatus("d", "", false, Contact.NONE)));
+    assertEquals("Healthy: 3 of 3 members reachable, 1 may fail.", diagnosis.headline());
+    assertEquals(1, diagnosis.findings().size());
+    assertTrue(diagnosis.findings().getFirst().startsWith("d was added but never started"));
+  }
+
+  @Test
+  void fourAreNoBetterThanThree() {
+    assertEquals(
+        List.of("4 members tolerate 1 failure, as 3 would: an odd number is better."),
+        Diagnosis.of(well(4)).findings());
+  }
+
+  @Test
+  void aMemberThatItsPeersReachIsNotDown() {
+    Diagnosis diagnosis = Diagnosis.of(with(well(2), withoutStatus("c", "infra3", true, REFUSED)));
+    assertEquals(State.HEALTHY, diagnosis.state());
+    assertTrue(diagnosis.findings().getFirst().startsWith("infra3 does not respond at a client"));
+  }
+
+  @Test
+  void aMemberOfAnOlderVersionGetsANoteAndNoFinding() {
+    Diagnosis diagnosis =
+        Diagnosis.of(with(well(2), withoutStatus("c", "infra3", true, Contact.NONE)));
+    assertEquals(State.HEALTHY, diagnosis.state());
+    assertEquals(List.of(), diagnosis.findings());
+    assertTrue(diagnosis.notes().getFirst().startsWith("infra3 runs an older version"));
+  }
+
+  @Test
+  void aTrustedCaThatIsNotEnforcedGetsANote() {
+    Map<Figure, Long> figures =
+        Map.of(Figure.CLIENT_CA_UNENFORCED, 1L, Figure.PEER_CA_UNENFORCED, 0L);
+    var open = new MemberStatus(Role.FOLLOWER, "1", figures, Map.of());
+    Diagnosis diagnosis = Diagnosis.of(with(well(2), running(3, open, 0)));
+    assertEquals(List.of(), diagnosis.findings());
+    assertEquals(1, diagnosis.notes().size());
+    assertTrue(diagnosis.notes().getFirst().contains("accepts clients without a certificate"));
+  }
+
+  @Test
+  void anOldStatusIsNotJudged() {
+    MemberStatus lost = status(Role.NO_LEADER, 100, 100, Map.of());
+    assertEquals(1, Diagnosis.of(with(well(2), running(3, lost, 1))).findings().size());
+    assertEquals(List.of(), Diagnosis.of(with(well(2), running(3, lost, 60))).findings());
+  }
+
+  @Test
+  void theAgeOfAStatusDoesNotCountAsLag() {
+    List<MemberReport> members =
+        List.of(
+            running(1, status(Role.LEADER, 90_000, 90_000, Map.of(new MemberId(3), 5000L)), 0),
+            running(2, status(Role.FOLLOWER, 50_000, 50_000, Map.of()), 2),
+            running(3, status(Role.FOLLOWER, 50_000, 49_990, Map.of()), 2));
+    assertEquals(
+        List.of(0L, 0L, 5010L),
+        members.stream().map(one -> Diagnosis.lag(one, members).orElseThrow()).toList());
+  }
+
+  private static MemberStatus status(
+      Role role, long commit, long applied, Map<MemberId, Long> lag) {
+    return new MemberStatus(
+        role, "1", Map.of(Figure.COMMIT_INDEX, commit, Figure.APPLIED_INDEX, applied), lag);
+  }
+
+  private static MemberReport running(int id, MemberStatus status, int ageSeconds) {
+    var known = new KnownStatus(status, Duration.ofSeconds(ageSeconds));
+    return new MemberReport(
+        "" + id,
+        "infra" + id,
+        false,
+        true,
+        Optional.of(known),
+        Optional.empty(),
+        Contact.NONE,
+        Optional.empty());
+  }
+
+  private static MemberReport withoutStatus(String id, String name, boolean runs, Contact contact) {
+    return new MemberReport(
+        id,
+        name,
+        false,
+        runs,
+        Optional.empty(),
+        Optional.of(StatusGap.OLDER_VERSION),
+        contact,
+        Optional.empty());
+  }
+
+  private static List<MemberReport> well(int count) {
+    return IntStream.rangeClosed(1, count)
+        .mapToObj(id -> running(id, status(Role.FOLLOWER, 100, 100, Map.of()), 0))
+        .toList();
+  }
+
+  private static List<MemberReport> with(List<MemberReport> members, MemberReport more) {
+    return Stream.concat(members.stream(), Stream.of(more)).toList();
+  }
+
+  @Test
+  void membersWithDifferentDataAreAtRisk() {
+    for (Figure figure : List.of(Figure.DIFFERS, Figure.NO_MAJORITY)) {
+      MemberReport other =
+          running(3, new MemberStatus(Role.FOLLOWER, "", Map.of(figure, 1L), Map.of()), 0);
+      Diagnosis diagnosis = Diagnosis.of(with(well(2), other));
+      assertEquals(
+          "At risk: 3 of 3 members reachable, but their data differs.", diagnosis.headline());
+      assertTrue(diagnosis.findings().getFirst().contains("alarm CORRUPT"));
+    }
+  }
+}

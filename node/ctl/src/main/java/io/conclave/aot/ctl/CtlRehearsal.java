@@ -1,0 +1,162 @@
+package io.conclave.aot.ctl;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.conclave.client.DnsCache;
+import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.process.Console;
+import io.conclave.node.log.LogbackFile;
+import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The training run for the AOT cache with which the launcher starts {@code conclavectl}
+ * (docs/adr/0005-aot-cache.md). The build runs typical commands against a stub member. Only startup
+ * speed depends on it.
+ */
+final class CtlRehearsal {
+  private static final int DATA = 0;
+  private static final int HEADERS = 1;
+  private static final int SETTINGS = 4;
+  private static final int END_STREAM = 1;
+  private static final int END_HEADERS = 4;
+
+  private static final String NODE =
+      "{\"key\":\"/a\",\"value\":\"1\",\"modifiedIndex\":5,\"createdIndex\":4}";
+
+  private static final List<String> COMMANDS =
+      List.of(
+          "get /a",
+          "get --quorum -o json /a",
+          "get -o extended /a",
+          "set /a 1 --ttl 5 --swap-with-value 2",
+          "mk /a 1",
+          "update /a 1",
+          "mkdir /a",
+          "rm /a",
+          "ls --recursive --sort -p /",
+          "watch --after-index 3 /a",
+          "exec-watch /a",
+          "get",
+          "get --nosuch",
+          "put a 1 --command-timeout 5s --prev-kv",
+          "get a --prefix -w json",
+          "get a --prefix --limit 1 -w fields",
+          "del a",
+          "txn",
+          "lease list",
+          "member list -w table",
+          "endpoint status",
+          "history a",
+          "du",
+          "put --help",
+          "--help");
+
+  private CtlRehearsal() {}
+
+  /** Starts the stub and runs the commands. An exception here would also occur in real use. */
+  public static void main(String[] words) throws IOException {
+    DnsCache.shorten();
+    LogbackFile.selectForCommand();
+    try (var server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        var nowhere = new PrintStream(PrintStream.nullOutputStream(), false, UTF_8)) {
+      String url = "http://127.0.0.1:" + server.getLocalPort();
+      Thread.ofPlatform().daemon().start(() -> serve(server, url));
+      for (String command : COMMANDS) {
+        var in = new ByteArrayInputStream("value\n".getBytes(UTF_8));
+        Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", url);
+        Conclavectl.run(List.of(command.split(" ")), new Console(in, nowhere, nowhere, variables));
+      }
+    }
+  }
+
+  private static void serve(ServerSocket server, String url) {
+    while (!server.isClosed()) {
+      try (Socket client = server.accept()) {
+        var in = new BufferedReader(new InputStreamReader(client.getInputStream(), ISO_8859_1));
+        String first = in.readLine();
+        if (first.startsWith("PRI ")) {
+          serveGrpc(in, new DataOutputStream(client.getOutputStream()));
+          continue;
+        }
+        int length = 0;
+        for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
+          if (line.startsWith("Content-Length: ")) {
+            length = Integer.parseInt(line.substring("Content-Length: ".length()));
+          }
+        }
+        in.skip(length);
+        client.getOutputStream().write(response(first, url).getBytes(ISO_8859_1));
+      } catch (IOException ended) {
+        // The client closed the connection, or the training run has ended.
+      }
+    }
+  }
+
+  /** Responds to each gRPC call of a connection with a message that has only an empty header. */
+  private static void serveGrpc(BufferedReader in, DataOutputStream out) throws IOException {
+    in.skip("\r\nSM\r\n\r\n".length()); // the rest of the preface
+    frame(out, SETTINGS, 0, 0, "");
+    while (true) {
+      int length = number(in, 3);
+      int type = number(in, 1);
+      int flags = number(in, 1);
+      int stream = number(in, 4);
+      in.skip(length);
+      if (type == DATA && flags == END_STREAM) {
+        frame(out, HEADERS, END_HEADERS, stream, "\210"); // :status 200
+        frame(out, DATA, 0, stream, "\0\0\0\0\2\n\0");
+        frame(out, HEADERS, END_HEADERS | END_STREAM, stream, "\0\13grpc-status\1" + "0");
+      }
+    }
+  }
+
+  private static int number(BufferedReader in, int bytes) throws IOException {
+    int number = 0;
+    for (int i = 0; i < bytes; i++) {
+      int next = in.read();
+      if (next < 0) {
+        throw new EOFException();
+      }
+      number = number << 8 | next;
+    }
+    return number;
+  }
+
+  private static void frame(DataOutputStream out, int type, int flags, int stream, String payload)
+      throws IOException {
+    out.writeInt(payload.length() << 8 | type);
+    out.write(flags);
+    out.writeInt(stream);
+    out.writeBytes(payload);
+  }
+
+  private static String response(String request, String url) {
+    String body =
+        request.startsWith("GET /v2/members")
+            ? "{\"members\":[{\"id\":\"1\",\"name\":\"a\",\"peerURLs\":[],\"clientURLs\":[\""
+                + url
+                + "\"]}]}"
+            : request.contains("recursive=true")
+                ? "{\"action\":\"get\",\"node\":{\"dir\":true,\"nodes\":[" + NODE + "]}}"
+                : "{\"action\":\"set\",\"node\":" + NODE + ",\"prevNode\":" + NODE + "}";
+    return "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nX-Etcd-Index: 5\r\n"
+        + "X-Etcd-Cluster-Id: 1\r\n"
+        + "Transfer-Encoding: chunked\r\n\r\n"
+        + Integer.toHexString(body.length())
+        + "\r\n"
+        + body
+        + "\r\n0\r\n\r\n";
+  }
+}

@@ -1,0 +1,135 @@
+package io.conclave.ctl.operator;
+
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.http.Cluster;
+import io.conclave.ctl.http.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.syntax.Arguments;
+import io.conclave.diagnosis.Diagnosis;
+import io.conclave.diagnosis.MemberReport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Implements {@code doctor}: queries all members of a cluster and prints its {@link Diagnosis}. */
+public final class Doctor {
+  /** A member counts a peer as silent after five seconds; the rest is a margin. */
+  private static final Duration PEERS_NOTICE_WITHIN = Duration.ofSeconds(8);
+
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
+
+  private final Console console;
+  private final Cluster cluster;
+
+  public Doctor(Arguments arguments, Console console) throws Failure {
+    this.console = console;
+    this.cluster = Cluster.given(arguments, console, ErrorFormat.IN_DETAIL);
+    cluster.removeDeadline();
+  }
+
+  /**
+   * Prints the diagnosis and the findings.
+   *
+   * @throws Failure with status {@link Failure#UNHEALTHY} if there is any finding
+   */
+  public void run() throws Failure {
+    List<String> findings = endpoints();
+    List<MemberReport> members = members(findings);
+    List<String> notes = List.of();
+    if (!members.isEmpty()) {
+      Diagnosis diagnosis = Diagnosis.of(members);
+      console.out().println(diagnosis.headline());
+      findings.addAll(0, diagnosis.findings());
+      if (Diagnosis.isNearlyFull(members)) {
+        findings.add(diagnosis.findings().size(), largestPrefix());
+      }
+      notes = diagnosis.notes();
+    }
+    findings.forEach(console.out()::println);
+    notes.forEach(note -> console.out().println("note: " + note));
+    if (!findings.isEmpty()) {
+      throw new Failure(Failure.UNHEALTHY, "");
+    }
+  }
+
+  /** The members' diagnosis needs no credentials, so it names no keys. This request does. */
+  private String largestPrefix() {
+    String reason = "no key may be read";
+    try {
+      Optional<LargestPrefix> found = LargestPrefix.find(cluster);
+      if (found.isPresent()) {
+        return found.get().finding();
+      }
+    } catch (Failure refused) {
+      reason = refused.getMessage().lines().findFirst().orElse("").replaceFirst("^Error: +", "");
+    }
+    return "the largest prefix is unknown (%s): run 'conclavectl du' as a user who may read all keys."
+        .formatted(reason);
+  }
+
+  /** Checks the given endpoints, and returns the findings about them. */
+  private List<String> endpoints() throws Failure {
+    List<String> findings = new ArrayList<>();
+    Set<String> responded = new HashSet<>();
+    Map<String, String> unreachable = new LinkedHashMap<>();
+    for (String url : cluster.list(",").split(",")) {
+      // A URL without a port expands to two endpoints; one response is enough.
+      String host = url.replaceFirst(":(80|443|2379)$", "");
+      try {
+        Response version = cluster.sendTo(url, Request.get("/version"));
+        responded.add(host);
+        if (!version.body().utf8().contains("\"etcdserver\"")) {
+          findings.add(url + " is not a member of a cluster: remove it from --endpoints.");
+        }
+      } catch (IOException silent) {
+        String why = silent.getMessage().replace(url + ": ", "");
+        unreachable.put(host, "the endpoint %s does not respond (%s).".formatted(url, why));
+      }
+    }
+    unreachable.keySet().removeAll(responded);
+    if (!responded.isEmpty() && cluster.usesDefaults()) {
+      unreachable.clear(); // Most members listen on only one of the default endpoints.
+    }
+    findings.addAll(unreachable.values());
+    return findings;
+  }
+
+  /**
+   * Returns the members' reports, or none if the member list is unavailable and a finding already
+   * exists.
+   */
+  private List<MemberReport> members(List<String> findings) throws Failure {
+    try {
+      return settledReports();
+    } catch (Failure silent) {
+      if (findings.isEmpty()) {
+        throw silent;
+      }
+      return List.of();
+    }
+  }
+
+  /**
+   * Returns the members' reports. The peers of a member that has just stopped still count it as
+   * reachable, so this asks again until they must have noticed.
+   */
+  private List<MemberReport> settledReports() throws Failure {
+    long deadline = System.nanoTime() + PEERS_NOTICE_WITHIN.toNanos();
+    while (true) {
+      boolean isLast = System.nanoTime() - deadline >= 0;
+      List<MemberReport> members = Reports.ofAll(cluster);
+      if (isLast || members.stream().noneMatch(one -> one.runs() && one.contact().failed())) {
+        return members;
+      }
+      Console.pause(RETRY_INTERVAL);
+    }
+  }
+}

@@ -1,0 +1,178 @@
+package io.conclave.ctl.operator;
+
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.cluster.StatusGap;
+import io.conclave.ctl.http.Cluster;
+import io.conclave.ctl.http.Json;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v2.MemberCommands;
+import io.conclave.diagnosis.AccessWarning;
+import io.conclave.diagnosis.Diagnosis;
+import io.conclave.diagnosis.MemberReport;
+import io.conclave.diagnosis.MemberReport.Contact;
+import io.conclave.raft.core.MemberId;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Builds a {@link MemberReport} for each member of a cluster from {@code /v2/stats/cluster}. Any
+ * one response has the status of all members. Every member is asked nevertheless, which tests its
+ * client URLs and its clock, and covers both sides of a network partition.
+ */
+final class Reports {
+  private static final Set<String> RUNNING_ROLES = Set.of("leader", "follower", "learner");
+
+  /**
+   * The result of asking one member.
+   *
+   * @param cluster the response; {@link Json#NONE} if there is none, or the member lacks the route
+   */
+  record Reply(String id, String name, Contact contact, Json cluster) {
+    /** Returns what this response says about the member with this id. */
+    Stream<Json> about(String member) {
+      return cluster.at("members").items().stream()
+          .filter(entry -> entry.at("id").text().equals(member));
+    }
+  }
+
+  private Reports() {}
+
+  /** Asks all members in parallel, so that the timeouts of unresponsive members do not add up. */
+  static List<MemberReport> ofAll(Cluster cluster) throws Failure {
+    List<Json> members = MemberCommands.members(cluster);
+    Reply[] replies = new Reply[members.size()];
+    List<Thread> threads = new ArrayList<>();
+    for (int i = 0; i < replies.length; i++) {
+      int at = i;
+      threads.add(Thread.ofVirtual().start(() -> replies[at] = ask(members.get(at), cluster)));
+    }
+    try {
+      for (Thread thread : threads) {
+        thread.join();
+      }
+    } catch (InterruptedException ended) {
+      throw new Failure(Failure.REFUSED, "interrupted");
+    }
+    return merge(List.of(replies));
+  }
+
+  private static Reply ask(Json member, Cluster cluster) {
+    String id = member.at("id").text();
+    String name = member.at("name").text();
+    List<String> problems = new ArrayList<>();
+    for (String url : member.at("clientURLs").texts()) {
+      try {
+        Response response = cluster.sendTo(url, Request.get(Diagnosis.PATH));
+        int status = response.status();
+        if (status == 200 || status == 404) {
+          Json body = status == 200 ? Json.parse(response.body()) : Json.NONE;
+          return new Reply(id, name, new Contact(url, problems, clockAhead(response)), body);
+        }
+        problems.add(url + " responds with " + status + ": " + response.body().utf8().strip());
+      } catch (IOException | Failure failure) {
+        problems.add(failure.getMessage());
+      }
+    }
+    return new Reply(id, name, new Contact("", problems, Optional.empty()), Json.NONE);
+  }
+
+  /** Combines the replies of all members. The youngest status of each member is used. */
+  static List<MemberReport> merge(List<Reply> replies) {
+    return replies.stream().map(reply -> report(reply, replies)).toList();
+  }
+
+  private static MemberReport report(Reply own, List<Reply> replies) {
+    List<Json> entries = replies.stream().flatMap(reply -> reply.about(own.id())).toList();
+    boolean responded = own.contact().responded();
+    boolean runs =
+        responded
+            || entries.stream().anyMatch(one -> RUNNING_ROLES.contains(one.at("role").text()));
+    Optional<KnownStatus> status;
+    Optional<StatusGap> gap;
+    if (responded && own.about(own.id()).noneMatch(Reports::hasStatus)) {
+      status = own.about(own.id()).findFirst().map(entry -> statusOfOlderVersion(entry, own));
+      gap = Optional.of(StatusGap.OLDER_VERSION);
+    } else {
+      status =
+          Stream.concat(own.about(own.id()), entries.stream())
+              .filter(Reports::hasStatus)
+              .map(Reports::status)
+              .min(Comparator.comparing(KnownStatus::age));
+      boolean isCurrent = status.filter(KnownStatus::isCurrent).isPresent();
+      gap = isCurrent ? Optional.empty() : Optional.of(StatusGap.NOT_RECEIVED);
+    }
+    // A voter never becomes a learner again, so a response that shows the promotion is the newest.
+    boolean isLearner =
+        !entries.isEmpty() && entries.stream().allMatch(one -> one.at("isLearner").isTrue());
+    Optional<String> anonymousAccess =
+        Optional.of(own.cluster().at(AccessWarning.FIELD).text()).filter(text -> !text.isEmpty());
+    return new MemberReport(
+        own.id(), own.name(), isLearner, runs, status, gap, own.contact(), anonymousAccess);
+  }
+
+  private static boolean hasStatus(Json entry) {
+    return entry.at("status").isObject();
+  }
+
+  private static KnownStatus status(Json entry) {
+    Json status = entry.at("status");
+    Map<MemberId, Long> peerLag = new HashMap<>();
+    for (Map.Entry<String, Json> lag : status.at("peerLag").fields().entrySet()) {
+      if (lag.getKey().matches("[0-9a-f]{1,16}")) {
+        peerLag.put(MemberId.parse(lag.getKey()), lag.getValue().number());
+      }
+    }
+    Role role = Role.of(status.at("role").text());
+    return new KnownStatus(
+        new MemberStatus(role, entry.at("version").text(), figures(status), peerLag),
+        Duration.ofMillis(status.at("ageMillis").number()));
+  }
+
+  /** An older version reports only its role, version, free disk space and memory. */
+  private static KnownStatus statusOfOlderVersion(Json entry, Reply own) {
+    boolean knowsLeader =
+        own.cluster().at("members").items().stream()
+            .anyMatch(one -> one.at("role").text().equals("leader"));
+    Role role = knowsLeader ? Role.of(entry.at("role").text()) : Role.NO_LEADER;
+    Map<Figure, Long> figures = figures(entry);
+    figures.put(Figure.TERM, own.cluster().at("term").number());
+    return new KnownStatus(
+        new MemberStatus(role, entry.at("version").text(), figures, Map.of()), Duration.ZERO);
+  }
+
+  private static Map<Figure, Long> figures(Json object) {
+    Map<Figure, Long> figures = new EnumMap<>(Figure.class);
+    object
+        .fields()
+        .forEach((key, value) -> Figure.of(key).ifPresent(one -> figures.put(one, value.number())));
+    return figures;
+  }
+
+  private static Optional<Duration> clockAhead(Response response) {
+    try {
+      String date = response.headers().getOrDefault("date", "");
+      Instant there = ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
+      return Optional.of(Duration.between(Instant.now(), there));
+    } catch (DateTimeParseException none) {
+      return Optional.empty();
+    }
+  }
+}

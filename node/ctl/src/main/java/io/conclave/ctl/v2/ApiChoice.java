@@ -1,0 +1,167 @@
+package io.conclave.ctl.v2;
+
+import io.conclave.ctl.http.Cluster;
+import io.conclave.ctl.http.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.Words;
+import io.conclave.ctl.syntax.Arguments;
+import io.conclave.ctl.syntax.Command;
+import io.conclave.ctl.syntax.Option;
+import io.conclave.ctl.syntax.V3Spellings;
+import io.conclave.ctl.v3.Root;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decides whether a command line is one of etcdctl 2 or of etcdctl 3. {@code ETCDCTL_API} decides
+ * for the commands that both have. Without it, v3 gets the command lines that only it accepts, and
+ * those that both accept if the server does not serve v2.
+ */
+public final class ApiChoice {
+  /** The global flags of v3 that take a value, apart from those that v2 has too. */
+  private static final Set<String> V3_FLAGS_WITH_VALUE =
+      Set.of(
+          "cacert",
+          "cert",
+          "key",
+          "user",
+          "password",
+          "w",
+          "write-out",
+          "d",
+          "discovery-srv-name",
+          "command-timeout",
+          "dial-timeout",
+          "keepalive-time",
+          "keepalive-timeout");
+
+  private static final List<String> V3_TLS_VARIABLES =
+      List.of("ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
+
+  private ApiChoice() {}
+
+  /** Returns whether the user has left the choice of the API to the command. */
+  static boolean isAutomatic(Console console) {
+    return console.variable("ETCDCTL_API").isEmpty();
+  }
+
+  /**
+   * Returns the v3 command line to run instead of a valid one of v2. The server is asked before the
+   * command starts, so that nothing is prompted for or changed twice.
+   */
+  public static Optional<List<String>> insteadOfV2(
+      List<String> words, Arguments arguments, Console console) throws Failure {
+    if (!isAutomatic(console) || !isShared(arguments) || !needsV3(arguments, console)) {
+      return Optional.empty();
+    }
+    List<String> line = new ArrayList<>(words);
+    if (arguments.command().orElseThrow() == Command.LOCK && arguments.positional().size() > 1) {
+      int child = words.size() - arguments.positional().size() + 1;
+      if (!words.subList(0, child + 1).contains("--")) {
+        line.add(child, "--"); // v3 would take the child's options for its own
+      }
+    }
+    return Optional.of(line).filter(Root::accepts);
+  }
+
+  private static boolean isShared(Arguments arguments) {
+    if (arguments.command().isEmpty() || arguments.is(Option.HELP)) {
+      return false;
+    }
+    return switch (arguments.command().get()) {
+      case MEMBER_ADD, MEMBER_UPDATE -> false; // v3 needs --peer-urls, and these work without v2
+      default -> Root.COMMANDS.contains(arguments.topic().split(" ")[0]);
+    };
+  }
+
+  private static boolean needsV3(Arguments arguments, Console console) throws Failure {
+    if (arguments
+        .text(Option.ENDPOINTS, "ETCDCTL_ENDPOINTS", console)
+        .matches("(.*,)?unixs?:/.*")) {
+      return true;
+    }
+    boolean isAboutKeys = arguments.command().orElseThrow().group().isEmpty();
+    Cluster cluster =
+        Cluster.given(
+            arguments.without(Option.USERNAME).without(Option.DEBUG),
+            console,
+            isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT);
+    Optional<Boolean> lacksV2 = cluster.lacksV2();
+    // etcd 3's guides add the role root, which v2 always refuses.
+    boolean addsRoot =
+        arguments.command().orElseThrow() == Command.ROLE_ADD
+            && arguments.positional().equals(List.of("root"));
+    if (addsRoot && lacksV2.isPresent() && cluster.reportsV3()) {
+      return true;
+    }
+    return lacksV2.orElseGet(
+        () -> V3_TLS_VARIABLES.stream().anyMatch(name -> !console.variable(name).isEmpty()));
+  }
+
+  public static boolean isV3(List<String> words, Console console) throws Failure {
+    List<String> names = names(words);
+    String first = names.isEmpty() ? "" : names.getFirst();
+    if (Root.OWN_COMMANDS.contains(first)) {
+      return true;
+    }
+    boolean inV2 = Command.firstWords().contains(first);
+    boolean inV3 = Root.COMMANDS.contains(inV2 ? first : Root.expanded(first));
+    String version = console.variable("ETCDCTL_API");
+    return switch (version) {
+      case "2" -> false;
+      case "3" -> inV3 || !inV2;
+      case "" -> inV3 && (!inV2 || isOnlyValidInV3(words, names));
+      default ->
+          throw Failure.usage(
+              "unsupported API version " + version + ": ETCDCTL_API must be 2 or 3");
+    };
+  }
+
+  /** Parses a command line that is not one of v3. */
+  public static Arguments parseV2(List<String> words, Console console) throws Failure {
+    List<String> names = names(words);
+    boolean isShared = names.isEmpty() || Root.COMMANDS.contains(names.getFirst());
+    boolean isStrict = isShared || console.variable("ETCDCTL_API").equals("2");
+    return Arguments.parse(
+        isStrict ? words : V3Spellings.translate(words, names.getFirst(), console));
+  }
+
+  private static boolean isOnlyValidInV3(List<String> words, List<String> names) {
+    try {
+      Arguments.parse(words);
+      return false;
+    } catch (Failure notV2) {
+      boolean isGroup = Command.named(names.getFirst()).isEmpty() && names.size() > 1;
+      return isGroup && Command.named(String.join(" ", names)).isEmpty()
+          ? Root.hasSubcommand(names.getFirst(), names.getLast())
+          : Words.areText(words) && Root.accepts(words);
+    }
+  }
+
+  /** Returns the first two words that are no flags, values of global flags, or {@code help}. */
+  private static List<String> names(List<String> words) {
+    List<String> names = new ArrayList<>();
+    for (int i = 0; i < words.size() && names.size() < 2; i++) {
+      String word = words.get(i);
+      if (word.startsWith("-")) {
+        i += takesValue(word.substring(word.startsWith("--") ? 2 : 1)) ? 1 : 0;
+      } else if (!word.equals("help")) {
+        names.add(word);
+      }
+    }
+    return names;
+  }
+
+  /** Returns whether a v2 option or a global v3 flag of this name takes a value. */
+  public static boolean takesValue(String flag) {
+    for (Option option : Option.values()) {
+      if (option.isNamed(flag)) {
+        return !option.isSwitch();
+      }
+    }
+    return V3_FLAGS_WITH_VALUE.contains(flag);
+  }
+}

@@ -1,0 +1,100 @@
+package io.conclave.ctl.v3;
+
+import io.conclave.client.ClusterClient;
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.process.Failure;
+import io.conclave.diagnosis.AccessWarning;
+import io.conclave.diagnosis.Diagnosis;
+import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.Message;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code auth} and its commands. */
+@Command(
+    name = "auth",
+    description = "enable, disable or show authentication",
+    subcommands = {AuthGroup.Enable.class, AuthGroup.Disable.class, AuthGroup.Status.class})
+final class AuthGroup {
+  /** A command of this group. */
+  abstract static class AuthCommand extends AdminCommand {
+    @Parameters(hidden = true)
+    List<String> arguments = new ArrayList<>();
+
+    final Message send(String method) throws Failure {
+      requireCount(arguments, 0, "auth " + spec.name() + " command does not accept any arguments");
+      return call("Auth/" + method, method + "Request");
+    }
+  }
+
+  @Command(name = "enable", description = "require authentication; the user root must exist")
+  static final class Enable extends AuthCommand {
+    @Override
+    void run() throws Failure {
+      try {
+        send("AuthEnable");
+      } catch (CallFailure failure) {
+        if (!failure.is(EtcdError.ROOT_ROLE_MISSING)) {
+          throw failure;
+        }
+        grantRootRole();
+        send("AuthEnable");
+      }
+      printLines("Authentication Enabled");
+      console().out().flush();
+      warnOfAnonymousAccess();
+    }
+
+    /** If v2 has already enabled authentication, its role guest keeps its effect. */
+    private void warnOfAnonymousAccess() throws Failure {
+      Optional<ClusterClient> http = client().http();
+      try {
+        if (http.isPresent()) {
+          AccessWarning.line(http.get().send(Request.get(Diagnosis.PATH)))
+              .ifPresent(console().err()::println);
+        }
+      } catch (IOException onlyGrpc) {
+        // The member's log has the warning too.
+      }
+    }
+
+    private void grantRootRole() throws Failure {
+      try {
+        client().call("Auth/RoleAdd", Message.of("AuthRoleAddRequest").set("name", "root"));
+      } catch (CallFailure failure) {
+        if (!failure.is(EtcdError.ROLE_EXISTS)) {
+          throw failure;
+        }
+      }
+      Message grant =
+          Message.of("AuthUserGrantRoleRequest").set("user", "root").set("role", "root");
+      client().call("Auth/UserGrantRole", grant);
+    }
+  }
+
+  @Command(name = "disable", description = "let every client read and write")
+  static final class Disable extends AuthCommand {
+    @Override
+    void run() throws Failure {
+      send("AuthDisable");
+      printLines("Authentication Disabled");
+    }
+  }
+
+  @Command(name = "status", description = "show whether authentication is enabled")
+  static final class Status extends AuthCommand {
+    @Override
+    void run() throws Failure {
+      Message response = send("AuthStatus");
+      printWithoutFields(
+          response,
+          "Authentication Status: " + response.flag("enabled"),
+          "AuthRevision: " + Long.toUnsignedString(response.number("authRevision")));
+    }
+  }
+}

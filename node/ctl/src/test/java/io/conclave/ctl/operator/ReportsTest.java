@@ -1,0 +1,60 @@
+package io.conclave.ctl.operator;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.base.Bytes;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.StatusGap;
+import io.conclave.ctl.http.Json;
+import io.conclave.ctl.operator.Reports.Reply;
+import io.conclave.diagnosis.Diagnosis;
+import io.conclave.diagnosis.MemberReport;
+import io.conclave.diagnosis.MemberReport.Contact;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class ReportsTest {
+  private static final Reply B_REFUSES =
+      new Reply("b", "b", new Contact("", List.of("refused"), Optional.empty()), Json.NONE);
+
+  @Test
+  void aMemberThatDoesNotRespondHasTheYoungestStatusThatAPeerKnows() throws IOException {
+    String entry = "{'id':'b','role':'%s','status':{'ageMillis':%d,'memory':%d}}";
+    MemberReport b =
+        Reports.merge(
+                List.of(
+                    B_REFUSES,
+                    reply("a", entry.formatted("silent", 9000, 1)),
+                    reply("c", entry.formatted("follower", 1000, 2))))
+            .getFirst();
+    assertTrue(b.runs());
+    assertEquals(Duration.ofSeconds(1), b.status().orElseThrow().age());
+    assertEquals(2, b.current(Figure.MEMORY).orElseThrow());
+  }
+
+  @Test
+  void aMemberIsDownIfNoPeerReachesIt() throws IOException {
+    Reply a = reply("a", "{'id':'b','role':'silent'}");
+    assertFalse(Reports.merge(List.of(B_REFUSES, a)).getFirst().runs());
+  }
+
+  @Test
+  void anOlderVersionIsHealthyAndShowsWhatItReports() throws IOException {
+    List<MemberReport> reports =
+        Reports.merge(List.of(reply("a", "{'id':'a','role':'leader','version':'0.1','memory':5}")));
+    assertEquals(Optional.of(StatusGap.OLDER_VERSION), reports.getFirst().gap());
+    assertEquals(5, reports.getFirst().current(Figure.MEMORY).orElseThrow());
+    assertEquals(Diagnosis.State.HEALTHY, Diagnosis.of(reports).state());
+    assertEquals(List.of(), Diagnosis.of(reports).findings());
+  }
+
+  private static Reply reply(String id, String entry) throws IOException {
+    Json body = Json.parse(Bytes.utf8("{'members':[%s]}".formatted(entry).replace('\'', '"')));
+    return new Reply(id, id, new Contact("http://" + id, List.of(), Optional.empty()), body);
+  }
+}

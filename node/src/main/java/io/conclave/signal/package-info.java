@@ -1,0 +1,2 @@
+/** POSIX signals, for the server and the command line. */
+package io.conclave.signal;
