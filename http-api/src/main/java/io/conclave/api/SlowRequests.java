@@ -4,7 +4,9 @@ import io.conclave.log.LogInterval;
 import io.conclave.member.MemberView;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.ElectionService;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LockService;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
@@ -34,7 +36,8 @@ public final class SlowRequests {
   private static final Set<String> MONITORING_PATHS = Set.of("/metrics", "/v2/stats/cluster");
 
   /** The calls that wait for another client by design. */
-  private static final Set<String> WAITING_CALLS = Set.of("Lock", "Campaign");
+  private static final Set<EtcdApi.Call> WAITING_CALLS =
+      Set.of(LockService.LOCK, ElectionService.CAMPAIGN);
 
   private final MemberGateways gateways;
   private final long slowNanos;
@@ -72,7 +75,7 @@ public final class SlowRequests {
       @Override
       public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
         CompletionStage<Reply> pending = calls.handle(call, request, from);
-        if (!pending.toCompletableFuture().isDone() && !WAITING_CALLS.contains(call.name())) {
+        if (!pending.toCompletableFuture().isDone() && !WAITING_CALLS.contains(call)) {
           long begunNanos = System.nanoTime();
           pending.thenAccept(
               reply -> {

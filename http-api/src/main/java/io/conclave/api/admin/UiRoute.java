@@ -11,7 +11,10 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.metrics.Metrics;
 import io.conclave.metrics.RecentRates;
+import io.conclave.net.grpc.BrowseService;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.HistoryService;
+import io.conclave.net.grpc.KvService;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.Cors;
 import io.conclave.net.http.HttpSettings;
@@ -25,6 +28,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -39,8 +44,15 @@ import org.apache.pekko.util.ByteString;
 public final class UiRoute {
   /** The gateway paths of the calls that the page may make. */
   public static final Set<String> READS =
-      Set.of(
-          "kv/range", "history/changes", "usage", "browse/keys", "browse/leases", "browse/locks");
+      Stream.of(
+              KvService.RANGE,
+              HistoryService.CHANGE_LIST,
+              HistoryService.USAGE_GET,
+              BrowseService.BROWSE_KEYS,
+              BrowseService.BROWSE_LEASES,
+              BrowseService.BROWSE_LOCKS)
+          .map(call -> call.gatewayPaths().getFirst())
+          .collect(Collectors.toUnmodifiableSet());
 
   private static final HttpHeader NO_STORE = RawHeader.create("Cache-Control", "no-store");
 

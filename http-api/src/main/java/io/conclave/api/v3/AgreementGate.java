@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
 import io.conclave.member.agreement.Agreement;
+import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
@@ -60,7 +61,7 @@ public final class AgreementGate implements Calls {
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     return gateways.agreement().differs()
             && !OPEN_SERVICES.contains(call.service())
-            && !call.name().equals("Authenticate")
+            && !call.equals(AuthService.AUTHENTICATE)
         ? Reply.now(new Reply.Failed(REFUSED))
         : tracked(calls.handle(call, request, from));
   }

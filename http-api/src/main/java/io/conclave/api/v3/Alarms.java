@@ -4,6 +4,10 @@ import io.conclave.api.MemberGateways;
 import io.conclave.cluster.KnownStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusBoard;
+import io.conclave.net.grpc.AlarmMember;
+import io.conclave.net.grpc.AlarmRequest;
+import io.conclave.net.grpc.AlarmResponse;
+import io.conclave.net.grpc.AlarmType;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
@@ -19,10 +23,6 @@ import java.util.function.Supplier;
  * state of a member and ends with its cause. The alarms of other members come from their statuses.
  */
 final class Alarms {
-  /** Values of AlarmAction. */
-  static final long GET = 0;
-
-  private static final long DEACTIVATE = 2;
 
   private final MemberGateways gateways;
   private final Supplier<Membership> membership;
@@ -31,25 +31,25 @@ final class Alarms {
 
   /** The values of AlarmType, with the figures of a status that raise the alarm if positive. */
   private enum Type {
-    NOSPACE(1, Figure.NO_SPACE),
-    CORRUPT(2, Figure.DAMAGED_VALUES, Figure.DIFFERS, Figure.NO_MAJORITY);
+    NOSPACE(AlarmType.NOSPACE, Figure.NO_SPACE),
+    CORRUPT(AlarmType.CORRUPT, Figure.DAMAGED_VALUES, Figure.DIFFERS, Figure.NO_MAJORITY);
 
-    private final long number;
+    private final AlarmType alarmType;
     private final List<Figure> figures;
 
-    Type(long number, Figure... figures) {
-      this.number = number;
+    Type(AlarmType alarmType, Figure... figures) {
+      this.alarmType = alarmType;
       this.figures = List.of(figures);
     }
 
-    private boolean isNamedBy(Message request) {
-      return request.number("alarm") == 0 || request.number("alarm") == number;
+    private boolean isNamedBy(AlarmRequest request) {
+      return request.alarm() == AlarmType.NONE || request.alarm() == alarmType;
     }
   }
 
   private record Alarm(MemberId member, Type type) {
-    private Message message() {
-      return Message.of("AlarmMember").set("memberID", member.value()).set("alarm", type.number);
+    private AlarmMember message() {
+      return new AlarmMember().memberId(member.value()).alarm(type.alarmType);
     }
   }
 
@@ -65,7 +65,7 @@ final class Alarms {
   }
 
   /** Returns the alarms of all members that have the requested type. */
-  Message list(Message request) {
+  Message list(AlarmRequest request) {
     return response(all().stream().filter(alarm -> alarm.type.isNamedBy(request)).toList());
   }
 
@@ -87,11 +87,11 @@ final class Alarms {
   }
 
   /** Refuses to raise an alarm, and to clear one of this member while its cause remains. */
-  Reply change(Message request) {
-    if (request.number("action") != DEACTIVATE) {
+  Reply change(AlarmRequest request) {
+    if (request.action() != AlarmRequest.AlarmAction.DEACTIVATE) {
       return EtcdError.NO_ALARM_ACTIVATION.reply();
     }
-    long member = request.number("memberID");
+    long member = request.memberId();
     List<Alarm> cleared = new ArrayList<>();
     for (Type type : Type.values()) {
       boolean isOwn = member == 0 || member == self.value();
@@ -110,10 +110,10 @@ final class Alarms {
   }
 
   private static Message response(List<Alarm> alarms) {
-    Message response = Message.of("AlarmResponse"); // etcd has no header here
+    var response = new AlarmResponse(); // etcd has no header here
     return alarms.isEmpty()
         ? response
-        : response.setAll("alarms", alarms.stream().map(Alarm::message).toList());
+        : response.alarms(alarms.stream().map(Alarm::message).toList());
   }
 
   private List<Alarm> all() {

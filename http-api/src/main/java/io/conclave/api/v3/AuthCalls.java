@@ -21,13 +21,50 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
+import io.conclave.net.grpc.AuthDisableRequest;
+import io.conclave.net.grpc.AuthDisableResponse;
+import io.conclave.net.grpc.AuthEnableRequest;
+import io.conclave.net.grpc.AuthEnableResponse;
+import io.conclave.net.grpc.AuthRoleAddRequest;
+import io.conclave.net.grpc.AuthRoleAddResponse;
+import io.conclave.net.grpc.AuthRoleDeleteRequest;
+import io.conclave.net.grpc.AuthRoleDeleteResponse;
+import io.conclave.net.grpc.AuthRoleGetRequest;
+import io.conclave.net.grpc.AuthRoleGetResponse;
+import io.conclave.net.grpc.AuthRoleGrantPermissionRequest;
+import io.conclave.net.grpc.AuthRoleGrantPermissionResponse;
+import io.conclave.net.grpc.AuthRoleListRequest;
+import io.conclave.net.grpc.AuthRoleListResponse;
+import io.conclave.net.grpc.AuthRoleRevokePermissionRequest;
+import io.conclave.net.grpc.AuthRoleRevokePermissionResponse;
 import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthStatusRequest;
+import io.conclave.net.grpc.AuthStatusResponse;
+import io.conclave.net.grpc.AuthUserAddRequest;
+import io.conclave.net.grpc.AuthUserAddResponse;
+import io.conclave.net.grpc.AuthUserChangePasswordRequest;
+import io.conclave.net.grpc.AuthUserChangePasswordResponse;
+import io.conclave.net.grpc.AuthUserDeleteRequest;
+import io.conclave.net.grpc.AuthUserDeleteResponse;
+import io.conclave.net.grpc.AuthUserGetRequest;
+import io.conclave.net.grpc.AuthUserGetResponse;
+import io.conclave.net.grpc.AuthUserGrantRoleRequest;
+import io.conclave.net.grpc.AuthUserGrantRoleResponse;
+import io.conclave.net.grpc.AuthUserListRequest;
+import io.conclave.net.grpc.AuthUserListResponse;
+import io.conclave.net.grpc.AuthUserRevokeRoleRequest;
+import io.conclave.net.grpc.AuthUserRevokeRoleResponse;
+import io.conclave.net.grpc.AuthenticateRequest;
+import io.conclave.net.grpc.AuthenticateResponse;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Permission;
+import io.conclave.net.grpc.Permission.Type;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.Status;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -37,6 +74,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -45,11 +83,6 @@ import java.util.stream.Stream;
  * messages are those of etcd 3.4.
  */
 public final class AuthCalls implements Calls {
-  /** Values of etcd's permission type. */
-  private static final long READ = 0;
-
-  private static final long WRITE = 1;
-  private static final long BOTH = 2;
 
   /** Members below this command version reject every password for a hash with a secret. */
   private static final int HASHED_PASSWORD_VERSION = 6;
@@ -76,25 +109,28 @@ public final class AuthCalls implements Calls {
             reply ->
                 switch (reply) {
                   case MemberReply.Done(KeySpace tree, LogPosition applied) ->
-                      call.name().equals("Authenticate")
-                          ? authenticate(tree, request, from)
-                          : answer(
-                              new CallContext(
-                                  call, request, from, tree, access.caller(from, tree)));
+                      answer(
+                          new CallContext(
+                              (AuthService.Request) request,
+                              from,
+                              tree,
+                              request instanceof AuthenticateRequest
+                                  ? new Caller.Guest()
+                                  : access.caller(from, tree)));
                   case MemberReply.Failed(Failure why) ->
                       Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(why.cause()));
                 });
   }
 
-  private CompletionStage<Reply> authenticate(KeySpace tree, Message request, Credentials from) {
+  private CompletionStage<Reply> authenticate(
+      KeySpace tree, AuthenticateRequest request, Credentials from) {
     if (!tree.auth().isEnabled()) {
       return Reply.now(EtcdError.AUTH_NOT_ENABLED.reply());
     }
     return access
         .shared()
         .passwords()
-        .check(
-            request.bytes("name"), request.bytes("password"), tree.auth(), from.client().address())
+        .check(request.nameBytes(), request.passwordBytes(), tree.auth(), from.client().address())
         .handle(
             (caller, failure) -> {
               if (failure != null) {
@@ -111,9 +147,7 @@ public final class AuthCalls implements Calls {
     return token.isEmpty()
         ? EtcdError.CANNOT_SIGN_TOKENS.reply()
         : Reply.of(
-            Message.of("AuthenticateResponse")
-                .set("header", header.at(tree.revision()))
-                .set("token", token.get()));
+            new AuthenticateResponse().header(header.at(tree.revision())).token(token.get()));
   }
 
   /**
@@ -122,22 +156,19 @@ public final class AuthCalls implements Calls {
    * @param tree a tree at least as new as the arrival of the call
    */
   private record CallContext(
-      EtcdApi.Call call, Message request, Credentials from, KeySpace tree, Caller caller) {
-    private Bytes get(String field) {
-      return request.bytes(field);
-    }
+      AuthService.Request request, Credentials from, KeySpace tree, Caller caller) {
 
     /**
      * Whether the call reads the caller's own user or one of its roles, which every user may do.
      */
     private boolean isAboutCaller() {
       return caller instanceof Caller.Known known
-          && switch (call.name()) {
-            case "UserGet" -> get("name").equals(known.name());
-            case "RoleGet" ->
+          && switch (request) {
+            case AuthUserGetRequest get -> get.nameBytes().equals(known.name());
+            case AuthRoleGetRequest get ->
                 tree.auth()
                     .user(known.name())
-                    .filter(user -> user.hasRole(get("role")))
+                    .filter(user -> user.hasRole(get.roleBytes()))
                     .isPresent();
             default -> false;
           };
@@ -146,60 +177,88 @@ public final class AuthCalls implements Calls {
 
   private CompletionStage<Reply> answer(CallContext context) {
     Optional<Status> refusal =
-        context.isAboutCaller()
+        context.request instanceof AuthenticateRequest || context.isAboutCaller()
             ? Optional.empty()
             : access.rootRefusal(context.caller, context.tree);
     if (refusal.isPresent()) {
       return Reply.now(new Reply.Failed(refusal.get()));
     }
     AuthState auth = context.tree.auth();
-    return switch (context.call.name()) {
-      case "AuthEnable" ->
-          auth.isEnabled() ? Reply.now(done(context)) : change(context, new AuthChange.Enable());
-      case "AuthDisable" ->
+    return switch (context.request) {
+      case AuthenticateRequest login -> authenticate(context.tree, login, context.from);
+      case AuthEnableRequest enable ->
           auth.isEnabled()
-              ? change(context, new AuthChange.Switch(false))
-              : Reply.now(done(context));
-      case "AuthStatus" -> Reply.now(Reply.of(status(context)));
-      case "UserList" -> names(context, "users", auth.users().stream().map(User::name));
-      case "RoleList" -> names(context, "roles", auth.v3RoleNames().stream());
-      case "UserGet" ->
-          auth.userAsGranted(context.get("name"))
-              .map(user -> names(context, "roles", user.roles().list().stream().sorted()))
+              ? now(new AuthEnableResponse()::header)
+              : change(context, new AuthChange.Enable(), new AuthEnableResponse()::header);
+      case AuthDisableRequest disable ->
+          auth.isEnabled()
+              ? change(context, new AuthChange.Switch(false), new AuthDisableResponse()::header)
+              : now(new AuthDisableResponse()::header);
+      case AuthStatusRequest status -> now(status(context)::header);
+      case AuthUserListRequest list ->
+          now(
+              new AuthUserListResponse().usersBytes(List.copyOf(auth.usersByName().keySet()))
+                  ::header);
+      case AuthRoleListRequest list ->
+          now(new AuthRoleListResponse().rolesBytes(List.copyOf(auth.v3RoleNames()))::header);
+      case AuthUserGetRequest get ->
+          auth.userAsGranted(get.nameBytes())
+              .map(user -> user.roles().list().stream().sorted().toList())
+              .map(roles -> now(new AuthUserGetResponse().rolesBytes(roles)::header))
               .orElseGet(() -> Reply.now(EtcdError.USER_NOT_FOUND.reply()));
-      case "RoleGet" ->
-          auth.role(context.get("role"))
+      case AuthRoleGetRequest get ->
+          auth.role(get.roleBytes())
               .filter(role -> isListedOrGranted(auth, role.name()))
-              .map(role -> Reply.now(Reply.of(response(context).setAll("perm", permissions(role)))))
+              .map(role -> now(new AuthRoleGetResponse().perm(permissions(role))::header))
               .orElseGet(() -> Reply.now(EtcdError.ROLE_NOT_FOUND.reply()));
-      case "UserAdd" ->
-          context.get("name").isEmpty()
-              ? Reply.now(EtcdError.USER_EMPTY.reply())
-              : setPassword(context, true);
-      case "UserChangePassword" -> setPassword(context, false);
-      case "UserDelete" -> change(context, new AuthChange.DeleteUser(context.get("name")));
-      case "UserGrantRole" ->
-          auth.user(context.get("user")).isPresent() && auth.role(context.get("role")).isEmpty()
+      case AuthUserAddRequest add -> addUser(context, add);
+      case AuthUserChangePasswordRequest set ->
+          withHash(
+              context,
+              set.passwordBytes(),
+              set.hashedPasswordBytes(),
+              hash ->
+                  change(
+                      context,
+                      new AuthChange.SetPassword(set.nameBytes(), hash, false),
+                      new AuthUserChangePasswordResponse()::header));
+      case AuthUserDeleteRequest delete ->
+          change(
+              context,
+              new AuthChange.DeleteUser(delete.nameBytes()),
+              new AuthUserDeleteResponse()::header);
+      case AuthUserGrantRoleRequest grant ->
+          auth.user(grant.userBytes()).isPresent() && auth.role(grant.roleBytes()).isEmpty()
               ? Reply.now(EtcdError.ROLE_NOT_FOUND.reply())
               : change(
-                  context, roles(context.get("user"), List.of(context.get("role")), List.of()));
-      case "UserRevokeRole" ->
+                  context,
+                  roles(grant.userBytes(), List.of(grant.roleBytes()), List.of()),
+                  new AuthUserGrantRoleResponse()::header);
+      case AuthUserRevokeRoleRequest revoke ->
           auth.isEnabled()
-                  && context.get("name").equals(User.ROOT)
-                  && context.get("role").equals(Role.ROOT)
+                  && revoke.nameBytes().equals(User.ROOT)
+                  && revoke.roleBytes().equals(Role.ROOT)
               ? Reply.now(EtcdError.INVALID_AUTH_MANAGEMENT.reply())
               : change(
-                  context, roles(context.get("name"), List.of(), List.of(context.get("role"))));
-      case "RoleAdd" ->
-          context.get("name").isEmpty()
+                  context,
+                  roles(revoke.nameBytes(), List.of(), List.of(revoke.roleBytes())),
+                  new AuthUserRevokeRoleResponse()::header);
+      case AuthRoleAddRequest add ->
+          add.nameBytes().isEmpty()
               ? Reply.now(EtcdError.ROLE_EMPTY.reply())
-              : change(context, newRole(context.get("name")));
-      case "RoleDelete" -> change(context, new AuthChange.DropRole(context.get("role")));
-      case "RoleGrantPermission" -> permit(context);
-      default -> {
-        Scope keys = new Scope(context.get("key"), context.get("range_end"));
+              : change(context, newRole(add.nameBytes()), new AuthRoleAddResponse()::header);
+      case AuthRoleDeleteRequest delete ->
+          change(
+              context,
+              new AuthChange.DropRole(delete.roleBytes()),
+              new AuthRoleDeleteResponse()::header);
+      case AuthRoleGrantPermissionRequest grant -> permit(context, grant);
+      case AuthRoleRevokePermissionRequest revoke -> {
+        Scope keys = new Scope(revoke.key(), revoke.rangeEnd());
         yield change(
-            context, new AuthChange.Permit(context.get("role"), keys.pattern(), false, false));
+            context,
+            new AuthChange.Permit(revoke.roleBytes(), keys.pattern(), false, false),
+            new AuthRoleRevokePermissionResponse()::header);
       }
     };
   }
@@ -212,32 +271,32 @@ public final class AuthCalls implements Calls {
         || auth.users().stream().anyMatch(user -> user.hasRole(role));
   }
 
-  private Message response(CallContext context) {
-    long revision = gateways.published().tree().get().revision();
-    return Message.of(context.call.response().name()).set("header", header.at(revision));
+  /** The response to a successful call, which gets its header when the call is done. */
+  private interface Response {
+    Message with(ResponseHeader header);
   }
 
   /**
    * Users and roles have no revision of their own. Every change of them advances the store index,
    * so a client that compares two values of {@code authRevision} misses no change.
    */
-  private Message status(CallContext context) {
-    return response(context)
-        .set("enabled", context.tree.auth().isEnabled())
-        .set("authRevision", context.tree.revision() + EtcdTokens.revisionMin(context.tree.auth()));
+  private AuthStatusResponse status(CallContext context) {
+    return new AuthStatusResponse()
+        .enabled(context.tree.auth().isEnabled())
+        .authRevision(context.tree.revision() + EtcdTokens.revisionMin(context.tree.auth()));
   }
 
-  private Reply done(CallContext context) {
-    return Reply.of(response(context));
+  private Reply done(Response response) {
+    return Reply.of(response.with(header.current()));
   }
 
-  private CompletionStage<Reply> names(CallContext context, String field, Stream<Bytes> names) {
-    return Reply.now(Reply.of(response(context).setAllBytes(field, names.toList())));
+  private CompletionStage<Reply> now(Response response) {
+    return Reply.now(done(response));
   }
 
-  private static List<Message> permissions(Role role) {
+  private static List<Permission> permissions(Role role) {
     if (role.name().equals(Role.ROOT)) {
-      return List.of(Message.of("Permission").set("permType", BOTH).set("range_end", NO_END));
+      return List.of(new Permission().permType(Type.READWRITE).rangeEnd(NO_END));
     }
     Set<Scope> read = role.scopes(false).collect(Collectors.toSet());
     Set<Scope> write = role.scopes(true).collect(Collectors.toSet());
@@ -246,26 +305,35 @@ public final class AuthCalls implements Calls {
         .sorted(Comparator.comparing(Scope::key).thenComparing(Scope::end))
         .map(
             keys ->
-                Message.of("Permission")
-                    .set(
-                        "permType",
-                        !write.contains(keys) ? READ : read.contains(keys) ? BOTH : WRITE)
-                    .set("key", keys.key())
-                    .set("range_end", keys.end()))
+                new Permission()
+                    .permType(
+                        !write.contains(keys)
+                            ? Type.READ
+                            : read.contains(keys) ? Type.READWRITE : Type.WRITE)
+                    .key(keys.key())
+                    .rangeEnd(keys.end()))
         .toList();
   }
 
-  private CompletionStage<Reply> setPassword(CallContext context, boolean isNew) {
-    boolean noPassword =
-        isNew
-            && context
-                .request
-                .message("options")
-                .filter(set -> set.flag("no_password"))
-                .isPresent();
-    if (!noPassword
-        && context.get("password").isEmpty()
-        && !context.get("hashedPassword").isEmpty()) {
+  private CompletionStage<Reply> addUser(CallContext context, AuthUserAddRequest add) {
+    if (add.nameBytes().isEmpty()) {
+      return Reply.now(EtcdError.USER_EMPTY.reply());
+    }
+    boolean hasNone = add.optionsOrEmpty().noPassword();
+    return withHash(
+        context,
+        hasNone ? Bytes.EMPTY : add.passwordBytes(),
+        hasNone ? Bytes.EMPTY : add.hashedPasswordBytes(),
+        hash ->
+            change(
+                context,
+                new AuthChange.SetPassword(add.nameBytes(), hash, true),
+                new AuthUserAddResponse()::header));
+  }
+
+  private CompletionStage<Reply> withHash(
+      CallContext context, Bytes plain, Bytes hashed, Function<Bytes, CompletionStage<Reply>> use) {
+    if (plain.isEmpty() && !hashed.isEmpty()) {
       if (context.tree.commandVersion() < HASHED_PASSWORD_VERSION) {
         return Reply.now(
             EtcdError.UNAVAILABLE_PLAIN.reply(
@@ -273,16 +341,12 @@ public final class AuthCalls implements Calls {
       }
       Passwords passwords = access.shared().passwords();
       return passwords
-          .adopt(context.get("hashedPassword"))
-          .map(
-              hash -> change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew)))
+          .adopt(hashed)
+          .map(use)
           .orElseGet(() -> Reply.now(EtcdError.INVALID.reply(passwords.unusableHashMessage())));
     }
     // A user without a password gets a random one, and logs in with a certificate.
-    Bytes password =
-        noPassword || context.get("password").isEmpty()
-            ? Bytes.utf8(UUID.randomUUID().toString())
-            : context.get("password");
+    Bytes password = plain.isEmpty() ? Bytes.utf8(UUID.randomUUID().toString()) : plain;
     return access
         .shared()
         .passwords()
@@ -290,7 +354,7 @@ public final class AuthCalls implements Calls {
         .handle(
             (hash, failure) ->
                 failure == null
-                    ? change(context, new AuthChange.SetPassword(context.get("name"), hash, isNew))
+                    ? use.apply(hash)
                     : Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(AccessControl.cause(failure))))
         .thenCompose(reply -> reply);
   }
@@ -305,25 +369,27 @@ public final class AuthCalls implements Calls {
         name, new Permissions(true, none, none), Permissions.ABSENT, Permissions.ABSENT);
   }
 
-  private CompletionStage<Reply> permit(CallContext context) {
-    Message wanted = context.request.message("perm").orElseGet(() -> Message.of("Permission"));
-    long type = wanted.number("permType");
-    if (wanted.bytes("key").isEmpty() || type < READ || type > BOTH) {
+  private CompletionStage<Reply> permit(CallContext context, AuthRoleGrantPermissionRequest grant) {
+    Permission wanted = grant.permOrEmpty();
+    Type type = wanted.permType();
+    if (wanted.key().isEmpty() || type == Type.UNRECOGNIZED) {
       return Reply.now(EtcdError.PERMISSION_NOT_GIVEN.reply());
     }
-    Bytes end = wanted.bytes("range_end");
-    if (!end.isEmpty() && !end.equals(NO_END) && end.compareTo(wanted.bytes("key")) <= 0) {
+    Bytes end = wanted.rangeEnd();
+    if (!end.isEmpty() && !end.equals(NO_END) && end.compareTo(wanted.key()) <= 0) {
       return Reply.now(EtcdError.INVALID_AUTH_MANAGEMENT.reply());
     }
-    Bytes pattern = new Scope(wanted.bytes("key"), end).pattern();
+    Bytes pattern = new Scope(wanted.key(), end).pattern();
     return change(
-        context, new AuthChange.Permit(context.get("name"), pattern, type != WRITE, type != READ));
+        context,
+        new AuthChange.Permit(grant.nameBytes(), pattern, type != Type.WRITE, type != Type.READ),
+        new AuthRoleGrantPermissionResponse()::header);
   }
 
-  private CompletionStage<Reply> change(CallContext context, AuthChange change) {
+  private CompletionStage<Reply> change(CallContext context, AuthChange change, Response response) {
     Optional<Result.Refused> refusal = AuthLimits.refusal(context.tree.auth(), change);
     if (refusal.isPresent()) {
-      return Reply.now(refused(context, refusal.get()));
+      return Reply.now(refused(context, refusal.get(), response));
     }
     Command command =
         access
@@ -335,7 +401,7 @@ public final class AuthCalls implements Calls {
     return gateways
         .member()
         .propose(CommandCodec.encode(command), gateways.deadlineNanos())
-        .thenApply(reply -> changed(context, reply));
+        .thenApply(reply -> changed(context, reply, response));
   }
 
   /**
@@ -357,26 +423,26 @@ public final class AuthCalls implements Calls {
         : change;
   }
 
-  private Reply changed(CallContext context, MemberReply<Outcome> reply) {
+  private Reply changed(CallContext context, MemberReply<Outcome> reply, Response response) {
     return switch (reply) {
       case MemberReply.Done(Outcome.AuthChanged(Result.Refused refusal), var at) ->
-          refused(context, refusal);
+          refused(context, refusal, response);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition at) ->
           new Reply.Failed(V3Access.refusal(context.caller));
-      case MemberReply.Done(Outcome.AuthChanged changed, var at) -> done(context);
+      case MemberReply.Done(Outcome.AuthChanged changed, var at) -> done(response);
       case MemberReply.Done(Outcome other, var at) -> EtcdError.INTERNAL.reply(other);
       case MemberReply.Failed(Failure why) -> EtcdError.UNAVAILABLE_PLAIN.reply(why.cause());
     };
   }
 
-  private Reply refused(CallContext context, Result.Refused refusal) {
+  private Reply refused(CallContext context, Result.Refused refusal, Response response) {
     return switch (refusal.reason()) {
-      case ROLE_ALREADY_GRANTED, PERMISSION_ALREADY_GRANTED, ALREADY_SWITCHED -> done(context);
+      case ROLE_ALREADY_GRANTED, PERMISSION_ALREADY_GRANTED, ALREADY_SWITCHED -> done(response);
       // During an upgrade, the role root is built in and has all permissions.
       case ROOT_ROLE_FIXED ->
-          context.call.equals(AuthService.ROLE_ADD)
-                  || context.call.equals(AuthService.ROLE_GRANT_PERMISSION)
-              ? done(context)
+          context.request instanceof AuthRoleAddRequest
+                  || context.request instanceof AuthRoleGrantPermissionRequest
+              ? done(response)
               : EtcdError.INVALID_AUTH_MANAGEMENT.reply();
       case ROOT_USER_NEEDED -> EtcdError.INVALID_AUTH_MANAGEMENT.reply();
       case ROOT_USER_MISSING -> EtcdError.ROOT_USER_MISSING.reply();

@@ -12,12 +12,23 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.BrowseKeysRequest;
+import io.conclave.net.grpc.BrowseKeysResponse;
+import io.conclave.net.grpc.BrowseLeasesRequest;
+import io.conclave.net.grpc.BrowseLeasesResponse;
+import io.conclave.net.grpc.BrowseLocksRequest;
+import io.conclave.net.grpc.BrowseLocksResponse;
+import io.conclave.net.grpc.BrowseService;
+import io.conclave.net.grpc.BrowsedEntry;
+import io.conclave.net.grpc.BrowsedLease;
+import io.conclave.net.grpc.BrowsedLock;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.ArrayList;
@@ -60,11 +71,11 @@ public final class BrowseCalls {
     return reads.filtered(
         from,
         true,
-        call.name().equals("BrowseLeases") ? LeaseCalls.TO_LIST : Reads.Permission.ANY_USER,
+        request instanceof BrowseLeasesRequest ? LeaseCalls.TO_LIST : Reads.Permission.ANY_USER,
         (tree, caller, readable) ->
             keys.readOn(
                 threads.of(caller, readable),
-                () -> new Listing(tree, caller, readable, request).reply(call.name()),
+                () -> new Listing(tree, caller, readable).reply((BrowseService.Request) request),
                 why -> new Reply.Failed(EtcdError.of(why))));
   }
 
@@ -73,85 +84,86 @@ public final class BrowseCalls {
     private final KeySpace tree;
     private final Caller caller;
     private final KeyBrowser browser;
-    private final Message request;
     private final KeyRanges readable;
-    private final int limit;
     private final long now = keys.clusterTime();
     private long bytes;
 
-    Listing(KeySpace tree, Caller caller, KeyRanges readable, Message request) {
+    Listing(KeySpace tree, Caller caller, KeyRanges readable) {
       this.tree = tree;
       this.caller = caller;
       this.browser = tree.browser();
-      this.request = request;
       this.readable = readable;
-      long wanted = request.number("limit");
-      this.limit = (int) (wanted > 0 ? Math.min(wanted, LIMIT_MAX) : LIMIT_DEFAULT);
     }
 
-    Reply reply(String call) {
+    private static int limit(long wanted) {
+      return (int) (wanted > 0 ? Math.min(wanted, LIMIT_MAX) : LIMIT_DEFAULT);
+    }
+
+    Reply reply(BrowseService.Request request) {
+      ResponseHeader head = header.at(tree.revision());
       Message response =
-          switch (call) {
-            case "BrowseKeys" -> listKeys();
-            case "BrowseLeases" -> listLeases();
-            default -> listLocks();
+          switch (request) {
+            case BrowseKeysRequest list -> listKeys(list).header(head);
+            case BrowseLeasesRequest list -> listLeases(list).header(head);
+            case BrowseLocksRequest list -> listLocks(list).header(head);
           };
       long needed = 2 * bytes + LongResponses.SEND_BYTES_MIN;
       Optional<Reservation> reservation = budget.reserve(needed);
       return reservation.isEmpty()
           ? EtcdError.EXHAUSTED.reply(budget.refusalMessage(needed))
-          : new Reply.Done(response.set("header", header.at(tree.revision())), reservation);
+          : new Reply.Done(response, reservation);
     }
 
-    private Message listKeys() {
-      Bytes prefix = request.bytes("prefix");
-      KeyBrowser.Page page = browser.list(prefix, request.bytes("from"), limit, this::isVisible);
-      return Message.of("BrowseKeysResponse")
-          .setAll("entries", page.entries().stream().map(this::message).toList())
-          .set("next", page.next().orElse(Bytes.EMPTY))
-          .set("keys", mayReadBelow(prefix) ? browser.count(KeyRange.withPrefix(prefix)) : -1);
+    private BrowseKeysResponse listKeys(BrowseKeysRequest request) {
+      int limit = limit(request.limit());
+      Bytes prefix = request.prefix();
+      KeyBrowser.Page page = browser.list(prefix, request.from(), limit, this::isVisible);
+      return new BrowseKeysResponse()
+          .entries(page.entries().stream().map(this::message).toList())
+          .next(page.next().orElse(Bytes.EMPTY))
+          .keys(mayReadBelow(prefix) ? browser.count(KeyRange.withPrefix(prefix)) : -1);
     }
 
-    private Message listLeases() {
+    private BrowseLeasesResponse listLeases(BrowseLeasesRequest request) {
+      int limit = limit(request.limit());
       List<Lease> visible = LeaseCalls.visible(tree, caller).toList();
-      Message response = Message.of("BrowseLeasesResponse").set("count", visible.size());
-      long id = request.number("ID");
+      var response = new BrowseLeasesResponse().count(visible.size());
+      long id = request.id();
       if (id != 0) {
-        return response.setAll(
-            "leases", tree.lease(id).map(l -> message(l, limit)).stream().toList());
+        return response.leases(
+            tree.lease(id).map(l -> message(l, request.fromKey(), limit)).stream().toList());
       }
-      long from = request.number("from");
-      List<Message> leases = new ArrayList<>();
+      long from = request.from();
+      List<BrowsedLease> leases = new ArrayList<>();
       for (Lease lease : visible) {
         if (leases.size() == limit || bytes >= BYTES_MAX) {
-          response.set("next", lease.id());
+          response.next(lease.id());
           break;
         }
         if (Long.compareUnsigned(lease.id(), from) >= 0) {
-          leases.add(message(lease, KEYS_OF_LISTED_LEASE_MAX));
+          leases.add(message(lease, request.fromKey(), KEYS_OF_LISTED_LEASE_MAX));
         }
       }
-      return response.setAll("leases", leases);
+      return response.leases(leases);
     }
 
-    private Message listLocks() {
+    private BrowseLocksResponse listLocks(BrowseLocksRequest request) {
+      int limit = limit(request.limit());
       KeyBrowser.Locks found = browser.locks();
       List<KeyBrowser.Lock> visible = found.all().stream().filter(this::isVisible).toList();
-      Message response =
-          Message.of("BrowseLocksResponse")
-              .set("count", visible.size())
-              .set("incomplete", !found.isComplete());
-      List<Message> locks = new ArrayList<>();
+      var response =
+          new BrowseLocksResponse().count(visible.size()).incomplete(!found.isComplete());
+      List<BrowsedLock> locks = new ArrayList<>();
       for (KeyBrowser.Lock lock : visible) {
         if (locks.size() == limit || bytes >= BYTES_MAX) {
-          response.set("next", lock.name());
+          response.next(lock.name());
           break;
         }
-        if (lock.name().compareTo(request.bytes("from")) >= 0) {
+        if (lock.name().compareTo(request.from()) >= 0) {
           locks.add(message(lock));
         }
       }
-      return response.setAll("locks", locks);
+      return response.locks(locks);
     }
 
     /** A part of a queue would show the wrong holder, so the caller must be able to read all. */
@@ -176,31 +188,30 @@ public final class BrowseCalls {
       return readable.encloses(KeyRange.withPrefix(prefix));
     }
 
-    private Message message(Entry entry) {
+    private BrowsedEntry message(Entry entry) {
       bytes += ITEM_BYTES + entry.key().length();
-      Message message = Message.of("BrowsedEntry").set("key", entry.key());
+      var message = new BrowsedEntry().key(entry.key());
       if (entry.deadline() != Deadline.NEVER) {
-        message.set("expires", true).set("TTL", secondsUntil(entry.deadline()));
+        message.expires(true).ttl(secondsUntil(entry.deadline()));
       }
       if (entry.file().isEmpty()) {
-        return message.set("dir", true).set("keys", mayReadBelow(entry.key()) ? entry.keys() : -1);
+        return message.dir(true).keys(mayReadBelow(entry.key()) ? entry.keys() : -1);
       }
       KeyValue file = entry.file().get();
       int size = file.content().length();
       if (size < HeapBytes.SHARED_VALUE_BYTES_MIN) { // a larger value may be on disk
-        message.set("preview", file.value().slice(0, Math.min(size, PREVIEW_BYTES_MAX)));
+        message.preview(file.value().slice(0, Math.min(size, PREVIEW_BYTES_MAX)));
       }
       return message
-          .set("value_size", size)
-          .set("lease", file.lease())
-          .set("create_revision", file.revisions().created())
-          .set("mod_revision", file.revisions().modified())
-          .set("version", file.revisions().version());
+          .valueSize(size)
+          .lease(file.lease())
+          .createRevision(file.revisions().created())
+          .modRevision(file.revisions().modified())
+          .version(file.revisions().version());
     }
 
-    private Message message(Lease lease, int keysMax) {
-      Message message = Message.of("BrowsedLease");
-      Bytes from = request.bytes("from_key");
+    private BrowsedLease message(Lease lease, Bytes from, int keysMax) {
+      var message = new BrowsedLease();
       List<Bytes> listed = new ArrayList<>();
       boolean isFull = false;
       long count = 0;
@@ -214,33 +225,30 @@ public final class BrowseCalls {
           bytes += key.length();
           isFull = listed.size() == keysMax || !listed.isEmpty() && bytes >= BYTES_MAX;
           if (isFull) {
-            message.set("next_key", key);
+            message.nextKey(key);
           } else {
             listed.add(key);
           }
         }
       }
       return message
-          .set("ID", lease.id())
-          .set("TTL", secondsUntil(tree.leaseClock().deadline(lease)))
-          .set("grantedTTL", lease.seconds())
-          .setAllBytes("keys", listed)
-          .set("key_count", count);
+          .id(lease.id())
+          .ttl(secondsUntil(tree.leaseClock().deadline(lease)))
+          .grantedTtl(lease.seconds())
+          .keys(listed)
+          .keyCount(count);
     }
 
-    private Message message(KeyBrowser.Lock lock) {
+    private BrowsedLock message(KeyBrowser.Lock lock) {
       bytes += ITEM_BYTES + lock.name().length();
-      List<Message> queue = new ArrayList<>();
+      List<BrowsedEntry> queue = new ArrayList<>();
       for (Entry entry : lock.queue()) {
         queue.add(message(entry));
         if (queue.size() == QUEUE_MAX || bytes >= BYTES_MAX) {
           break;
         }
       }
-      return Message.of("BrowsedLock")
-          .set("name", lock.name())
-          .setAll("queue", queue)
-          .set("waiters", lock.queue().size() - 1);
+      return new BrowsedLock().name(lock.name()).queue(queue).waiters(lock.queue().size() - 1);
     }
 
     private long secondsUntil(long deadline) {

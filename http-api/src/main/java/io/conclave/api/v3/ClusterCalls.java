@@ -7,11 +7,24 @@ import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.Member;
+import io.conclave.net.grpc.MemberAddRequest;
+import io.conclave.net.grpc.MemberAddResponse;
+import io.conclave.net.grpc.MemberListRequest;
+import io.conclave.net.grpc.MemberListResponse;
+import io.conclave.net.grpc.MemberPromoteRequest;
+import io.conclave.net.grpc.MemberPromoteResponse;
+import io.conclave.net.grpc.MemberRemoveRequest;
+import io.conclave.net.grpc.MemberRemoveResponse;
+import io.conclave.net.grpc.MemberUpdateRequest;
+import io.conclave.net.grpc.MemberUpdateResponse;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -20,7 +33,6 @@ import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -50,69 +62,66 @@ public final class ClusterCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
-    return switch (call.name()) {
-      case "MemberList" ->
-          request.flag("linearizable")
-              ? afterLinearizableRead(tree -> list(call, from, tree))
-              : list(call, from, gateways.published().tree().get());
-      case "MemberAdd" -> withUrls(request, urls -> change(call, adding(request, urls), from));
-      case "MemberUpdate" ->
+    return switch ((ClusterService.Request) request) {
+      case MemberListRequest list ->
+          list.linearizable()
+              ? afterLinearizableRead(tree -> list(from, tree))
+              : list(from, gateways.published().tree().get());
+      case MemberAddRequest add ->
+          withUrls(add.peerUrls(), urls -> change(adding(add, urls), from));
+      case MemberUpdateRequest update ->
           withUrls(
-              request, urls -> change(call, new Change.UpdatePeerUrls(id(request), urls), from));
-      case "MemberRemove" -> change(call, new Change.Remove(id(request)), from);
-      default -> change(call, new Change.Promote(id(request)), from);
+              update.peerUrls(),
+              urls -> change(new Change.UpdatePeerUrls(new MemberId(update.id()), urls), from));
+      case MemberRemoveRequest remove -> change(new Change.Remove(new MemberId(remove.id())), from);
+      case MemberPromoteRequest promote ->
+          change(new Change.Promote(new MemberId(promote.id())), from);
     };
   }
 
-  private CompletionStage<Reply> list(EtcdApi.Call call, Credentials from, KeySpace tree) {
+  private CompletionStage<Reply> list(Credentials from, KeySpace tree) {
     return Reply.now(
         access
             .userRefusal(from, tree)
             .<Reply>map(Reply.Failed::new)
-            .orElseGet(() -> Reply.of(members(call))));
+            .orElseGet(
+                () ->
+                    Reply.of(
+                        new MemberListResponse()
+                            .header(header.withoutRevision())
+                            .members(members()))));
   }
 
-  private static Change adding(Message request, List<String> urls) {
-    return request.flag("isLearner")
-        ? MemberChanges.addingStandby(urls)
-        : MemberChanges.adding(urls);
+  private static Change adding(MemberAddRequest request, List<String> urls) {
+    return request.isLearner() ? MemberChanges.addingStandby(urls) : MemberChanges.adding(urls);
   }
 
-  private static MemberId id(Message request) {
-    return new MemberId(request.number("ID"));
-  }
-
-  private Message members(EtcdApi.Call call) {
+  private List<Member> members() {
     KeySpace tree = gateways.published().tree().get();
-    return Message.of(call.response().name())
-        .set("header", header.withoutRevision())
-        .setAll(
-            "members",
-            tree.members().stream().map(member -> message(member, tree.membership())).toList());
+    return tree.members().stream().map(member -> message(member, tree.membership())).toList();
   }
 
-  private static Message message(ClusterMember member, Membership membership) {
-    return Message.of("Member")
-        .set("ID", member.id().value())
-        .set("name", member.name())
-        .setTexts("peerURLs", member.peerUrls())
-        .setTexts("clientURLs", member.clientUrls())
-        .set("isLearner", !membership.voters().contains(member.id()));
+  private static Member message(ClusterMember member, Membership membership) {
+    return new Member()
+        .id(member.id().value())
+        .name(member.name())
+        .peerUrls(member.peerUrls())
+        .clientUrls(member.clientUrls())
+        .isLearner(!membership.voters().contains(member.id()));
   }
 
   private interface WithUrls {
     CompletionStage<Reply> apply(List<String> urls);
   }
 
-  private static CompletionStage<Reply> withUrls(Message request, WithUrls use) {
-    List<String> given = request.texts("peerURLs");
+  private static CompletionStage<Reply> withUrls(List<String> given, WithUrls use) {
     return given.isEmpty() || MemberUrl.problemOf(given).isPresent()
         ? Reply.now(EtcdError.BAD_MEMBER_URLS.reply())
         : use.apply(MemberUrl.parse(given).stream().map(MemberUrl::toString).toList());
   }
 
-  private CompletionStage<Reply> change(EtcdApi.Call call, Change change, Credentials from) {
-    return asRoot(from, tree -> make(change).thenApply(result -> reply(call, change, result)));
+  private CompletionStage<Reply> change(Change change, Credentials from) {
+    return asRoot(from, tree -> make(change).thenApply(result -> reply(change, result)));
   }
 
   private CompletionStage<Result> make(Change change) {
@@ -150,9 +159,9 @@ public final class ClusterCalls implements Calls {
                 });
   }
 
-  private Reply reply(EtcdApi.Call call, Change change, Result result) {
+  private Reply reply(Change change, Result result) {
     return switch (result) {
-      case Result.Done() -> Reply.of(changed(call, change));
+      case Result.Done() -> Reply.of(changed(change));
       case Result.TooFew(String problem) -> EtcdError.REFUSED.reply(problem);
       case Result.Unhealthy(String problem) -> {
         // Clients recognize this error by its exact text, so the numbers go to the log.
@@ -164,16 +173,19 @@ public final class ClusterCalls implements Calls {
     };
   }
 
-  private Message changed(EtcdApi.Call call, Change change) {
-    Message all = members(call);
-    if (change instanceof Change.Add) {
-      Optional<Message> added =
-          all.messages("members").stream()
-              .filter(member -> member.number("ID") == change.id().value())
-              .findFirst();
-      all.set("member", added);
-    }
-    return all;
+  private Message changed(Change change) {
+    List<Member> all = members();
+    ResponseHeader head = header.withoutRevision();
+    return switch (change) {
+      case Change.Add add ->
+          new MemberAddResponse()
+              .header(head)
+              .members(all)
+              .member(all.stream().filter(each -> each.id() == add.id().value()).findFirst());
+      case Change.UpdatePeerUrls update -> new MemberUpdateResponse().header(head).members(all);
+      case Change.Remove remove -> new MemberRemoveResponse().header(head).members(all);
+      case Change.Promote promote -> new MemberPromoteResponse().header(head).members(all);
+    };
   }
 
   private static Reply refused(Refusal why) {

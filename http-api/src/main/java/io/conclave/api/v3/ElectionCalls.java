@@ -9,13 +9,23 @@ import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.CampaignRequest;
+import io.conclave.net.grpc.CampaignResponse;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.ElectionService;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.LeaderKey;
+import io.conclave.net.grpc.LeaderRequest;
+import io.conclave.net.grpc.LeaderResponse;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.ProclaimRequest;
+import io.conclave.net.grpc.ProclaimResponse;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.ResignRequest;
+import io.conclave.net.grpc.ResignResponse;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -50,58 +60,44 @@ public final class ElectionCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
-    if (call.name().equals("Leader")) {
-      return leader(request.bytes("name"), from);
-    }
     LockQueue queue = new LockQueue(keys, limits, watches, access, from);
-    return LongReply.of(
-        () ->
-            switch (call.name()) {
-              case "Campaign" -> campaign(queue, request);
-              case "Proclaim" -> proclaim(queue, request);
-              default -> resign(queue, request);
-            });
+    return switch ((ElectionService.Request) request) {
+      case LeaderRequest leader -> leader(leader.name(), from);
+      case CampaignRequest campaign -> LongReply.of(() -> campaign(queue, campaign));
+      case ProclaimRequest proclaim -> LongReply.of(() -> proclaim(queue, proclaim));
+      case ResignRequest resign -> LongReply.of(() -> resign(queue, resign));
+    };
   }
 
-  private Message campaign(LockQueue queue, Message request) throws Refused, InterruptedException {
-    Bytes name = request.bytes("name");
-    LockQueue.Entry entry = queue.join(name, request.number("lease"), request.bytes("value"));
+  private Message campaign(LockQueue queue, CampaignRequest request)
+      throws Refused, InterruptedException {
+    Bytes name = request.name();
+    LockQueue.Entry entry = queue.join(name, request.lease(), request.value());
     queue.awaitFirst(name, entry);
-    return Message.of("CampaignResponse")
-        .set("header", header.current())
-        .set(
-            "leader",
-            Message.of("LeaderKey")
-                .set("name", name)
-                .set("key", entry.key())
-                .set("rev", entry.revision())
-                .set("lease", entry.lease()));
+    return new CampaignResponse()
+        .header(header.current())
+        .leader(
+            new LeaderKey().name(name).key(entry.key()).rev(entry.revision()).lease(entry.lease()));
   }
 
-  private static Message leaderOf(Message request) throws Refused {
-    return request
-        .message("leader")
-        .orElseThrow(() -> new Refused(EtcdError.LEADER_KEY_MISSING.status()));
+  private static LeaderKey required(Optional<LeaderKey> leader) throws Refused {
+    return leader.orElseThrow(() -> new Refused(EtcdError.LEADER_KEY_MISSING.status()));
   }
 
-  private Message proclaim(LockQueue queue, Message request) throws Refused {
-    Message leader = leaderOf(request);
+  private Message proclaim(LockQueue queue, ProclaimRequest request) throws Refused {
+    LeaderKey leader = required(request.leader());
     Outcome.Operated done =
-        queue.putIf(
-            leader.bytes("key"),
-            leader.number("rev"),
-            request.bytes("value"),
-            leader.number("lease"));
+        queue.putIf(leader.key(), leader.rev(), request.value(), leader.lease());
     if (!((KeyResult.Decided) done.result()).succeeded()) {
       throw new Refused(EtcdError.ELECTION_NOT_LEADER.status());
     }
-    return Message.of("ProclaimResponse").set("header", header.at(done.revision()));
+    return new ProclaimResponse().header(header.at(done.revision()));
   }
 
-  private Message resign(LockQueue queue, Message request) throws Refused {
-    Message leader = leaderOf(request);
-    long revision = queue.leave(leader.bytes("key"), leader.number("rev")).revision();
-    return Message.of("ResignResponse").set("header", header.at(revision));
+  private Message resign(LockQueue queue, ResignRequest request) throws Refused {
+    LeaderKey leader = required(request.leader());
+    long revision = queue.leave(leader.key(), leader.rev()).revision();
+    return new ResignResponse().header(header.at(revision));
   }
 
   /** Finding the oldest candidate visits all of them, so it gets a thread of its own. */
@@ -119,9 +115,6 @@ public final class ElectionCalls implements Calls {
   static Optional<Message> leader(KeySpace tree, Bytes name, ReplyHeader header) {
     Optional<KeyValue> first = LockQueue.first(tree, name);
     return first.map(
-        one ->
-            Message.of("LeaderResponse")
-                .set("header", header.at(tree.revision()))
-                .set("kv", KeyMessages.of(one)));
+        one -> new LeaderResponse().header(header.at(tree.revision())).kv(KeyMessages.of(one)));
   }
 }

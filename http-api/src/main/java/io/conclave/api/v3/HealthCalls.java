@@ -1,6 +1,9 @@
 package io.conclave.api.v3;
 
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.HealthCheckRequest;
+import io.conclave.net.grpc.HealthCheckResponse;
+import io.conclave.net.grpc.HealthCheckResponse.ServingStatus;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
@@ -13,14 +16,12 @@ import java.util.Optional;
  * member as serving even without a quorum, because a restart would not bring the quorum back.
  */
 public final class HealthCalls {
-  private static final long SERVING = 1;
-  private static final long SERVICE_UNKNOWN = 3;
 
   private HealthCalls() {}
 
   public static Reply check(Message request) {
     return isKnown(request)
-        ? Reply.of(response(SERVING))
+        ? Reply.of(response(ServingStatus.SERVING))
         : EtcdError.UNKNOWN_HEALTH_SERVICE.reply();
   }
 
@@ -30,11 +31,11 @@ public final class HealthCalls {
   }
 
   private static boolean isKnown(Message request) {
-    return request.bytes("service").isEmpty();
+    return ((HealthCheckRequest) request).service().isEmpty();
   }
 
-  private static Message response(long status) {
-    return Message.of("HealthCheckResponse").set("status", status);
+  private static Message response(ServingStatus status) {
+    return new HealthCheckResponse().status(status);
   }
 
   private static final class Watch implements StreamedCall {
@@ -45,7 +46,9 @@ public final class HealthCalls {
     @Override
     public void receive(Message request) {
       if (response.isEmpty()) {
-        response = Optional.of(response(isKnown(request) ? SERVING : SERVICE_UNKNOWN));
+        response =
+            Optional.of(
+                response(isKnown(request) ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN));
       }
     }
 

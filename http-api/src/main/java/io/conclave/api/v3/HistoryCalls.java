@@ -11,12 +11,19 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.ChangeListRequest;
+import io.conclave.net.grpc.ChangeListResponse;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.HistoryService;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.RevisionGetRequest;
+import io.conclave.net.grpc.RevisionGetResponse;
+import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.time.Instant;
@@ -58,25 +65,31 @@ public final class HistoryCalls {
   }
 
   CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
-    if (call.name().equals("UsageGet")) {
-      return usage.handle(request, from);
-    }
-    if (call.name().equals("RevisionGet")) {
-      long time = Math.clamp(request.number("time"), 0, TIME_MAX);
-      return reads.filtered(
-          from,
-          false,
-          Permission.ANY_USER,
-          (tree, caller, readable) ->
-              readOn(threads.of(caller, readable), () -> revisionAt(tree, time)));
-    }
-    KeyRange range = new KeyRange(request.bytes("key"), request.bytes("range_end"));
+    return switch ((HistoryService.Request) request) {
+      case UsageGetRequest get -> usage.handle(get, from);
+      case RevisionGetRequest get -> revision(get, from);
+      case ChangeListRequest list -> list(list, from);
+    };
+  }
+
+  private CompletionStage<Reply> revision(RevisionGetRequest request, Credentials from) {
+    long time = Math.clamp(request.time(), 0, TIME_MAX);
+    return reads.filtered(
+        from,
+        false,
+        Permission.ANY_USER,
+        (tree, caller, readable) ->
+            readOn(threads.of(caller, readable), () -> revisionAt(tree, time)));
+  }
+
+  private CompletionStage<Reply> list(ChangeListRequest request, Credentials from) {
+    KeyRange range = new KeyRange(request.key(), request.rangeEnd());
     if (range.key().isEmpty()) {
       return Reply.now(EtcdError.EMPTY_KEY.reply());
     }
     return reads.filtered(
         from,
-        request.flag("serializable"),
+        request.serializable(),
         range.isOneKey() ? Permission.toRead(range) : Permission.ANY_USER,
         (tree, caller, readable) ->
             readOn(
@@ -88,19 +101,20 @@ public final class HistoryCalls {
     return keys.readOn(executor, read, why -> new Reply.Failed(EtcdError.of(why)));
   }
 
-  private static ChangeSearch.Query query(Message request, KeyRange range, KeyRanges readable) {
-    long last = request.number("max_revision");
-    long limit = request.number("limit");
+  private static ChangeSearch.Query query(
+      ChangeListRequest request, KeyRange range, KeyRanges readable) {
+    long last = request.maxRevision();
+    long limit = request.limit();
     return new ChangeSearch.Query(
         range,
         readable.encloses(range) ? key -> true : key -> readable.encloses(KeyRange.of(key)),
-        request.number("min_revision"),
+        request.minRevision(),
         last > 0 ? last : Long.MAX_VALUE,
-        request.flag("newest_first"),
-        request.number("skip"),
+        request.newestFirst(),
+        request.skip(),
         (int) (limit > 0 ? Math.min(limit, CHANGES_MAX) : CHANGES_DEFAULT),
         BYTES_MAX,
-        request.flag("values"));
+        request.values());
   }
 
   private Reply changes(KeySpace tree, ChangeSearch.Query query) {
@@ -119,18 +133,15 @@ public final class HistoryCalls {
       return EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
     }
     try {
-      List<Message> changes =
+      List<Change> changes =
           found.changes().stream().map(change -> message(change, query.withValues())).toList();
-      Message response =
-          Message.of("ChangeListResponse")
-              .set("header", header.at(tree.revision()))
-              .setAll("changes", changes)
-              .set("first_revision", history.first())
-              .set("more", found.next().isPresent());
-      found
-          .next()
-          .ifPresent(
-              next -> response.set("next_revision", next.revision()).set("next_skip", next.skip()));
+      var response =
+          new ChangeListResponse()
+              .header(header.at(tree.revision()))
+              .changes(changes)
+              .firstRevision(history.first())
+              .more(found.next().isPresent());
+      found.next().ifPresent(next -> response.nextRevision(next.revision()).nextSkip(next.skip()));
       return new Reply.Done(response, reservation);
     } catch (RuntimeException failed) {
       reservation.get().release();
@@ -138,31 +149,38 @@ public final class HistoryCalls {
     }
   }
 
-  private static Message message(ChangeSearch.Change change, boolean withValues) {
+  private static Change message(ChangeSearch.Change change, boolean withValues) {
     Origin origin = change.origin();
-    Message message =
-        Message.of("Change")
-            .set("revision", change.revision())
-            .set("time", origin.time())
-            .set("user", origin.user().utf8())
-            .set("action", action(change))
-            .set("api", api(origin.cause()))
-            .set("key", change.key());
-    change.after().ifPresent(state -> describe(message, "", state, withValues));
-    change.before().ifPresent(state -> describe(message, "prev_", state, withValues));
+    var message =
+        new Change()
+            .revision(change.revision())
+            .time(origin.time())
+            .user(origin.user().utf8())
+            .action(action(change))
+            .api(api(origin.cause()))
+            .key(change.key());
+    change
+        .after()
+        .ifPresent(
+            state ->
+                message
+                    .kv(KeyMessages.of(loaded(state.key(), withValues)))
+                    .valueSize(state.key().content().length())
+                    .hasTtl(state.hasTtl()));
+    change
+        .before()
+        .ifPresent(
+            state ->
+                message
+                    .prevKv(KeyMessages.of(loaded(state.key(), withValues)))
+                    .prevValueSize(state.key().content().length())
+                    .prevHasTtl(state.hasTtl()));
     return message;
   }
 
-  private static void describe(
-      Message change, String prefix, ChangeSearch.State state, boolean withValue) {
-    KeyValue key = state.key();
-    Bytes value = withValue ? key.value() : Bytes.EMPTY;
-    change
-        .set(
-            prefix + "kv",
-            KeyMessages.of(new KeyValue(key.key(), value, key.revisions(), key.lease())))
-        .set(prefix + "value_size", key.content().length())
-        .set(prefix + "has_ttl", state.hasTtl());
+  private static KeyValue loaded(KeyValue key, boolean withValue) {
+    return new KeyValue(
+        key.key(), withValue ? key.value() : Bytes.EMPTY, key.revisions(), key.lease());
   }
 
   private static String action(ChangeSearch.Change change) {
@@ -188,8 +206,8 @@ public final class HistoryCalls {
       return EtcdError.UNKNOWN_TIME.reply(Instant.ofEpochMilli(time));
     }
     return Reply.of(
-        Message.of("RevisionGetResponse")
-            .set("header", header.at(tree.revision()))
-            .set("revision", revision.getAsLong()));
+        new RevisionGetResponse()
+            .header(header.at(tree.revision()))
+            .revision(revision.getAsLong()));
   }
 }

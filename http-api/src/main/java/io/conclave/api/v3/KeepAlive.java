@@ -3,6 +3,8 @@ package io.conclave.api.v3;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.LeaseKeepAliveRequest;
+import io.conclave.net.grpc.LeaseKeepAliveResponse;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
@@ -65,7 +67,7 @@ final class KeepAlive implements StreamedCall {
     if (current instanceof Caller.Known || !(caller instanceof Caller.Known)) {
       caller = current;
     }
-    long lease = request.number("ID");
+    long lease = ((LeaseKeepAliveRequest) request).id();
     if (!reads.mayRenew(caller, lease)) {
       endAfterResponses(V3Access.refusal(current));
       wake();
@@ -132,10 +134,10 @@ final class KeepAlive implements StreamedCall {
     outstanding--;
     renewals.release(1);
     return Optional.of(
-        Message.of("LeaseKeepAliveResponse")
-            .set("header", header.at(next.revision))
-            .set("ID", next.lease)
-            .set("TTL", next.seconds));
+        new LeaseKeepAliveResponse()
+            .header(header.at(next.revision))
+            .id(next.lease)
+            .ttl(next.seconds));
   }
 
   @Override

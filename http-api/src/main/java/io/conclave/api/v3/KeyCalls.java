@@ -13,12 +13,17 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.PastReads;
 import io.conclave.keyspace.state.ResultSize;
 import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.CompactionResponse;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -66,8 +71,8 @@ public final class KeyCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
-    if (call.name().equals("Compact")) {
-      return compact(from, request.number("revision"));
+    if (request instanceof CompactionRequest compaction) {
+      return compact(from, compaction.revision());
     }
     KeyOperation operation;
     try {
@@ -79,9 +84,9 @@ public final class KeyCalls implements Calls {
       return write(from, operation, writes.resultBytesMax(operation), result -> result);
     }
     boolean serializable =
-        operation instanceof KeyOperation.Range
-            ? request.flag("serializable")
-            : isSerializable(request);
+        request instanceof RangeRequest range
+            ? range.serializable()
+            : isSerializable((TxnRequest) request);
     Permission needed = Permission.toRun(operation);
     return serializable
         ? reads.serializable(from, needed, tree -> run(from, tree, request, operation, false))
@@ -113,8 +118,8 @@ public final class KeyCalls implements Calls {
   }
 
   /** As in etcd, a transaction is serializable if all its operations are serializable reads. */
-  private static boolean isSerializable(Message txn) {
-    return isSerializable(txn.messages("success")) && isSerializable(txn.messages("failure"));
+  private static boolean isSerializable(TxnRequest txn) {
+    return isSerializable(txn.success()) && isSerializable(txn.failure());
   }
 
   private CompletionStage<Reply> compact(Credentials from, long revision) {
@@ -134,13 +139,12 @@ public final class KeyCalls implements Calls {
   }
 
   private Reply compacted(long currentRevision) {
-    return Reply.of(Message.of("CompactionResponse").set("header", header.at(currentRevision)));
+    return Reply.of(new CompactionResponse().header(header.at(currentRevision)));
   }
 
-  private static boolean isSerializable(List<Message> operations) {
+  private static boolean isSerializable(List<RequestOp> operations) {
     return operations.stream()
-        .allMatch(
-            each -> each.message("request_range").filter(r -> r.flag("serializable")).isPresent());
+        .allMatch(each -> each.requestRange().filter(r -> r.serializable()).isPresent());
   }
 
   /** Carries out a read, or a write that also reads older revisions. */

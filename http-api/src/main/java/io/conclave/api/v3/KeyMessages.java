@@ -5,7 +5,13 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.Revisions;
+import io.conclave.net.grpc.DeleteRangeResponse;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PutResponse;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.ResponseHeader;
+import io.conclave.net.grpc.ResponseOp;
+import io.conclave.net.grpc.TxnResponse;
 import io.conclave.net.http.ValueReads;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,68 +32,65 @@ final class KeyMessages {
   /**
    * @param outcome an outcome whose result is already resolved
    */
-  static Message of(Outcome.Operated outcome, Message header) {
+  static Message of(Outcome.Operated outcome, ResponseHeader header) {
     return new KeyMessages(outcome).response(outcome.result(), header);
   }
 
-  static Message of(KeyValue found) {
+  static io.conclave.net.grpc.KeyValue of(KeyValue found) {
     Revisions revisions = found.revisions();
-    return Message.of("KeyValue")
-        .set("key", found.key())
-        .set("create_revision", revisions.created())
-        .set("mod_revision", revisions.modified())
-        .set("version", revisions.version())
-        .set("value", found.content())
-        .set("lease", found.lease());
+    return new io.conclave.net.grpc.KeyValue()
+        .key(found.key())
+        .createRevision(revisions.created())
+        .modRevision(revisions.modified())
+        .version(revisions.version())
+        .value(found.content())
+        .lease(found.lease());
   }
 
-  private Message response(KeyResult result, Message header) {
+  private Message response(KeyResult result, ResponseHeader header) {
     return switch (result) {
       case KeyResult.Found(List<KeyValue> found, boolean more, long count) ->
-          Message.of("RangeResponse")
-              .set("header", header)
-              .setAll("kvs", LazyList.map(ValueReads.offCarriers(found), KeyMessages::of))
-              .set("more", more)
-              .set("count", count);
+          new RangeResponse()
+              .header(header)
+              .kvs(LazyList.map(ValueReads.offCarriers(found), KeyMessages::of))
+              .more(more)
+              .count(count);
       case KeyResult.Written(Optional<KeyValue> previous) ->
-          Message.of("PutResponse")
-              .set("header", header)
-              .set("prev_kv", previous.map(KeyMessages::of));
+          new PutResponse().header(header).prevKv(previous.map(KeyMessages::of));
       case KeyResult.Deleted(long count, List<KeyValue> previous) ->
-          Message.of("DeleteRangeResponse")
-              .set("header", header)
-              .set("deleted", count)
-              .setAll("prev_kvs", LazyList.map(ValueReads.offCarriers(previous), KeyMessages::of));
+          new DeleteRangeResponse()
+              .header(header)
+              .deleted(count)
+              .prevKvs(LazyList.map(ValueReads.offCarriers(previous), KeyMessages::of));
       case KeyResult.Decided(boolean succeeded, List<KeyResult> results) -> {
-        List<Message> parts = new ArrayList<>(results.size());
+        List<ResponseOp> parts = new ArrayList<>(results.size());
         results.forEach(each -> parts.add(part(each)));
-        yield Message.of("TxnResponse")
-            .set("header", header)
-            .set("succeeded", succeeded)
-            .setAll("responses", parts);
+        yield new TxnResponse().header(header).succeeded(succeeded).responses(parts);
       }
       case KeyResult.Deferred deferred -> throw new IllegalArgumentException("unresolved result");
     };
   }
 
   /** As in etcd, the header of a part holds only the revision, and that of a nested one nothing. */
-  private Message part(KeyResult result) {
+  private ResponseOp part(KeyResult result) {
     if (result instanceof KeyResult.Written
         || result instanceof KeyResult.Deleted deleted && deleted.count() > 0) {
       revision = revisionAfter;
     }
-    String name =
-        switch (result) {
-          case KeyResult.Written written -> "response_put";
-          case KeyResult.Deleted deleted -> "response_delete_range";
-          case KeyResult.Decided decided -> "response_txn";
-          case KeyResult.Found found -> "response_range";
-          case KeyResult.Deferred deferred -> "response_range";
-        };
-    Message header = Message.of("ResponseHeader");
+    var header = new ResponseHeader();
     if (!(result instanceof KeyResult.Decided)) {
-      header.set("revision", revision);
+      header.revision(revision);
     }
-    return Message.of("ResponseOp").set(name, response(result, header));
+    return asPart(response(result, header));
+  }
+
+  static ResponseOp asPart(Message response) {
+    return switch (response) {
+      case RangeResponse range -> new ResponseOp().responseRange(range);
+      case PutResponse put -> new ResponseOp().responsePut(put);
+      case DeleteRangeResponse delete -> new ResponseOp().responseDeleteRange(delete);
+      case TxnResponse txn -> new ResponseOp().responseTxn(txn);
+      default -> throw new IllegalArgumentException(response.type().name());
+    };
   }
 }

@@ -14,10 +14,17 @@ import io.conclave.keyspace.command.KeyOperation.SortTarget;
 import io.conclave.keyspace.command.KeyOperation.Target;
 import io.conclave.keyspace.command.KeyOperation.Txn;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageType;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.Status;
+import io.conclave.net.grpc.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -38,9 +45,6 @@ final class KeyRequests {
    * and copies up to 4 KiB of them before the memory for the response is reserved.
    */
   private static final int RANGES_MAX = 1_024;
-
-  private static final List<String> REQUESTS =
-      List.of("request_range", "request_put", "request_delete_range", "request_txn");
 
   private final KeyLimits limits;
 
@@ -127,105 +131,101 @@ final class KeyRequests {
   }
 
   private KeyOperation read(Message request, int operationsMax) throws Refused {
-    return switch (request.type().name()) {
-      case "RangeRequest" -> range(request);
-      case "PutRequest" -> put(request);
-      case "DeleteRangeRequest" -> new DeleteRange(keys(request), request.flag("prev_kv"));
-      case "TxnRequest" -> txn(request, operationsMax);
-      default ->
-          throw new IllegalArgumentException(
-              request.type().name() + " is not a request of the KV service");
+    return switch ((KvService.Request) request) {
+      case RangeRequest range -> range(range);
+      case PutRequest put -> put(put);
+      case DeleteRangeRequest delete ->
+          new DeleteRange(keys(delete.key(), delete.rangeEnd()), delete.prevKv());
+      case TxnRequest txn -> txn(txn, operationsMax);
+      case CompactionRequest compaction ->
+          throw new IllegalArgumentException("a compaction is not an operation on keys");
     };
   }
 
-  private Range range(Message request) throws Refused {
+  private Range range(RangeRequest request) throws Refused {
     return new Range(
-        keys(request),
-        Math.max(0, request.number("limit")),
-        enumField(request, "sort_order", Order.values()),
-        enumField(request, "sort_target", SortTarget.values()),
-        request.flag("keys_only"),
-        request.flag("count_only"),
-        bounds(request, "mod"),
-        bounds(request, "create"),
-        Math.max(0, request.number("revision")));
+        keys(request.key(), request.rangeEnd()),
+        Math.max(0, request.limit()),
+        enumField(request, "sort_order", request.sortOrderNumber(), Order.values()),
+        enumField(request, "sort_target", request.sortTargetNumber(), SortTarget.values()),
+        request.keysOnly(),
+        request.countOnly(),
+        bounds(request.minModRevision(), request.maxModRevision()),
+        bounds(request.minCreateRevision(), request.maxCreateRevision()),
+        Math.max(0, request.revision()));
   }
 
-  private static Bounds bounds(Message request, String what) {
-    return new Bounds(
-        Math.max(0, request.number("min_" + what + "_revision")),
-        Math.max(0, request.number("max_" + what + "_revision")));
+  private static Bounds bounds(long min, long max) {
+    return new Bounds(Math.max(0, min), Math.max(0, max));
   }
 
-  private Put put(Message request) throws Refused {
-    Bytes key = key(request);
-    Bytes value = request.bytes("value");
-    boolean keepsValue = request.flag("ignore_value");
+  private Put put(PutRequest request) throws Refused {
+    Bytes key = request.key();
+    checkKey(key, 0);
+    Bytes value = request.value();
+    boolean keepsValue = request.ignoreValue();
     if (keepsValue && !value.isEmpty()) {
       throw new Refused(EtcdError.VALUE_PROVIDED.status());
     }
-    boolean keepsLease = request.flag("ignore_lease");
-    long lease = request.number("lease");
+    boolean keepsLease = request.ignoreLease();
+    long lease = request.lease();
     if (keepsLease && lease != 0) {
       throw new Refused(EtcdError.LEASE_PROVIDED.status());
     }
     checkSize(value.length(), limits.valueBytesMax());
-    return new Put(key, value, lease, keepsValue, keepsLease, request.flag("prev_kv"));
+    return new Put(key, value, lease, keepsValue, keepsLease, request.prevKv());
   }
 
-  private Txn txn(Message request, int operationsMax) throws Refused {
-    List<Message> compares = request.messages("compare");
-    List<Message> success = request.messages("success");
-    List<Message> failure = request.messages("failure");
+  private Txn txn(TxnRequest request, int operationsMax) throws Refused {
+    var compares = request.compare();
+    List<RequestOp> success = request.success();
+    List<RequestOp> failure = request.failure();
     int most = Math.max(compares.size(), Math.max(success.size(), failure.size()));
     if (most > operationsMax) {
       throw new Refused(EtcdError.TOO_MANY_OPERATIONS.status());
     }
     List<Compare> wanted = new ArrayList<>();
-    for (Message compare : compares) {
+    for (var compare : compares) {
       wanted.add(compare(compare));
     }
     int left = operationsMax - most;
     return new Txn(wanted, branch(success, left), branch(failure, left));
   }
 
-  private List<KeyOperation> branch(List<Message> requests, int operationsMax) throws Refused {
+  private List<KeyOperation> branch(List<RequestOp> requests, int operationsMax) throws Refused {
     List<KeyOperation> operations = new ArrayList<>();
-    for (Message request : requests) {
+    for (RequestOp request : requests) {
       Message given =
-          REQUESTS.stream()
-              .flatMap(name -> request.message(name).stream())
-              .findFirst()
-              .orElseThrow(() -> new Refused(EtcdError.KEY_NOT_FOUND.status()));
+          switch (request.requestCase()) {
+            case REQUEST_RANGE -> request.requestRangeOrEmpty();
+            case REQUEST_PUT -> request.requestPutOrEmpty();
+            case REQUEST_DELETE_RANGE -> request.requestDeleteRangeOrEmpty();
+            case REQUEST_TXN -> request.requestTxnOrEmpty();
+            case NOT_SET -> throw new Refused(EtcdError.KEY_NOT_FOUND.status());
+          };
       operations.add(read(given, operationsMax));
     }
     return operations;
   }
 
-  private Compare compare(Message request) throws Refused {
-    KeyRange keys = keys(request);
-    Target target = enumField(request, "target", Target.values());
+  private Compare compare(io.conclave.net.grpc.Compare request) throws Refused {
+    KeyRange keys = keys(request.key(), request.rangeEnd());
+    Target target = enumField(request, "target", request.targetNumber(), Target.values());
     long number =
         switch (target) {
-          case VERSION -> request.number("version");
-          case CREATE -> request.number("create_revision");
-          case MOD -> request.number("mod_revision");
-          case LEASE -> request.number("lease");
+          case VERSION -> request.version();
+          case CREATE -> request.createRevision();
+          case MOD -> request.modRevision();
+          case LEASE -> request.lease();
           case VALUE -> 0;
         };
-    Relation relation = enumField(request, "result", Relation.values());
-    return new Compare(keys, target, relation, number, request.bytes("value"));
+    Relation relation = enumField(request, "result", request.resultNumber(), Relation.values());
+    return new Compare(keys, target, relation, number, request.value());
   }
 
-  private KeyRange keys(Message request) throws Refused {
-    return new KeyRange(key(request), request.bytes("range_end"));
-  }
-
-  private Bytes key(Message request) throws Refused {
-    Bytes key = request.bytes("key");
-    int end = request.type().name().equals("PutRequest") ? 0 : request.bytes("range_end").length();
-    checkKey(key, end);
-    return key;
+  private KeyRange keys(Bytes key, Bytes end) throws Refused {
+    checkKey(key, end.length());
+    return new KeyRange(key, end);
   }
 
   private void checkKey(Bytes key, int rangeEndBytes) throws Refused {
@@ -246,9 +246,8 @@ final class KeyRequests {
   }
 
   /** Reads an enum field. The constants in {@code all} must be in the order of etcd's numbers. */
-  private static <T extends Enum<T>> T enumField(Message request, String name, T[] all)
+  private static <T extends Enum<T>> T enumField(Message request, String name, long number, T[] all)
       throws Refused {
-    long number = request.number(name);
     if (number < 0 || number >= all.length) {
       MessageType type = request.type();
       throw new Refused(EtcdError.UNKNOWN_ENUM_VALUE.status(number, name, type.name()));

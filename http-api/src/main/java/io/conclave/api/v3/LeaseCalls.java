@@ -17,9 +17,20 @@ import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseGrantResponse;
+import io.conclave.net.grpc.LeaseLeasesRequest;
+import io.conclave.net.grpc.LeaseLeasesResponse;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LeaseRevokeResponse;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.LeaseStatus;
+import io.conclave.net.grpc.LeaseTimeToLiveRequest;
+import io.conclave.net.grpc.LeaseTimeToLiveResponse;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -28,7 +39,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -73,76 +83,67 @@ public final class LeaseCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
-    return switch (call.name()) {
-      case "LeaseGrant" -> grant(request, from);
-      case "LeaseRevoke" ->
+    // There may be very many leases, or keys in one, so such responses get a thread of their own.
+    return switch ((LeaseService.Request) request) {
+      case LeaseGrantRequest grant -> grant(grant, from);
+      case LeaseRevokeRequest revoke ->
           writes.write(
               from,
-              new Command.Revoke(request.number("ID")),
-              outcome -> Reply.of(Message.of("LeaseRevokeResponse").set("header", at(outcome))));
-      case "LeaseTimeToLive" ->
+              new Command.Revoke(revoke.id()),
+              outcome -> Reply.of(new LeaseRevokeResponse().header(at(outcome))));
+      case LeaseTimeToLiveRequest query ->
           reads
               .linearizable(
-                  from, toInspect(request), tree -> reply(tree, () -> timeToLive(tree, request)))
+                  from, toInspect(query), tree -> LongReply.of(() -> timeToLive(tree, query)))
               .thenCompose(this::withLeadersTime);
-      default ->
+      case LeaseLeasesRequest list ->
           reads.filtered(
               from,
               false,
               TO_LIST,
-              (tree, caller, readable) -> reply(tree, () -> list(tree, caller)));
+              (tree, caller, readable) -> LongReply.of(() -> list(tree, caller)));
     };
   }
 
-  private CompletionStage<Reply> grant(Message request, Credentials from) {
-    long seconds = Math.max(secondsMin, request.number("TTL"));
+  private CompletionStage<Reply> grant(LeaseGrantRequest request, Credentials from) {
+    long seconds = Math.max(secondsMin, request.ttl());
     if (seconds > SECONDS_MAX) {
       return Reply.now(EtcdError.LEASE_TTL_TOO_LARGE.reply());
     }
-    long wanted = request.number("ID");
+    long wanted = request.id();
     long id = wanted == 0 ? ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE) : wanted;
     return writes.write(
         from,
         new Command.Grant(id, seconds),
-        outcome ->
-            Reply.of(
-                Message.of("LeaseGrantResponse")
-                    .set("header", at(outcome))
-                    .set("ID", id)
-                    .set("TTL", seconds)));
+        outcome -> Reply.of(new LeaseGrantResponse().header(at(outcome)).id(id).ttl(seconds)));
   }
 
-  private Message at(Outcome outcome) {
+  private ResponseHeader at(Outcome outcome) {
     return header.at(((Outcome.Done) outcome).index());
   }
 
   /** A client that asks for the keys of a lease must be allowed to read them. */
-  private static Permission toInspect(Message request) {
-    long id = request.number("ID");
+  private static Permission toInspect(LeaseTimeToLiveRequest request) {
+    long id = request.id();
     return (tree, caller) ->
-        request.flag("keys") && tree.lease(id).flatMap(Lease::span).isPresent()
+        request.keys() && tree.lease(id).flatMap(Lease::span).isPresent()
             ? tree.allowsKeysOf(caller, id)
             : TO_LIST.isGranted(tree, caller);
   }
 
-  /** There may be very many leases, or keys in one, so the response gets a thread of its own. */
-  private CompletionStage<Reply> reply(KeySpace tree, Supplier<Message> response) {
-    return LongReply.of(() -> response.get().set("header", header.at(tree.revision())));
-  }
-
-  private Message timeToLive(KeySpace tree, Message request) {
-    long id = request.number("ID");
-    Message message = Message.of("LeaseTimeToLiveResponse").set("ID", id);
+  private Message timeToLive(KeySpace tree, LeaseTimeToLiveRequest request) {
+    long id = request.id();
+    var message = new LeaseTimeToLiveResponse().header(header.at(tree.revision())).id(id);
     Optional<Lease> found = tree.lease(id);
     if (found.isEmpty()) {
-      return message.set("TTL", -1);
+      return message.ttl(-1);
     }
     Lease lease = found.get();
     message
-        .set("TTL", Math.max(0, tree.leaseClock().deadline(lease) - keys.clusterTime()) / 1000)
-        .set("grantedTTL", lease.seconds());
-    return request.flag("keys")
-        ? message.setAllBytes("keys", lease.isLarge() ? lease.lazyKeys() : lease.keys())
+        .ttl(Math.max(0, tree.leaseClock().deadline(lease) - keys.clusterTime()) / 1000)
+        .grantedTtl(lease.seconds());
+    return request.keys()
+        ? message.keys(lease.isLarge() ? lease.lazyKeys() : lease.keys())
         : message;
   }
 
@@ -152,19 +153,19 @@ public final class LeaseCalls implements Calls {
    */
   private CompletionStage<Reply> withLeadersTime(Reply local) {
     if (!(local instanceof Reply.Done done)
-        || done.message().number("TTL") < 0
+        || !(done.message() instanceof LeaseTimeToLiveResponse message)
+        || message.ttl() < 0
         || gateways.commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION) {
       return Reply.now(local);
     }
-    Message message = done.message();
     return gateways
         .member()
-        .timeToLive(message.number("ID"), gateways.deadlineNanos())
+        .timeToLive(message.id(), gateways.deadlineNanos())
         .thenApply(
             reply ->
                 switch (reply) {
                   case MemberReply.Done(LeaseResponse response, LogPosition position) ->
-                      Reply.of(message.set("TTL", response.seconds().getFirst()));
+                      Reply.of(message.ttl(response.seconds().getFirst()));
                   case MemberReply.Failed(Failure why) -> new Reply.Failed(EtcdError.of(why));
                 });
   }
@@ -178,15 +179,15 @@ public final class LeaseCalls implements Calls {
   }
 
   /** Lists the visible leases. As in etcd, the one that expires next comes first. */
-  private static Message list(KeySpace tree, Caller caller) {
+  private Message list(KeySpace tree, Caller caller) {
     List<Lease> all =
         visible(tree, caller)
             .sorted(Comparator.comparingLong(tree.leaseClock()::deadline))
             .toList();
     List<Lease> listed =
         all.size() <= COPIED_LEASES_MAX ? all : new LazyList<>(all.size(), all::iterator);
-    return Message.of("LeaseLeasesResponse")
-        .setAll(
-            "leases", LazyList.map(listed, one -> Message.of("LeaseStatus").set("ID", one.id())));
+    return new LeaseLeasesResponse()
+        .header(header.at(tree.revision()))
+        .leases(LazyList.map(listed, one -> new LeaseStatus().id(one.id())));
   }
 }

@@ -6,10 +6,15 @@ import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LockRequest;
+import io.conclave.net.grpc.LockResponse;
+import io.conclave.net.grpc.LockService;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.UnlockRequest;
+import io.conclave.net.grpc.UnlockResponse;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -35,18 +40,22 @@ public final class LockCalls implements Calls {
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     LockQueue queue = new LockQueue(keys, limits, watches, access, from);
     return LongReply.of(
-        () -> call.name().equals("Lock") ? lock(queue, request) : unlock(queue, request));
+        () ->
+            switch ((LockService.Request) request) {
+              case LockRequest lock -> lock(queue, lock);
+              case UnlockRequest unlock -> unlock(queue, unlock);
+            });
   }
 
-  private Message lock(LockQueue queue, Message request) throws Refused, InterruptedException {
-    Bytes name = request.bytes("name");
-    LockQueue.Entry entry = queue.join(name, request.number("lease"), Bytes.EMPTY);
+  private Message lock(LockQueue queue, LockRequest request) throws Refused, InterruptedException {
+    Bytes name = request.name();
+    LockQueue.Entry entry = queue.join(name, request.lease(), Bytes.EMPTY);
     queue.awaitFirst(name, entry);
-    return Message.of("LockResponse").set("header", header.current()).set("key", entry.key());
+    return new LockResponse().header(header.current()).key(entry.key());
   }
 
-  private Message unlock(LockQueue queue, Message request) throws Refused {
-    long revision = queue.operate(queue.deletion(request.bytes("key"))).revision();
-    return Message.of("UnlockResponse").set("header", header.at(revision));
+  private Message unlock(LockQueue queue, UnlockRequest request) throws Refused {
+    long revision = queue.operate(queue.deletion(request.key())).revision();
+    return new UnlockResponse().header(header.at(revision));
   }
 }

@@ -7,12 +7,26 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
+import io.conclave.net.grpc.AlarmRequest;
+import io.conclave.net.grpc.AlarmRequest.AlarmAction;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
+import io.conclave.net.grpc.DefragmentRequest;
+import io.conclave.net.grpc.DefragmentResponse;
+import io.conclave.net.grpc.DowngradeRequest;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.HashKVRequest;
+import io.conclave.net.grpc.HashKVResponse;
+import io.conclave.net.grpc.HashRequest;
+import io.conclave.net.grpc.HashResponse;
+import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.MoveLeaderRequest;
+import io.conclave.net.grpc.MoveLeaderResponse;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.StatusRequest;
+import io.conclave.net.grpc.StatusResponse;
 import io.conclave.net.http.ValueReads;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
@@ -21,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongFunction;
 
 /**
  * Implements the v3 service {@code Maintenance}: this member's status, alarms and hashes, and
@@ -57,26 +72,28 @@ public final class MaintenanceCalls implements Calls {
   @Override
   public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
     boolean isForUsers =
-        call.name().equals("Status")
-            || call.name().equals("Alarm") && request.number("action") == Alarms.GET;
+        request instanceof StatusRequest
+            || (request instanceof AlarmRequest alarm && alarm.action() == AlarmAction.GET);
     KeySpace tree = keys.newest();
     return (isForUsers ? access.userRefusal(from, tree) : access.rootRefusal(from, tree))
         .map(refusal -> Reply.now(new Reply.Failed(refusal)))
-        .orElseGet(() -> handleAllowed(call, request, tree));
+        .orElseGet(() -> handleAllowed((MaintenanceService.Request) request, tree));
   }
 
-  private CompletionStage<Reply> handleAllowed(EtcdApi.Call call, Message request, KeySpace tree) {
-    return switch (call.name()) {
-      case "Status" -> Reply.now(Reply.of(status()));
-      case "Alarm" ->
+  private CompletionStage<Reply> handleAllowed(MaintenanceService.Request request, KeySpace tree) {
+    return switch (request) {
+      case StatusRequest status -> Reply.now(Reply.of(status()));
+      case AlarmRequest alarm ->
           Reply.now(
-              request.number("action") == Alarms.GET
-                  ? Reply.of(alarms.list(request))
-                  : alarms.change(request));
-      case "Defragment" -> Reply.now(Reply.of(Message.of("DefragmentResponse")));
-      case "Downgrade" -> Reply.now(EtcdError.NO_DOWNGRADE.reply());
-      case "MoveLeader" -> moveLeader(new MemberId(request.number("targetID")));
-      default -> hash(call, request, tree);
+              alarm.action() == AlarmAction.GET
+                  ? Reply.of(alarms.list(alarm))
+                  : alarms.change(alarm));
+      case DefragmentRequest defragment -> Reply.now(Reply.of(new DefragmentResponse()));
+      case DowngradeRequest downgrade -> Reply.now(EtcdError.NO_DOWNGRADE.reply());
+      case MoveLeaderRequest move -> moveLeader(new MemberId(move.targetId()));
+      case HashRequest all ->
+          hash(tree, 0, hash -> new HashResponse().header(header.at(tree.revision())).hash(hash));
+      case HashKVRequest at -> hash(tree, at.revision(), hash -> hashed(hash, tree));
     };
   }
 
@@ -103,7 +120,7 @@ public final class MaintenanceCalls implements Calls {
   }
 
   private Message moved() {
-    return Message.of("MoveLeaderResponse").set("header", header.current());
+    return new MoveLeaderResponse().header(header.current());
   }
 
   private Message status() {
@@ -114,24 +131,25 @@ public final class MaintenanceCalls implements Calls {
       errors.add(EtcdError.NO_LEADER.message());
     }
     errors.addAll(alarms.errors());
-    return Message.of("StatusResponse")
-        .set("header", header.at(tree.revision()))
-        .set("version", EtcdVersion.V3.server())
-        .set("dbSize", tree.treeBytes())
-        .set("leader", view.leader().value())
-        .set("raftIndex", view.commitIndex())
-        .set("raftTerm", view.term())
-        .set("raftAppliedIndex", view.appliedIndex())
-        .setTexts("errors", errors)
-        .set("dbSizeInUse", tree.treeBytes())
-        .set("isLearner", !tree.membership().voters().contains(view.self()));
+    return new StatusResponse()
+        .header(header.at(tree.revision()))
+        .version(EtcdVersion.V3.server())
+        .dbSize(tree.treeBytes())
+        .leader(view.leader().value())
+        .raftIndex(view.commitIndex())
+        .raftTerm(view.term())
+        .raftAppliedIndex(view.appliedIndex())
+        .errors(errors)
+        .dbSizeInUse(tree.treeBytes())
+        .isLearner(!tree.membership().voters().contains(view.self()));
   }
 
-  private CompletionStage<Reply> hash(EtcdApi.Call call, Message request, KeySpace tree) {
+  /** As in etcd, the hash is never 0. */
+  private CompletionStage<Reply> hash(
+      KeySpace tree, long revision, LongFunction<Message> response) {
     if (tree.isPlaceholder()) {
       return Reply.now(EtcdError.NOT_STARTED.reply());
     }
-    long revision = call.name().equals("HashKV") ? request.number("revision") : 0;
     if (revision > tree.revision()) {
       return Reply.now(EtcdError.FUTURE_REVISION.reply());
     }
@@ -142,7 +160,8 @@ public final class MaintenanceCalls implements Calls {
     return CompletableFuture.supplyAsync(
         () ->
             (revision > 0 ? keysAt(tree, revision) : Optional.of(tree))
-                .map(keysThen -> hashed(call, keysThen.keysHash(), tree))
+                .map(keysThen -> Math.max(1, Integer.toUnsignedLong(keysThen.keysHash())))
+                .map(hash -> Reply.of(response.apply(hash)))
                 .orElse(OldTrees.TOO_LARGE),
         ValueReads.LONG);
   }
@@ -152,16 +171,12 @@ public final class MaintenanceCalls implements Calls {
         .map(trees -> tree.withKeys(trees.get(revision)));
   }
 
-  /** As in etcd, the hash is never 0, and the compact revision is -1 before any compaction. */
-  private Reply hashed(EtcdApi.Call call, int hash, KeySpace tree) {
-    Message response =
-        Message.of(call.response().name())
-            .set("header", header.at(tree.revision()))
-            .set("hash", hash == 0 ? 1 : Integer.toUnsignedLong(hash));
-    if (call.name().equals("HashKV")) {
-      long compacted = tree.changes().compacted();
-      response.set("compact_revision", compacted == 0 ? -1 : compacted);
-    }
-    return Reply.of(response);
+  /** As in etcd, the compact revision is -1 before any compaction. */
+  private HashKVResponse hashed(long hash, KeySpace tree) {
+    long compacted = tree.changes().compacted();
+    return new HashKVResponse()
+        .header(header.at(tree.revision()))
+        .hash(hash)
+        .compactRevision(compacted == 0 ? -1 : compacted);
   }
 }

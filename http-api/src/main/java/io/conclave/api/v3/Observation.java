@@ -4,6 +4,8 @@ import io.conclave.api.v3.Reads.Permission;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.LeaderRequest;
+import io.conclave.net.grpc.LeaderResponse;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
@@ -38,7 +40,7 @@ final class Observation implements StreamedCall {
   @Override
   public void receive(Message request) {
     if (name.isEmpty()) {
-      name = Optional.of(request.bytes("name"));
+      name = Optional.of(((LeaderRequest) request).name());
       createWatch();
     }
   }
@@ -86,7 +88,7 @@ final class Observation implements StreamedCall {
   }
 
   private static long revision(Message leader) {
-    return leader.message("kv").orElseThrow().number("mod_revision");
+    return ((LeaderResponse) leader).kv().orElseThrow().modRevision();
   }
 
   @Override

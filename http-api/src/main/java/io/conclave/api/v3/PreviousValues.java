@@ -2,7 +2,12 @@ package io.conclave.api.v3;
 
 import io.conclave.base.UnreadableValue;
 import io.conclave.collection.LazyList;
+import io.conclave.net.grpc.DeleteRangeResponse;
+import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PutResponse;
+import io.conclave.net.grpc.ResponseOp;
+import io.conclave.net.grpc.TxnResponse;
 import io.conclave.net.http.ValueReads;
 import java.util.BitSet;
 import java.util.Iterator;
@@ -18,58 +23,53 @@ final class PreviousValues {
   /** Whether a response has previous values that may be on disk. */
   static boolean areIn(Message response) {
     return response.isLazy()
-        && switch (response.type().name()) {
-          case "PutResponse", "DeleteRangeResponse" -> true;
-          case "TxnResponse" ->
-              response.messages("responses").stream()
-                  .anyMatch(part -> areIn(part.message(nameOf(part)).orElseThrow()));
+        && switch (response) {
+          case PutResponse put -> true;
+          case DeleteRangeResponse delete -> true;
+          case TxnResponse txn ->
+              txn.responses().stream().anyMatch(part -> areIn(responseIn(part)));
           default -> false;
         };
   }
 
   /** Reads all previous values, and returns the response without those that fail. Blocks. */
   static Message withoutUnreadable(Message response) {
-    return switch (response.type().name()) {
-      case "PutResponse" -> isReadable(response) ? response : response.without("prev_kv");
-      case "DeleteRangeResponse" ->
-          response.without("prev_kvs").setAll("prev_kvs", readable(response.messages("prev_kvs")));
-      case "TxnResponse" ->
-          response
-              .without("responses")
-              .setAll(
-                  "responses",
+    return switch (response) {
+      case PutResponse put -> isReadable(put) ? put : put.withoutPrevKv();
+      case DeleteRangeResponse delete ->
+          delete.withoutPrevKvs().prevKvs(readable(delete.prevKvs()));
+      case TxnResponse txn ->
+          txn.withoutResponses()
+              .responses(
                   LazyList.map(
-                      response.messages("responses"), PreviousValues::partWithoutUnreadable));
+                      txn.responses(),
+                      part -> KeyMessages.asPart(withoutUnreadable(responseIn(part)))));
       default -> response;
     };
   }
 
-  private static Message partWithoutUnreadable(Message part) {
-    String name = nameOf(part);
-    return Message.of("ResponseOp")
-        .set(name, part.message(name).map(PreviousValues::withoutUnreadable));
+  private static Message responseIn(ResponseOp part) {
+    return switch (part.responseCase()) {
+      case RESPONSE_RANGE -> part.responseRangeOrEmpty();
+      case RESPONSE_PUT -> part.responsePutOrEmpty();
+      case RESPONSE_DELETE_RANGE -> part.responseDeleteRangeOrEmpty();
+      case RESPONSE_TXN, NOT_SET -> part.responseTxnOrEmpty();
+    };
   }
 
-  private static String nameOf(Message part) {
-    return List.of("response_range", "response_put", "response_delete_range").stream()
-        .filter(name -> part.message(name).isPresent())
-        .findFirst()
-        .orElse("response_txn");
-  }
-
-  private static List<Message> readable(List<Message> keys) {
+  private static List<KeyValue> readable(List<KeyValue> keys) {
     if (!(keys instanceof LazyList)) {
       return keys.stream().filter(PreviousValues::isReadable).toList();
     }
     BitSet kept = new BitSet();
     int position = 0;
-    for (Message key : keys) {
+    for (KeyValue key : keys) {
       kept.set(position++, isReadable(key));
     }
     return new LazyList<>(kept.cardinality(), () -> select(keys.iterator(), kept));
   }
 
-  private static Iterator<Message> select(Iterator<Message> all, BitSet kept) {
+  private static Iterator<KeyValue> select(Iterator<KeyValue> all, BitSet kept) {
     return new Iterator<>() {
       private int position;
 
@@ -79,8 +79,8 @@ final class PreviousValues {
       }
 
       @Override
-      public Message next() {
-        Message next = all.next();
+      public KeyValue next() {
+        KeyValue next = all.next();
         while (!kept.get(position++)) {
           next = all.next();
         }

@@ -2,7 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
 import io.conclave.member.MemberView;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.ResponseHeader;
 
 /** Builds the {@code ResponseHeader} with which every v3 response begins. */
 public final class ReplyHeader {
@@ -17,23 +17,23 @@ public final class ReplyHeader {
   }
 
   /** Returns a header without a revision, for a response that does not depend on the keys. */
-  public Message withoutRevision() {
+  public ResponseHeader withoutRevision() {
     MemberView view = gateways.published().view().get();
-    return Message.of("ResponseHeader")
-        .set("cluster_id", view.clusterId())
-        .set("member_id", view.self().value())
-        .set("raft_term", view.term());
+    return new ResponseHeader()
+        .clusterId(view.clusterId())
+        .memberId(view.self().value())
+        .raftTerm(view.term());
   }
 
   /** Returns the header with this member's current revision. */
-  public Message current() {
+  public ResponseHeader current() {
     return at(gateways.published().tree().get().revision());
   }
 
   /**
    * @param revision the revision at which the keys were read or changed
    */
-  public Message at(long revision) {
-    return withoutRevision().set("revision", revision);
+  public ResponseHeader at(long revision) {
+    return withoutRevision().revision(revision);
   }
 }

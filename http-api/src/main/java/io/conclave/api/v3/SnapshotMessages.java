@@ -4,7 +4,8 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.api.SnapshotFile;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.ResponseHeader;
+import io.conclave.net.grpc.SnapshotResponse;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -24,7 +25,7 @@ final class SnapshotMessages extends OutputStream {
   private static final long PROGRESS_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final SnapshotStream stream;
-  private final Message header;
+  private final ResponseHeader header;
   private final long databaseBytes;
   private final int blobBytes;
   private long sentBytes;
@@ -39,7 +40,8 @@ final class SnapshotMessages extends OutputStream {
   /**
    * @param header the header of the first message, which has the revision of the snapshot
    */
-  SnapshotMessages(SnapshotStream stream, Message header, long databaseBytes, int blobBytes) {
+  SnapshotMessages(
+      SnapshotStream stream, ResponseHeader header, long databaseBytes, int blobBytes) {
     this.stream = stream;
     this.header = header;
     this.databaseBytes = databaseBytes;
@@ -83,16 +85,16 @@ final class SnapshotMessages extends OutputStream {
   }
 
   private void sendBlob() throws IOException {
-    Message message = Message.of("SnapshotResponse");
+    var message = new SnapshotResponse();
     if (sentBytes == 0) {
-      message.set("header", header);
+      message.header(header);
     }
     sentBytes += blob.length;
     stream.send(
         message
-            .set("remaining_bytes", Math.max(0, databaseBytes - sentBytes))
-            .set("blob", Bytes.adopt(blob))
-            .set("version", STORAGE_VERSION));
+            .remainingBytes(Math.max(0, databaseBytes - sentBytes))
+            .blob(Bytes.adopt(blob))
+            .version(STORAGE_VERSION));
     byte[] free = offered;
     offered = blob;
     blob = free.length == nextBlobBytes() ? free : new byte[nextBlobBytes()];

@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import java.io.IOException;
@@ -69,7 +70,7 @@ final class SnapshotStream implements StreamedCall {
   /** The request has no fields, so an empty JSON body counts as one. */
   @Override
   public void clientEnds() {
-    receive(Message.of("SnapshotRequest"));
+    receive(new SnapshotRequest());
   }
 
   @Override

@@ -9,8 +9,9 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
-import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.UsageGetRequest;
+import io.conclave.net.grpc.UsageGetResponse;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -52,45 +53,45 @@ final class UsageCalls {
     this.header = header;
   }
 
-  CompletionStage<Reply> handle(Message request, Credentials from) {
-    if (!request.bytes("after").isEmpty() && !request.flag("by_name")) {
+  CompletionStage<Reply> handle(UsageGetRequest request, Credentials from) {
+    if (!request.after().isEmpty() && !request.byName()) {
       return Reply.now(EtcdError.AFTER_WITHOUT_BY_NAME.reply());
     }
     Function<Failure, Reply> tooLate = why -> new Reply.Failed(EtcdError.of(why));
     return reads.filtered(
         from,
-        request.flag("serializable"),
+        request.serializable(),
         Reads.Permission.ANY_USER,
         (tree, caller, readable) -> {
           Supplier<Reply> read = () -> usage(tree, query(request, readable));
-          ScanThreads threads = request.flag("live_only") ? liveScans : historyScans;
+          ScanThreads threads = request.liveOnly() ? liveScans : historyScans;
           return keys.readOn(threads.of(caller, readable), read, tooLate);
         });
   }
 
-  private static UsageSearch.Query query(Message request, KeyRanges readable) {
-    long limit = request.number("limit");
-    Bytes after = request.bytes("after");
+  private static UsageSearch.Query query(UsageGetRequest request, KeyRanges readable) {
+    long limit = request.limit();
+    Bytes after = request.after();
     return new UsageSearch.Query(
-        request.bytes("prefix"),
+        request.prefix(),
         readable,
-        request.flag("by_name"),
+        request.byName(),
         after.isEmpty() ? Optional.empty() : Optional.of(after),
         (int) (limit > 0 ? Math.min(limit, CHILDREN_MAX) : CHILDREN_DEFAULT),
-        request.flag("live_only"),
+        request.liveOnly(),
         System.currentTimeMillis() - RECENT.toMillis(),
         SKETCH_BYTES_MAX);
   }
 
   private Reply usage(KeySpace tree, UsageSearch.Query query) {
     UsageSearch.Result found = tree.searchUsage(query);
-    Message response =
-        Message.of("UsageGetResponse")
-            .set("header", header.at(tree.revision()))
-            .setAll("children", found.children().stream().map(UsageCalls::message).toList())
-            .set("total", message(found.total()))
-            .set("more", found.more())
-            .set("recent_seconds", RECENT.toSeconds());
+    var response =
+        new UsageGetResponse()
+            .header(header.at(tree.revision()))
+            .children(found.children().stream().map(UsageCalls::message).toList())
+            .total(message(found.total()))
+            .more(found.more())
+            .recentSeconds(RECENT.toSeconds());
     long bytes = LongResponses.SEND_BYTES_MIN + 2L * query.prefix().length();
     for (Usage child : found.children()) {
       bytes += CHILD_BYTES + 2L * child.prefix().length();
@@ -101,13 +102,13 @@ final class UsageCalls {
         : EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
   }
 
-  private static Message message(Usage usage) {
-    return Message.of("Usage")
-        .set("prefix", usage.prefix())
-        .set("is_key", usage.isKey())
-        .set("keys", usage.keys())
-        .set("live_bytes", usage.liveBytes())
-        .set("history_bytes", usage.historyBytes())
-        .set("recent_writes", usage.recentWrites());
+  private static io.conclave.net.grpc.Usage message(Usage usage) {
+    return new io.conclave.net.grpc.Usage()
+        .prefix(usage.prefix())
+        .isKey(usage.isKey())
+        .keys(usage.keys())
+        .liveBytes(usage.liveBytes())
+        .historyBytes(usage.historyBytes())
+        .recentWrites(usage.recentWrites());
   }
 }

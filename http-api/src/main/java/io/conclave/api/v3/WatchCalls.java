@@ -13,9 +13,14 @@ import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.metrics.V3Metrics;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.Event;
+import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchCreateRequest.FilterType;
+import io.conclave.net.grpc.WatchRequest;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.ByteBudget;
@@ -46,14 +51,6 @@ import java.util.function.Function;
 public final class WatchCalls {
   /** Maximum number of requests on one stream whose responses the client has not read. */
   private static final int UNREAD_MAX = 10_000;
-
-  /** The values of etcd's {@code FilterType}. */
-  private static final long NO_PUT = 0;
-
-  private static final long NO_DELETE = 1;
-
-  /** The value of etcd's {@code EventType} for a deletion. */
-  private static final long DELETE = 1;
 
   private static final Bytes FIRST_KEY = Bytes.adopt(new byte[1]);
 
@@ -232,16 +229,15 @@ public final class WatchCalls {
     }
 
     @Override
-    public void receive(Message request) {
+    public void receive(Message message) {
+      var request = (WatchRequest) message;
       if (closed) {
         return;
       }
       loop.advance();
-      request.message("create_request").ifPresent(this::create);
-      request
-          .message("cancel_request")
-          .ifPresent(cancel -> watches.cancel(cancel.number("watch_id")));
-      request.message("progress_request").ifPresent(progress -> watches.requestProgress());
+      request.createRequest().ifPresent(this::create);
+      request.cancelRequest().ifPresent(cancel -> watches.cancel(cancel.watchId()));
+      request.progressRequest().ifPresent(progress -> watches.requestProgress());
       enforceLimits();
     }
 
@@ -278,20 +274,20 @@ public final class WatchCalls {
       return true;
     }
 
-    private void create(Message request) {
-      Bytes key = request.bytes("key");
-      KeyRange keys = new KeyRange(key.isEmpty() ? FIRST_KEY : key, request.bytes("range_end"));
-      List<Long> filters = request.numbers("filters");
-      long from = request.number("start_revision");
+    private void create(WatchCreateRequest request) {
+      Bytes key = request.key();
+      KeyRange keys = new KeyRange(key.isEmpty() ? FIRST_KEY : key, request.rangeEnd());
+      List<FilterType> filters = request.filters();
+      long from = request.startRevision();
       create(
           new WatchSpec(
-              request.number("watch_id"),
+              request.watchId(),
               keys,
-              !filters.contains(NO_PUT),
-              !filters.contains(NO_DELETE),
-              request.flag("prev_kv"),
-              request.flag("fragment"),
-              request.flag("progress_notify")),
+              !filters.contains(FilterType.NOPUT),
+              !filters.contains(FilterType.NODELETE),
+              request.prevKv(),
+              request.fragment(),
+              request.progressNotify()),
           from < 0 ? 1 : from);
     }
 
@@ -384,40 +380,34 @@ public final class WatchCalls {
       uncountedEvents = 0;
       if (!closed) {
         loop.advance();
-        watches.cancelAsCompacted(response.number("watch_id"));
+        watches.cancelAsCompacted(((io.conclave.net.grpc.WatchResponse) response).watchId());
       }
       return true;
     }
 
     private Message message(WatchResponse response) {
       return switch (response) {
-        case WatchResponse.Created(long id, long revision) ->
-            response(id, revision).set("created", true);
+        case WatchResponse.Created(long id, long revision) -> response(id, revision).created(true);
         case WatchResponse.Refused(long id, long revision, String reason) ->
-            response(id, revision)
-                .set("created", true)
-                .set("canceled", true)
-                .set("cancel_reason", reason);
+            response(id, revision).created(true).canceled(true).cancelReason(reason);
         case WatchResponse.Changes changes -> loop.recent.of(changes, header.term(), this::changes);
         case WatchResponse.Progress(long id, long revision) -> response(id, revision);
         case WatchResponse.Canceled(long id, long revision, long compacted, String reason) ->
             response(id, compacted > 0 ? 0 : revision)
-                .set("canceled", true)
-                .set("compact_revision", compacted)
-                .set("cancel_reason", reason);
+                .canceled(true)
+                .compactRevision(compacted)
+                .cancelReason(reason);
       };
     }
 
     private Message changes(WatchResponse.Changes response) {
-      List<Message> events =
+      List<Event> events =
           LazyList.map(response.changes(), change -> event(change, response.previous()));
-      return response(response.id(), response.revision())
-          .set("fragment", response.more())
-          .setAll("events", events);
+      return response(response.id(), response.revision()).fragment(response.more()).events(events);
     }
 
-    private Message response(long id, long revision) {
-      return Message.of("WatchResponse").set("header", header.at(revision)).set("watch_id", id);
+    private io.conclave.net.grpc.WatchResponse response(long id, long revision) {
+      return new io.conclave.net.grpc.WatchResponse().header(header.at(revision)).watchId(id);
     }
 
     @Override
@@ -439,20 +429,16 @@ public final class WatchCalls {
     }
   }
 
-  private static Message event(KeyChange change, boolean withPrevious) {
-    Message event = Message.of("Event");
+  private static Event event(KeyChange change, boolean withPrevious) {
+    var event = new Event();
     if (change.now().isPresent()) {
-      event.set("kv", KeyMessages.of(change.now().get()));
+      event.kv(KeyMessages.of(change.now().get()));
     } else {
       event
-          .set("type", DELETE)
-          .set(
-              "kv",
-              Message.of("KeyValue")
-                  .set("key", change.key())
-                  .set("mod_revision", change.revision()));
+          .eventType(Event.EventType.DELETE)
+          .kv(new KeyValue().key(change.key()).modRevision(change.revision()));
     }
-    return withPrevious ? event.set("prev_kv", change.previous().map(KeyMessages::of)) : event;
+    return withPrevious ? event.prevKv(change.previous().map(KeyMessages::of)) : event;
   }
 
   /**
