@@ -41,9 +41,6 @@ public final class MemberAccess {
   /** Cause of a refusal: the Raft subtree is starting, or starting again. */
   public static final String STARTING = Failure.NOT_STARTED;
 
-  /** Cause of a refusal or a failed request: the member is being stopped. */
-  public static final String STOPPED = new Failure.Stopped().cause();
-
   private static final Optional<Failure> TOO_MANY = Optional.of(new Failure.Busy());
 
   /**

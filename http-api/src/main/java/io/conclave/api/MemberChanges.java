@@ -47,7 +47,7 @@ public final class MemberChanges {
     record Refused(Refusal why) implements Result {}
 
     /** The outcome is unknown, or the change cannot be made now. */
-    record Undecided(String cause) implements Result {}
+    record Undecided(Failure why) implements Result {}
   }
 
   /**
@@ -130,7 +130,7 @@ public final class MemberChanges {
             ? new Result.Unhealthy(tooFew.get())
             : new Result.TooFew(tooFew.get());
       }
-      case MemberReply.Failed(Failure why) -> new Result.Undecided(why.cause());
+      case MemberReply.Failed(Failure why) -> new Result.Undecided(why);
     };
   }
 }

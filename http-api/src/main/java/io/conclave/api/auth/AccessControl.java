@@ -57,7 +57,8 @@ public final class AccessControl {
 
   private static final Verdict DENIED = new Verdict.Denied();
 
-  private static final Verdict.Unknown CUT_OFF = new Verdict.Unknown(CUT_OFF_TEXT);
+  private static final Verdict.Unknown CUT_OFF =
+      new Verdict.Unknown(new Failure.NotYet(CUT_OFF_TEXT));
 
   private final MemberGateways gateways;
   private final boolean applies;
@@ -143,7 +144,7 @@ public final class AccessControl {
      *
      * @param cause the message for the client
      */
-    record Unknown(String cause) implements Verdict {}
+    record Unknown(Failure why) implements Verdict {}
   }
 
   /**
@@ -170,7 +171,7 @@ public final class AccessControl {
             (caller, failure) ->
                 failure == null
                     ? verdict(caller, method, path, recursive)
-                    : new Verdict.Unknown(cause(failure)));
+                    : new Verdict.Unknown(new Failure.NotYet(cause(failure))));
   }
 
   /** Authenticates a request without authorizing it. */
@@ -206,7 +207,7 @@ public final class AccessControl {
                           case Verdict.Allowed(Access now) ->
                               by.apply(withCaller(request, now, command));
                           case Verdict.Denied() -> first;
-                          case Verdict.Unknown(String cause) -> notProposed(cause);
+                          case Verdict.Unknown(Failure why) -> notProposed(why);
                         }));
   }
 
@@ -229,8 +230,8 @@ public final class AccessControl {
                 : CompletableFuture.completedFuture(reply));
   }
 
-  private static CompletionStage<MemberReply<Outcome>> notProposed(String cause) {
-    return CompletableFuture.completedFuture(new MemberReply.Failed<>(new Failure.NotYet(cause)));
+  private static CompletionStage<MemberReply<Outcome>> notProposed(Failure why) {
+    return CompletableFuture.completedFuture(new MemberReply.Failed<>(why));
   }
 
   /** Returns false if this member was started to allow every request. */
@@ -279,13 +280,13 @@ public final class AccessControl {
 
   /** Continues with the tree of a linearizable read, or with the cause of its failure. */
   private <T> CompletionStage<T> afterRead(
-      Function<KeySpace, CompletionStage<T>> next, Function<String, CompletionStage<T>> failed) {
+      Function<KeySpace, CompletionStage<T>> next, Function<Failure, CompletionStage<T>> failed) {
     return read()
         .thenCompose(
             reply ->
                 switch (reply) {
                   case MemberReply.Done(KeySpace tree, LogPosition position) -> next.apply(tree);
-                  case MemberReply.Failed(Failure why) -> failed.apply(why.cause());
+                  case MemberReply.Failed(Failure why) -> failed.apply(why);
                 });
   }
 
@@ -301,7 +302,7 @@ public final class AccessControl {
                 switch (verdict) {
                   case Verdict.Allowed let -> allowed.get();
                   case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
-                  case Verdict.Unknown(String cause) -> Responses.now(refusal(503, cause));
+                  case Verdict.Unknown(Failure why) -> Responses.now(refusal(503, why.cause()));
                 });
   }
 
@@ -325,7 +326,7 @@ public final class AccessControl {
                 switch (verdict) {
                   case Verdict.Allowed(Access access) -> allowed.apply(access);
                   case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
-                  case Verdict.Unknown(String cause) -> Responses.now(refusal(503, cause));
+                  case Verdict.Unknown(Failure why) -> Responses.now(refusal(503, why.cause()));
                 });
   }
 

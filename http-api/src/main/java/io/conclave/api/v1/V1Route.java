@@ -182,7 +182,7 @@ public final class V1Route implements RequestHandler {
                           method.name(),
                           () -> respond(method, key, given, prefix.equals(GET), allowed, request));
                   case Verdict.Denied() -> Responses.now(responses.error(AccessControl.REFUSED));
-                  case Verdict.Unknown(String cause) -> Responses.now(failed(cause));
+                  case Verdict.Unknown(Failure why) -> Responses.now(failed(why.cause()));
                 });
   }
 

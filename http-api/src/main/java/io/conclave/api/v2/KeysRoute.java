@@ -140,7 +140,7 @@ public final class KeysRoute implements RequestHandler {
                   case Verdict.Allowed(Access allowed) ->
                       respond(method, httpRequest, request, allowed);
                   case Verdict.Denied() -> Responses.now(responses.error(AccessControl.REFUSED));
-                  case Verdict.Unknown(String cause) -> Responses.now(failed(cause));
+                  case Verdict.Unknown(Failure why) -> Responses.now(failed(why.cause()));
                 });
   }
 

@@ -19,6 +19,7 @@ import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
+import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -127,10 +128,10 @@ public final class MembersRoute {
             attempt ->
                 switch (attempt) {
                   case Attempt.Decided(HttpResponse response) -> response;
-                  case Attempt.Undecided(String cause) -> {
+                  case Attempt.Undecided(Failure why) -> {
                     undecided.add(
                         new UndecidedChanges.RequestedChange(change, allowed.caller()),
-                        cause,
+                        why.cause(),
                         () -> attempt(change, request, allowed));
                     yield failed();
                   }
@@ -150,8 +151,8 @@ public final class MembersRoute {
                 switch (verdict) {
                   case Verdict.Allowed let -> propose(change);
                   case Verdict.Denied() -> decided(error(401, AccessControl.DENIED_TEXT));
-                  case Verdict.Unknown(String cause) ->
-                      CompletableFuture.completedFuture(new Attempt.Undecided(cause));
+                  case Verdict.Unknown(Failure why) ->
+                      CompletableFuture.completedFuture(new Attempt.Undecided(why));
                 });
   }
 
@@ -184,7 +185,7 @@ public final class MembersRoute {
                   case Result.Unhealthy(String problem) ->
                       new Attempt.Decided(error(500, StrictReconfiguration.errorText(problem)));
                   case Result.Refused(Refusal why) -> new Attempt.Decided(refused(change, why));
-                  case Result.Undecided(String cause) -> new Attempt.Undecided(cause);
+                  case Result.Undecided(Failure why) -> new Attempt.Undecided(why);
                 });
   }
 

@@ -1,9 +1,9 @@
 package io.conclave.api.v2;
 
 import io.conclave.auth.AccessRule.Caller;
-import io.conclave.member.MemberAccess;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +36,7 @@ final class UndecidedChanges {
   sealed interface Attempt {
     record Decided(HttpResponse response) implements Attempt {}
 
-    record Undecided(String cause) implements Attempt {}
+    record Undecided(Failure why) implements Attempt {}
   }
 
   /** A change together with its caller, because another caller may have different permissions. */
@@ -84,7 +84,7 @@ final class UndecidedChanges {
    */
   private void tried(
       RequestedChange requested, Supplier<CompletionStage<Attempt>> again, Attempt attempt) {
-    if (attempt instanceof Attempt.Undecided(String cause) && !cause.equals(MemberAccess.STOPPED)) {
+    if (attempt instanceof Attempt.Undecided(Failure why) && !(why instanceof Failure.Stopped)) {
       repeat(requested, again);
       return;
     }

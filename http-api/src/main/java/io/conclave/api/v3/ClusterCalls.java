@@ -169,7 +169,7 @@ public final class ClusterCalls implements Calls {
         yield EtcdError.UNHEALTHY.reply();
       }
       case Result.Refused(Refusal why) -> refused(why);
-      case Result.Undecided(String cause) -> EtcdError.UNAVAILABLE_PLAIN.reply(cause);
+      case Result.Undecided(Failure why) -> EtcdError.UNAVAILABLE_PLAIN.reply(why.cause());
     };
   }
 

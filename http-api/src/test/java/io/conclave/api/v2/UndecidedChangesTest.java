@@ -7,6 +7,7 @@ import io.conclave.api.v2.UndecidedChanges.RequestedChange;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +46,7 @@ final class UndecidedChangesTest {
     attempts.countDown();
     return CompletableFuture.completedFuture(
         first
-            ? new Attempt.Undecided("no quorum")
+            ? new Attempt.Undecided(new Failure.NotYet("no quorum"))
             : new Attempt.Decided(Responses.of(204, Responses.TEXT, "")));
   }
 
