@@ -53,6 +53,7 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <diff.utils.version>4.16</diff.utils.version>
     <dnsjava.version>3.6.3</dnsjava.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <google.java.format.version>1.37.0</google.java.format.version>
     <!-- check fails on a file that differs, write puts it right -->
     <conclave.format>check</conclave.format>
@@ -187,6 +188,11 @@
   </dependencyManagement>
 
   <dependencies>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <version>${jspecify.version}</version>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
