@@ -12,7 +12,7 @@ import io.conclave.net.http.Responses;
 import io.conclave.net.tls.ServerTls;
 import io.conclave.net.tls.ServerTls.Preferred;
 import io.conclave.net.tls.UnusableFile;
-import io.conclave.net.transport.MemberLoops;
+import io.conclave.net.transport.MemberThreads;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
@@ -275,7 +275,7 @@ final class Listeners {
               InetAddress.getLoopbackAddress(), config.getInt(NodeConfig.ARTERY_PORT));
       int peers = Math.min(ARTERY_CONNECTIONS_MAX, budget.peerConnectionsMax() * 3 / 4);
       return PeerPort.open(
-          MemberLoops.of(system.classicSystem()),
+          MemberThreads.loops(system.classicSystem()),
           urls,
           new PeerPort.Targets(
               artery,

@@ -16,7 +16,7 @@ import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.Responses;
-import io.conclave.net.transport.MemberLoops;
+import io.conclave.net.transport.MemberThreads;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Relocation;
 import io.conclave.node.directory.DataDirectory;
@@ -142,7 +142,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     member.host().starting(context.getSystem());
     MessageStreams messages =
         new MessageStreams(
-            MemberLoops.of(context.getSystem().classicSystem()),
+            MemberThreads.loops(context.getSystem().classicSystem()),
             member.peerTls(),
             context.getSystem().settings().config().getString(NodeConfig.CONNECT_FROM));
     this.actors = MemberActors.spawn(context, member, messages, modules);

@@ -12,7 +12,7 @@ import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.peer.PinStore;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.UnusableFile;
-import io.conclave.net.transport.MemberLoops;
+import io.conclave.net.transport.MemberThreads;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
@@ -371,7 +371,7 @@ public final class RunningMember implements AutoCloseable {
     stop();
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().join();
-    MemberLoops.awaitClosed(system.classicSystem());
+    MemberThreads.awaitClosed(system.classicSystem());
     if (closing) {
       end();
       return;
@@ -581,7 +581,7 @@ public final class RunningMember implements AutoCloseable {
 
   private void endAfter(ActorSystem<?> terminated) {
     try {
-      MemberLoops.awaitClosed(terminated.classicSystem());
+      MemberThreads.awaitClosed(terminated.classicSystem());
     } finally {
       end();
     }

@@ -99,7 +99,9 @@ final class ServedSnapshots {
   }
 
   private void closeLater(LogPosition position) {
-    Executor later = CompletableFuture.delayedExecutor(IDLE_SECONDS, TimeUnit.SECONDS);
+    Executor later =
+        CompletableFuture.delayedExecutor(
+            IDLE_SECONDS, TimeUnit.SECONDS, Thread::startVirtualThread);
     later.execute(() -> closeIfIdle(position));
   }
 

@@ -10,8 +10,10 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.reading.ValueReads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,9 +34,11 @@ final class EventValues {
   /** Replaces the stored value in the cause of a failed comparison, if it can't be loaded. */
   private static final Bytes OMITTED = Bytes.utf8("(the stored value is omitted)");
 
+  private final ReadThreads threads;
   private final ResponseBudget budget;
 
-  EventValues(ResponseBudget budget) {
+  EventValues(ResponseBudget budget, ReadThreads threads) {
+    this.threads = threads;
     this.budget = budget;
   }
 
@@ -122,7 +126,7 @@ final class EventValues {
             reservation.get().release();
           }
         },
-        ValueReads.SHORT);
+        threads.pool(Pool.VALUES));
   }
 
   /**

@@ -8,24 +8,23 @@ import io.conclave.keyspace.OperationCounts;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
-import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.ResultSize;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.member.MemberView;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
 import io.prometheus.metrics.model.snapshots.Unit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,27 +64,30 @@ public final class KeyGateway {
   private final OperationCounts operations;
   private final ResponseBudget budget;
   private final ReadCounters counters;
-  private final Executor largeReads;
+  private final ReadThreads threads;
   private final EventValues values;
 
   /**
    * @param budget the budget in which a listing reserves memory while it is built
    * @param counters the counters of successful and failed reads
-   * @param largeReads runs the reads that may take long
    */
   public KeyGateway(
       MemberGateways gateways,
       Metrics metrics,
       ResponseBudget budget,
       ReadCounters counters,
-      Executor largeReads) {
+      ReadThreads threads) {
     this.gateways = gateways;
     this.metrics = metrics;
     this.operations = new OperationCounts(metrics.v3);
     this.budget = budget;
     this.counters = counters;
-    this.largeReads = largeReads;
-    this.values = new EventValues(budget);
+    this.threads = threads;
+    this.values = new EventValues(budget, threads);
+  }
+
+  public ReadThreads threads() {
+    return threads;
   }
 
   /** Counts the v3 operations that were run on this member without a log entry. */
@@ -150,7 +152,7 @@ public final class KeyGateway {
     if (tree.isPlaceholder()) {
       return values.respond(refused(MemberAccess.STARTING), toResponse);
     }
-    long quick = get.quorum() ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
+    long quick = quickBytesMax(get.quorum());
     long bytes = tree.treeBytes(get.key());
     if (bytes <= ResponseBudget.SMALL_BYTES) {
       return values.respond(lookup(tree, get), toResponse);
@@ -164,50 +166,33 @@ public final class KeyGateway {
                 values.respond(
                     System.nanoTime() - deadlineNanos < 0 ? read(tree, get) : tooLate(),
                     toResponse),
-            largeReads)
+            threads.pool(Pool.KEYS))
         .thenCompose(response -> response);
   }
 
   /**
-   * Runs a v3 read: at once, or on another thread if it has many keys to visit or compares values
-   * on disk.
+   * Returns the size up to which a read runs on the calling thread.
    *
-   * @param confirmed the cluster has confirmed {@code tree}
-   * @param tooLate runs instead if no thread was free until the request timeout
+   * @param confirmed whether the read follows a confirmation by the cluster
    */
-  public <A> CompletionStage<A> read(
-      KeySpace tree,
-      KeyOperation operation,
-      boolean confirmed,
-      Supplier<A> read,
-      Function<Failure, A> tooLate) {
-    long quick = confirmed ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
-    boolean mayBlock = ComparedValues.mayRead(tree, operation);
-    if (!mayBlock && ResultSize.scannedBytes(tree, operation, quick) <= quick) {
-      return CompletableFuture.completedFuture(read.get());
-    }
-    return readOn(mayBlock ? ValueReads.LONG : largeReads, read, tooLate);
-  }
-
-  /** Like {@link #readOn}, for a read that may visit many keys but does not read the disk. */
-  public <A> CompletionStage<A> readInHeap(Supplier<A> read, Function<Failure, A> tooLate) {
-    return readOn(largeReads, read, tooLate);
+  public static long quickBytesMax(boolean confirmed) {
+    return confirmed ? CONFIRMED_QUICK_BYTES_MAX : QUICK_BYTES_MAX;
   }
 
   /**
-   * Runs a v3 read on one of {@code threads}.
+   * Runs a v3 read on {@code pool}.
    *
    * @param tooLate runs instead if no thread was free until the request timeout
    */
   public <A> CompletionStage<A> readOn(
-      Executor threads, Supplier<A> read, Function<Failure, A> tooLate) {
+      Executor pool, Supplier<A> read, Function<Failure, A> tooLate) {
     long deadlineNanos = gateways.deadlineNanos();
     return CompletableFuture.supplyAsync(
         () ->
             System.nanoTime() - deadlineNanos < 0
                 ? read.get()
                 : tooLate.apply(new Failure.NotTaken(false, false)),
-        threads);
+        pool);
   }
 
   /**
@@ -290,7 +275,7 @@ public final class KeyGateway {
       Command command, BooleanSupplier clientHasGone) {
     return ComparedValues.ordersLargeValues(newest(), command)
         ? CompletableFuture.runAsync(
-                () -> ComparedValues.readOrdered(newest(), command), ValueReads.LONG)
+                () -> ComparedValues.readOrdered(newest(), command), threads.pool(Pool.SCAN))
             .thenCompose(read -> propose(command, clientHasGone))
         : propose(command, clientHasGone);
   }

@@ -2,7 +2,9 @@ package io.conclave.api.keys;
 
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
-import io.conclave.net.http.ValueReads;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.reading.ValueReads;
 import io.conclave.watch.WatchCursor;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +17,7 @@ import org.apache.pekko.util.ByteString;
  * them one at a time. Any thread may call its methods, but calls of {@link #poll} must not overlap.
  */
 public final class OpenWatch {
+  private final ReadThreads threads;
   private final WatchCursor cursor;
   private final OpenWatches.Writer writer;
   private final EventTexts texts;
@@ -34,7 +37,13 @@ public final class OpenWatch {
 
   private volatile Optional<V2Error> failure = Optional.empty();
 
-  OpenWatch(WatchCursor cursor, OpenWatches.Writer writer, EventTexts texts, OpenWatches registry) {
+  OpenWatch(
+      WatchCursor cursor,
+      OpenWatches.Writer writer,
+      EventTexts texts,
+      OpenWatches registry,
+      ReadThreads threads) {
+    this.threads = threads;
     this.cursor = cursor;
     this.writer = writer;
     this.texts = texts;
@@ -80,7 +89,7 @@ public final class OpenWatch {
     loading.whenComplete((loaded, failure) -> reader.run());
     loading.completeAsync(
         () -> closed ? Optional.empty() : encode(EventValues.readForWatches(event.get())),
-        ValueReads.SHORT);
+        threads.pool(Pool.VALUES));
     return Optional.empty();
   }
 

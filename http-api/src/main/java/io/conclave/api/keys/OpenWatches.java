@@ -6,6 +6,7 @@ import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.wire.ByteBudget;
+import io.conclave.reading.ReadThreads;
 import io.conclave.watch.WatchCursor;
 import io.conclave.watch.WatchQuery;
 import io.conclave.watch.WatchRequest;
@@ -42,6 +43,7 @@ public final class OpenWatches {
   /** Time in which a watch's response must reach its connection, or the watch is removed. */
   private static final Duration ORPHANED_AFTER = Duration.ofSeconds(10);
 
+  private final ReadThreads threads;
   private final ActorRef<WatchRequest> hub;
   private final Supplier<WatchStats> hubStats;
   private final int pendingEventsMax;
@@ -64,7 +66,9 @@ public final class OpenWatches {
       ActorRef<WatchRequest> hub,
       Supplier<WatchStats> hubStats,
       int pendingEventsMax,
-      long bytesMax) {
+      long bytesMax,
+      ReadThreads threads) {
+    this.threads = threads;
     this.hub = hub;
     this.hubStats = hubStats;
     this.pendingEventsMax = pendingEventsMax;
@@ -113,7 +117,7 @@ public final class OpenWatches {
           new Opened.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, cause, 0)));
     }
     WatchCursor cursor = new WatchCursor(query, pendingEventsMax, allowed);
-    OpenWatch watch = new OpenWatch(cursor, writer, texts, this);
+    OpenWatch watch = new OpenWatch(cursor, writer, texts, this, threads);
     open.put(watch, keyBytes);
     if (closed) {
       cursor.end();

@@ -56,7 +56,8 @@ import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.transport.MemberLoops;
+import io.conclave.net.transport.MemberThreads;
+import io.conclave.reading.ReadThreads;
 import io.conclave.settings.InvalidSettings;
 import java.time.Duration;
 import java.util.List;
@@ -115,6 +116,7 @@ public final class Apis {
       MemberGateways gateways,
       StatusBoard statuses,
       LongSupplier nanoTime) {
+    ReadThreads threads = MemberThreads.reads(system.classicSystem());
     EtcdHeaders headers = new EtcdHeaders(gateways.published().view().get().clusterId());
     this.counters = new ReadCounters(() -> gateways.published().tree().get().auth().hasBegun());
     var bodies = new RequestBodies(settings);
@@ -131,11 +133,11 @@ public final class Apis {
     Metrics metrics = Metrics.of(system);
     responseBudget.registerMetrics(metrics);
     access.showIn(metrics);
-    var gateway =
-        new KeyGateway(gateways, metrics, responseBudget, counters, system.executionContext());
+    var gateway = new KeyGateway(gateways, metrics, responseBudget, counters, threads);
     var limits = KeyLimits.of(settings);
     this.longResponses =
-        new LongResponses(responseBudget, gateway::newest, gateways.space().limit().heapBytesMax());
+        new LongResponses(
+            responseBudget, gateway::newest, gateways.space().limit().heapBytesMax(), threads);
     var listings = new LongListings(responseBudget, longResponses);
     this.keys =
         new KeysRoute(
@@ -176,7 +178,7 @@ public final class Apis {
             gateway,
             v3Access,
             header,
-            MemberLoops.of(system.classicSystem()).all(),
+            MemberThreads.loops(system.classicSystem()).all(),
             settings.watchBytesMax(),
             settings.v3Api().progressInterval());
     watchCalls.registerMetrics(metrics.v3);
@@ -206,7 +208,7 @@ public final class Apis {
             new BrowseCalls(gateway, v3Access, responseBudget, header),
             new AuthCalls(gateways, v3Access, header),
             new HistoryCalls(gateway, v3Access, responseBudget, header),
-            new ResponseValues(responseBudget, gateway::newest));
+            new ResponseValues(responseBudget, gateway::newest, threads));
     var calls = new AgreementGate(gateways, oldTrees, services);
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
@@ -254,7 +256,8 @@ public final class Apis {
             gateways.watchers(),
             gateways.watchStats()::get,
             settings.watchQueueEvents(),
-            settings.watchBytesMax());
+            settings.watchBytesMax(),
+            MemberThreads.reads(system.classicSystem()));
     watches.showIn(Metrics.of(system));
     return watches;
   }

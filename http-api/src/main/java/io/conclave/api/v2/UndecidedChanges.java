@@ -26,7 +26,7 @@ final class UndecidedChanges {
   private static final Logger LOG = LoggerFactory.getLogger(UndecidedChanges.class);
   private static final int CHANGES_MAX = Membership.MEMBERS_MAX;
   private static final Executor AFTER_A_PAUSE =
-      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
   /** The pending changes, each with the function that retries it. */
   private final Map<RequestedChange, Supplier<CompletionStage<Attempt>>> waiting =

@@ -31,6 +31,7 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads.Pool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -58,13 +59,14 @@ public final class BrowseCalls {
   private final Reads reads;
   private final ResponseBudget budget;
   private final ReplyHeader header;
-  private final ScanThreads threads = new ScanThreads("browse-", 2);
+  private final ScanThreads threads;
 
   public BrowseCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
     this.keys = keys;
     this.reads = new Reads(keys, access);
     this.budget = budget;
     this.header = header;
+    this.threads = new ScanThreads(keys.threads().pool(Pool.BROWSE));
   }
 
   CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {

@@ -143,7 +143,8 @@ final class GatewayStream implements StreamedBody {
   private void waitForBudget(long bytes) {
     call.takeBack();
     awaitedMemory = budget.whenAvailable(bytes);
-    awaitedMemory.thenRunAsync(this::wakeUp); // never from within next()
+    awaitedMemory.thenRunAsync(
+        this::wakeUp, Thread::startVirtualThread); // never from within next()
   }
 
   private static ByteBuffer error(Status status) {

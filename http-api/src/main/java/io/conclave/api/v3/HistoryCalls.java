@@ -26,6 +26,7 @@ import io.conclave.net.grpc.RevisionGetResponse;
 import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads.Pool;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -54,13 +55,14 @@ public final class HistoryCalls {
   private final ResponseBudget budget;
   private final ReplyHeader header;
   private final UsageCalls usage;
-  private final ScanThreads threads = new ScanThreads("value-history-", 2);
+  private final ScanThreads threads;
 
   public HistoryCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
     this.keys = keys;
     this.reads = new Reads(keys, access);
     this.budget = budget;
     this.header = header;
+    this.threads = new ScanThreads(keys.threads().pool(Pool.HISTORY));
     this.usage = new UsageCalls(keys, reads, budget, header);
   }
 

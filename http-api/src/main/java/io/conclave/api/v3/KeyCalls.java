@@ -18,39 +18,29 @@ import io.conclave.net.grpc.CompactionResponse;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
-import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.ValueReads;
-import io.conclave.net.wire.TransferBudget.Reservation;
-import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** The service {@code KV}: ranges, puts, deletes, transactions and compaction. */
 public final class KeyCalls implements Calls {
   private final KeyGateway keys;
   private final KeyLimits limits;
-  private final ResponseBudget budget;
+  private final ResultMemory memory;
   private final Reads reads;
   private final ReplyHeader header;
   private final Writes writes;
-  private final OldTrees old;
+  private final ReadScheduler scheduler;
   private final WaitingReads waiting;
-  private final Executor lightOldReads = ValueReads.threads("value-old-", 4);
-  private final Executor heavyOldReads = ValueReads.threads("value-old-heavy-", 1);
 
   public KeyCalls(
       KeyGateway keys,
@@ -60,9 +50,9 @@ public final class KeyCalls implements Calls {
       OldTrees old,
       ReplyHeader header) {
     this.keys = keys;
-    this.old = old;
+    this.scheduler = new ReadScheduler(keys, old);
     this.limits = limits;
-    this.budget = budget;
+    this.memory = new ResultMemory(budget);
     this.waiting = new WaitingReads(budget);
     this.reads = new Reads(keys, access);
     this.header = header;
@@ -152,12 +142,11 @@ public final class KeyCalls implements Calls {
       Credentials from, KeySpace tree, KeyOperation operation, boolean confirmed) {
     NavigableMap<Long, List<KeyRange>> past = PastReads.ranges(operation);
     if (past.isEmpty()) {
-      return keys.read(
+      return scheduler.current(
           tree,
           operation,
           confirmed,
-          () -> readReply(tree.read(operation), () -> ResultSize.sortBytes(tree, operation)),
-          KeyCalls::tooLate);
+          () -> readReply(tree.read(operation), () -> ResultSize.sortBytes(tree, operation)));
     }
     if (past.lastKey() > tree.revision()) {
       return Reply.now(EtcdError.FUTURE_REVISION.reply());
@@ -165,40 +154,8 @@ public final class KeyCalls implements Calls {
     if (!tree.canReadAt(past.firstKey())) {
       return Reply.now(EtcdError.COMPACTED.reply());
     }
-    return runOnOldTrees(tree, operation, past, trees -> runWithPast(from, tree, operation, trees));
-  }
-
-  /**
-   * Gets the old trees and runs {@code read} on a suitable thread. The next page of a cached tree
-   * does not wait for trees that are being built, and a light tree does not wait for heavy ones.
-   */
-  private CompletionStage<Reply> runOnOldTrees(
-      KeySpace tree,
-      KeyOperation operation,
-      Map<Long, List<KeyRange>> past,
-      Function<Map<Long, OldKeys>, CompletionStage<Reply>> read) {
-    if (operation instanceof KeyOperation.Range range
-        && range.target() != KeyOperation.SortTarget.VALUE
-        && old.cached(tree, range.revision(), List.of(range.keys())).orElse(null)
-            instanceof OldKeys cached) {
-      return keys.readInHeap(
-              () -> read.apply(Map.of(range.revision(), cached)), why -> Reply.now(tooLate(why)))
-          .thenCompose(reply -> reply);
-    }
-    // The light attempt is discarded, so that a waiting request holds no memory.
-    Supplier<CompletionStage<Reply>> heavy =
-        () -> old.heavy(tree, past).map(read).orElseGet(() -> Reply.now(OldTrees.TOO_LARGE));
-    return runOn(
-        lightOldReads,
-        () -> old.light(tree, past).map(read).orElseGet(() -> runOn(heavyOldReads, heavy)));
-  }
-
-  private CompletionStage<Reply> runOn(Executor threads, Supplier<CompletionStage<Reply>> read) {
-    return keys.readOn(threads, read, why -> Reply.now(tooLate(why))).thenCompose(reply -> reply);
-  }
-
-  private static Reply tooLate(Failure why) {
-    return new Reply.Failed(EtcdError.of(why));
+    return scheduler.past(
+        tree, operation, past, trees -> runWithPast(from, tree, operation, trees));
   }
 
   private CompletionStage<Reply> runWithPast(
@@ -220,7 +177,7 @@ public final class KeyCalls implements Calls {
   }
 
   /**
-   * Reserves memory for the response to a read.
+   * Builds the reply to a read.
    *
    * @param lazyBytes the heap that the lazy parts of the result need while they are sent
    */
@@ -228,23 +185,12 @@ public final class KeyCalls implements Calls {
     if (!(outcome instanceof Outcome.Operated operated)) {
       return new Reply.Failed(EtcdError.of((Outcome.Rejected) outcome));
     }
-    KeyResult result = operated.result();
-    keys.countRead(result);
-    Message message = KeyMessages.of(operated, header.at(operated.revision()));
-    if (result.bytes() <= ResponseBudget.SMALL_BYTES) {
-      return Reply.of(message);
-    }
-    long bytes =
-        result.copiedBytes()
-            + LongResponses.SEND_BYTES_MIN
-            + (message.hasLazyList() ? lazyBytes.getAsLong() : 0);
-    Optional<Reservation> reservation = budget.reserve(bytes);
-    return reservation.isPresent() ? new Reply.Done(message, reservation) : overBudget(bytes);
+    keys.countRead(operated.result());
+    return memory.afterRead(operated.result(), response(operated), lazyBytes);
   }
 
   /**
-   * Proposes a write. If its response can be large, the memory for sending it is reserved first:
-   * once the write is applied it must not be refused, because clients would repeat it.
+   * Proposes a write.
    *
    * @param resultBytes the heap that the result may take; 0 if it is always small
    * @param complete adds the reads of older revisions to the result
@@ -254,39 +200,21 @@ public final class KeyCalls implements Calls {
       KeyOperation operation,
       long resultBytes,
       UnaryOperator<KeyResult> complete) {
-    long bytes = resultBytes + LongResponses.SEND_BYTES_MIN;
-    Optional<Reservation> reservation = resultBytes == 0 ? Optional.empty() : budget.reserve(bytes);
-    if (resultBytes > 0 && reservation.isEmpty()) {
-      return Reply.now(overBudget(bytes));
-    }
     boolean sorts = writes.maySort(operation);
-    CompletionStage<Reply> reply =
-        writes.write(
-            from,
-            new Command.Operate(operation),
-            outcome -> {
-              Outcome.Operated done = (Outcome.Operated) outcome;
-              KeyResult result =
-                  complete.apply(
-                      sorts
-                          ? ValueReads.readOffCarriers(done.result()::resolved)
-                          : done.result().resolved());
-              Message message = KeyMessages.of(done.withResult(result), header.at(done.revision()));
-              return new Reply.Done(message, reservation);
-            });
-    return reservation.isEmpty()
-        ? reply
-        : reply.whenComplete(
-            (given, bug) -> {
-              if (!(given instanceof Reply.Done)) {
-                reservation.get().release();
-              }
-            });
+    return memory.beforeWrite(
+        resultBytes,
+        reservation ->
+            writes.write(
+                from,
+                new Command.Operate(operation),
+                outcome -> {
+                  Outcome.Operated done = (Outcome.Operated) outcome;
+                  KeyResult result = complete.apply(scheduler.resolve(done.result(), sorts));
+                  return new Reply.Done(response(done.withResult(result)), reservation);
+                }));
   }
 
-  private Reply overBudget(long bytes) {
-    return budget.canEverFit(bytes)
-        ? new Reply.OverBudget(bytes)
-        : EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
+  private Message response(Outcome.Operated outcome) {
+    return KeyMessages.of(outcome, header.at(outcome.revision()), keys.threads());
   }
 }

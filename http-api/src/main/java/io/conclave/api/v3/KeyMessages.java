@@ -12,19 +12,21 @@ import io.conclave.net.grpc.RangeResponse;
 import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.ResponseOp;
 import io.conclave.net.grpc.TxnResponse;
-import io.conclave.net.http.ValueReads;
+import io.conclave.reading.ReadThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Converts the result of one key operation into its response message. Lazy lists stay lazy. */
 final class KeyMessages {
+  private final ReadThreads threads;
   private final long revisionAfter;
 
   /** The parts of a transaction report the old revision until one of them has changed a key. */
   private long revision;
 
-  private KeyMessages(Outcome.Operated outcome) {
+  private KeyMessages(Outcome.Operated outcome, ReadThreads threads) {
+    this.threads = threads;
     this.revisionAfter = outcome.revision();
     this.revision = outcome.revisionBefore();
   }
@@ -32,8 +34,8 @@ final class KeyMessages {
   /**
    * @param outcome an outcome whose result is already resolved
    */
-  static Message of(Outcome.Operated outcome, ResponseHeader header) {
-    return new KeyMessages(outcome).response(outcome.result(), header);
+  static Message of(Outcome.Operated outcome, ResponseHeader header, ReadThreads threads) {
+    return new KeyMessages(outcome, threads).response(outcome.result(), header);
   }
 
   static io.conclave.net.grpc.KeyValue of(KeyValue found) {
@@ -52,7 +54,7 @@ final class KeyMessages {
       case KeyResult.Found(List<KeyValue> found, boolean more, long count) ->
           new RangeResponse()
               .header(header)
-              .kvs(LazyList.map(ValueReads.offCarriers(found), KeyMessages::of))
+              .kvs(LazyList.map(threads.offCarriers(found), KeyMessages::of))
               .more(more)
               .count(count);
       case KeyResult.Written(Optional<KeyValue> previous) ->
@@ -61,7 +63,7 @@ final class KeyMessages {
           new DeleteRangeResponse()
               .header(header)
               .deleted(count)
-              .prevKvs(LazyList.map(ValueReads.offCarriers(previous), KeyMessages::of));
+              .prevKvs(LazyList.map(threads.offCarriers(previous), KeyMessages::of));
       case KeyResult.Decided(boolean succeeded, List<KeyResult> results) -> {
         List<ResponseOp> parts = new ArrayList<>(results.size());
         results.forEach(each -> parts.add(part(each)));

@@ -3,8 +3,10 @@ package io.conclave.api.v3;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
-import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.reading.ValueReads;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * cache, because other watches usually need the same ones.
  */
 final class LoadingStream extends StreamedCall.Filter {
+  private final ReadThreads threads;
   private final ResponseValues values;
   private final Runnable wakeUp;
 
@@ -30,8 +33,9 @@ final class LoadingStream extends StreamedCall.Filter {
 
   private record Load(CompletableFuture<Message> result, Reservation reservation) {}
 
-  LoadingStream(StreamedCall call, ResponseValues values, Runnable wakeUp) {
+  LoadingStream(StreamedCall call, ResponseValues values, Runnable wakeUp, ReadThreads threads) {
     super(call);
+    this.threads = threads;
     this.values = values;
     this.wakeUp = wakeUp;
   }
@@ -67,7 +71,8 @@ final class LoadingStream extends StreamedCall.Filter {
             wakeUp.run();
           }
         });
-    result.completeAsync(() -> message.withValuesOrNull(ValueReads.SHARED), ValueReads.SHORT);
+    result.completeAsync(
+        () -> message.withValuesOrNull(ValueReads.SHARED), threads.pool(Pool.VALUES));
     return Optional.empty();
   }
 

@@ -24,7 +24,8 @@ import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.http.ValueReads;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +43,7 @@ final class LockQueue {
   private static final long LEASE_SECONDS = 60;
 
   private final Reads reads;
+  private final ReadThreads threads;
   private final Writes writes;
   private final WatchCalls watches;
   private final Credentials from;
@@ -54,6 +56,7 @@ final class LockQueue {
   LockQueue(
       KeyGateway keys, KeyLimits limits, WatchCalls watches, V3Access access, Credentials from) {
     this.reads = new Reads(keys, access);
+    this.threads = keys.threads();
     this.requests = new KeyRequests(limits);
     this.writes = new Writes(keys, access);
     this.watches = watches;
@@ -84,11 +87,12 @@ final class LockQueue {
     return new Entry(key, revision, lease);
   }
 
-  private static boolean hasValue(Value stored, Bytes value) {
+  private boolean hasValue(Value stored, Bytes value) {
     Bytes cached = stored.cachedOrNull();
     return cached != null
         ? cached.equals(value)
-        : CompletableFuture.supplyAsync(() -> stored.equals(value), ValueReads.SHORT).join();
+        : CompletableFuture.supplyAsync(() -> stored.equals(value), threads.pool(Pool.VALUES))
+            .join();
   }
 
   private long grant() throws Refused {

@@ -27,8 +27,8 @@ import io.conclave.net.grpc.MoveLeaderResponse;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.StatusRequest;
 import io.conclave.net.grpc.StatusResponse;
-import io.conclave.net.http.ValueReads;
 import io.conclave.raft.core.MemberId;
+import io.conclave.reading.ReadThreads.Pool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -163,7 +163,7 @@ public final class MaintenanceCalls implements Calls {
                 .map(keysThen -> Math.max(1, Integer.toUnsignedLong(keysThen.keysHash())))
                 .map(hash -> Reply.of(response.apply(hash)))
                 .orElse(OldTrees.TOO_LARGE),
-        ValueReads.LONG);
+        keys.threads().pool(Pool.SCAN));
   }
 
   private Optional<KeySpace> keysAt(KeySpace tree, long revision) {

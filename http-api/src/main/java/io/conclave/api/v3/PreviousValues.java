@@ -8,7 +8,7 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.PutResponse;
 import io.conclave.net.grpc.ResponseOp;
 import io.conclave.net.grpc.TxnResponse;
-import io.conclave.net.http.ValueReads;
+import io.conclave.reading.ValueReads;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;

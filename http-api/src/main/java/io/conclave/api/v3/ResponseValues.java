@@ -10,8 +10,10 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.reading.ValueReads;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -31,10 +33,12 @@ public final class ResponseValues {
   /** A response with more bytes than this is a scan, and does not displace the cached values. */
   private static final long SHARED_BYTES_MAX = 64 << 10;
 
+  private final ReadThreads threads;
   private final ResponseBudget budget;
   private final Supplier<KeySpace> newest;
 
-  public ResponseValues(ResponseBudget budget, Supplier<KeySpace> newest) {
+  public ResponseValues(ResponseBudget budget, Supplier<KeySpace> newest, ReadThreads threads) {
+    this.threads = threads;
     this.budget = budget;
     this.newest = newest;
   }
@@ -54,7 +58,7 @@ public final class ResponseValues {
 
   /** Returns a streaming call whose responses have their values loaded if they are short. */
   StreamedCall loaded(StreamedCall call, Runnable wakeUp) {
-    return new LoadingStream(call, this, wakeUp);
+    return new LoadingStream(call, this, wakeUp, threads);
   }
 
   private static boolean isLazy(Reply reply) {
@@ -88,7 +92,7 @@ public final class ResponseValues {
       return Reply.now(fits ? new Reply.Done(cached, reservation) : done);
     }
     return fits
-        ? reply(() -> readResponse(message), ValueReads.SHORT, reservation)
+        ? reply(() -> readResponse(message), threads.pool(Pool.VALUES), reservation)
         : unloaded(done);
   }
 
@@ -96,14 +100,14 @@ public final class ResponseValues {
     return PreviousValues.areIn(done.message())
         ? reply(
             () -> PreviousValues.withoutUnreadable(done.message()),
-            ValueReads.LONG,
+            threads.pool(Pool.SCAN),
             done.reservation())
         : Reply.now(done);
   }
 
   private CompletionStage<Reply> reply(
-      Supplier<Message> read, Executor threads, Optional<Reservation> reservation) {
-    return CompletableFuture.supplyAsync(read, threads)
+      Supplier<Message> read, Executor pool, Optional<Reservation> reservation) {
+    return CompletableFuture.supplyAsync(read, pool)
         .handle(
             (message, failure) -> {
               if (failure == null) {

@@ -3,7 +3,6 @@ package io.conclave.api.v3;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
-import io.conclave.net.http.ValueReads;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,8 +19,8 @@ final class ScanThreads {
   /** The last scan of each restricted caller that has unfinished scans. */
   private final Map<Caller, CompletableFuture<Void>> lastScans = new ConcurrentHashMap<>();
 
-  ScanThreads(String name, int count) {
-    this.pool = ValueReads.threads(name, count);
+  ScanThreads(Executor pool) {
+    this.pool = pool;
   }
 
   Executor of(Caller caller, KeyRanges readable) {

@@ -15,6 +15,7 @@ import io.conclave.net.grpc.UsageGetResponse;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.reading.ReadThreads.Pool;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -41,16 +42,17 @@ final class UsageCalls {
   private final ResponseBudget budget;
   private final ReplyHeader header;
 
-  /** Scans of the history take turns, so that there is only one sketch. */
-  private final ScanThreads historyScans = new ScanThreads("value-usage-", 1);
+  private final ScanThreads historyScans;
 
-  private final ScanThreads liveScans = new ScanThreads("live-usage-", 2);
+  private final ScanThreads liveScans;
 
   UsageCalls(KeyGateway keys, Reads reads, ResponseBudget budget, ReplyHeader header) {
     this.keys = keys;
     this.reads = reads;
     this.budget = budget;
     this.header = header;
+    this.liveScans = new ScanThreads(keys.threads().pool(Pool.USAGE));
+    this.historyScans = new ScanThreads(keys.threads().pool(Pool.HISTORY_USAGE));
   }
 
   CompletionStage<Reply> handle(UsageGetRequest request, Credentials from) {

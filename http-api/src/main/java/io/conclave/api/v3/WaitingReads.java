@@ -57,7 +57,8 @@ final class WaitingReads {
   private synchronized CompletionStage<Reply> queue(
       Reply refusal, BooleanSupplier clientHasGone, Supplier<CompletionStage<Reply>> read) {
     var queued = new QueuedRead(System.nanoTime() + WAIT_MAX.toNanos(), clientHasGone, read);
-    CompletionStage<Reply> reply = last.thenComposeAsync(previous -> retry(queued, refusal));
+    CompletionStage<Reply> reply =
+        last.thenComposeAsync(previous -> retry(queued, refusal), Thread::startVirtualThread);
     last =
         reply.handle(
             (done, failure) -> {
@@ -86,7 +87,8 @@ final class WaitingReads {
                     ? budget
                         .whenAvailable(bytes)
                         .completeOnTimeout(null, read.nanosLeft(), TimeUnit.NANOSECONDS)
-                        .thenComposeAsync(available -> retry(read, reply))
+                        .thenComposeAsync(
+                            available -> retry(read, reply), Thread::startVirtualThread)
                     : Reply.now(reply));
   }
 }

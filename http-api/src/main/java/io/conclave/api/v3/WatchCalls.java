@@ -22,8 +22,10 @@ import io.conclave.net.grpc.WatchCreateRequest;
 import io.conclave.net.grpc.WatchCreateRequest.FilterType;
 import io.conclave.net.grpc.WatchRequest;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.http.ValueReads;
 import io.conclave.net.wire.ByteBudget;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.reading.ValueReads;
 import io.conclave.watch.range.HistoryPage;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchResponse;
@@ -57,6 +59,7 @@ public final class WatchCalls {
   private final Published<KeySpace> tree;
   private final V3Access access;
   private final Reads reads;
+  private final ReadThreads threads;
   private final ReplyHeader header;
   private final ByteBudget budget;
   private final List<Loop> loops;
@@ -78,6 +81,7 @@ public final class WatchCalls {
     this.tree = tree;
     this.access = access;
     this.reads = new Reads(keys, access);
+    this.threads = keys.threads();
     this.header = header;
     this.budget = new ByteBudget(bytesMax);
     this.loops = loops.stream().map(loop -> new Loop(loop, progressInterval)).toList();
@@ -340,7 +344,7 @@ public final class WatchCalls {
     }
 
     private void load(HistoryPage.Request request) {
-      CompletableFuture.supplyAsync(request::load, ValueReads.SHORT)
+      CompletableFuture.supplyAsync(request::load, threads.pool(Pool.VALUES))
           .whenCompleteAsync((page, failure) -> pageLoaded(request, page, failure), loop.thread);
     }
 

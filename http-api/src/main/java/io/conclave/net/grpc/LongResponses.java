@@ -4,6 +4,7 @@ import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,6 +29,7 @@ public final class LongResponses {
 
   private static final int SEND_BYTES = PiecewiseBody.PIECES_IN_MEMORY * PIECE_BYTES;
 
+  private final ReadThreads threads;
   private final ResponseBudget budget;
   private final Supplier<KeySpace> newest;
   private final long keptBytesMax;
@@ -64,7 +66,9 @@ public final class LongResponses {
   /**
    * @param treeBytesMax the budget for keys
    */
-  public LongResponses(ResponseBudget budget, Supplier<KeySpace> newest, long treeBytesMax) {
+  public LongResponses(
+      ResponseBudget budget, Supplier<KeySpace> newest, long treeBytesMax, ReadThreads threads) {
+    this.threads = threads;
     this.budget = budget;
     this.newest = newest;
     this.keptBytesMax = treeBytesMax + Math.min(treeBytesMax / 2, Long.MAX_VALUE - treeBytesMax);
@@ -115,7 +119,9 @@ public final class LongResponses {
                   reservation.tryGrow(SEND_BYTES - SEND_BYTES_MIN)
                       ? PIECE_BYTES
                       : SMALL_PIECE_BYTES;
-              var body = new PiecewiseBody(checked, pieceBytes, budget, reservation, open::remove);
+              var body =
+                  new PiecewiseBody(
+                      checked, pieceBytes, budget, threads, reservation, open::remove);
               open.put(body, Source.of(newest.get()));
               return body;
             });

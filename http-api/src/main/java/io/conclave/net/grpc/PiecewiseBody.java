@@ -5,6 +5,7 @@ import io.conclave.net.http.ReadAhead;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -58,9 +59,10 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
       Content content,
       int pieceBytes,
       ResponseBudget budget,
+      ReadThreads threads,
       Reservation reservation,
       Consumer<PiecewiseBody> closed) {
-    this.values = new ReadAhead(budget, this::evict);
+    this.values = new ReadAhead(budget, this::evict, threads);
     this.reservation = reservation;
     this.closed = closed;
     this.encoder = Thread.ofVirtual().unstarted(() -> encode(content, pieceBytes));

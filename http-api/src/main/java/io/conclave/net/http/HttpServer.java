@@ -3,7 +3,7 @@ package io.conclave.net.http;
 import io.conclave.log.Causes;
 import io.conclave.net.tls.ServerTls;
 import io.conclave.net.transport.EventLoops;
-import io.conclave.net.transport.MemberLoops;
+import io.conclave.net.transport.MemberThreads;
 import io.conclave.net.wire.Connections;
 import io.conclave.net.wire.Exchanges;
 import io.conclave.net.wire.FirstBytes;
@@ -68,7 +68,7 @@ public final class HttpServer {
 
   private HttpServer(
       ActorSystem<?> system, HttpSettings settings, List<Service> services, LongSupplier nanoTime) {
-    this.loops = MemberLoops.of(system.classicSystem());
+    this.loops = MemberThreads.loops(system.classicSystem());
     this.settings = settings;
     this.services = List.copyOf(services);
     this.connections =

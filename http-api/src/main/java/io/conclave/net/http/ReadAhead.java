@@ -1,6 +1,10 @@
 package io.conclave.net.http;
 
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.reading.ValueLoader;
+import io.conclave.reading.ValueReads;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -26,6 +30,7 @@ public final class ReadAhead implements ValueLoader {
 
   private static final long BUDGET_WAIT_SECONDS = 30;
 
+  private final ReadThreads threads;
   private final ResponseBudget budget;
   private final Runnable evict;
   private volatile Reservation batchOrNull;
@@ -33,7 +38,8 @@ public final class ReadAhead implements ValueLoader {
   /**
    * @param evict ends the response, when it has stalled or finds no memory
    */
-  public ReadAhead(ResponseBudget budget, Runnable evict) {
+  public ReadAhead(ResponseBudget budget, Runnable evict, ReadThreads threads) {
+    this.threads = threads;
     this.budget = budget;
     this.evict = evict;
   }
@@ -91,12 +97,12 @@ public final class ReadAhead implements ValueLoader {
       List<T> batch, long bytes, BiFunction<T, ValueReads, T> withValuesOrNull) {
     reserve(bytes);
     List<T> loaded =
-        ValueReads.await(
+        threads.await(
             () ->
                 batch.stream()
                     .map(each -> withValuesOrNull.apply(each, ValueReads.UNCACHED))
                     .toList(),
-            ValueReads.SHORT);
+            Pool.VALUES);
     batchOrNull.awaitReader(evict);
     return loaded;
   }

@@ -7,7 +7,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -37,14 +36,14 @@ public final class TransferBudget {
 
   /** Delays the next check of whether waiters can evict stalled transfers. */
   private static final Executor STALL_TIMER =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
   private final ByteBudget budget;
   private final long stallNanos;
   private final LongSupplier nanoTime;
   private final Set<Reservation> evictable = ConcurrentHashMap.newKeySet();
   private final WaitingList waiting =
-      new WaitingList(this::freeBytes, this::stalledBytes, ForkJoinPool.commonPool(), STALL_TIMER);
+      new WaitingList(this::freeBytes, this::stalledBytes, Thread::startVirtualThread, STALL_TIMER);
   private volatile Count counted;
 
   /** The bytes that stalled transfers held, and the time at which they were counted. */

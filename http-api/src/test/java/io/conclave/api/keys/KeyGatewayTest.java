@@ -9,6 +9,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation.Put;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.reading.ReadThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +31,7 @@ final class KeyGatewayTest {
             Metrics.of(V3.server().system()),
             new ResponseBudget(1 << 20, Duration.ofMinutes(1)),
             new ReadCounters(() -> false),
-            Runnable::run);
+            new ReadThreads(2));
     Bytes value = Bytes.adopt(new byte[5_000]);
     var put = new Command.Operate(new Put(Bytes.utf8("/k"), value, false, false, true));
     keys.write(put).toCompletableFuture().get(30, TimeUnit.SECONDS);

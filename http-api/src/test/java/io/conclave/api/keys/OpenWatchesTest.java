@@ -16,6 +16,7 @@ import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
+import io.conclave.reading.ReadThreads;
 import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchQuery;
@@ -64,7 +65,7 @@ final class OpenWatchesTest {
       KIT.spawn(WatcherHub.create(new WatchSettings(100, EVENTS_MAX), tree::get, stats::set, log));
   private final WatchFeed feed = new WatchFeed(hub, log);
   private final OpenWatches watches =
-      new OpenWatches(hub.narrow(), stats::get, EVENTS_MAX, TEXT_BYTES_MAX);
+      new OpenWatches(hub.narrow(), stats::get, EVENTS_MAX, TEXT_BYTES_MAX, new ReadThreads(2));
   private final AtomicBoolean allowed = new AtomicBoolean(true);
 
   @AfterAll

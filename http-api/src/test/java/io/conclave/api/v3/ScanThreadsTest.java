@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRanges;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -13,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class ScanThreadsTest {
-  private final ScanThreads threads = new ScanThreads("test-scan-", 2);
+  private final ScanThreads threads = new ScanThreads(new ReadThreads(2).pool(Pool.BROWSE));
 
   private Executor of(String user) {
     return threads.of(new Caller.Known(Bytes.utf8(user), Bytes.EMPTY), KeyRanges.of(List.of()));

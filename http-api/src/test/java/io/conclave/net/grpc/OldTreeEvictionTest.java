@@ -14,6 +14,7 @@ import io.conclave.net.wire.StreamedBody.State;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
+import io.conclave.reading.ReadThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +30,10 @@ final class OldTreeEvictionTest {
   private KeySpace tree = empty();
   private final LongResponses responses =
       new LongResponses(
-          new ResponseBudget(8 << 20, Duration.ofHours(1)), () -> tree, BUDGET_KEYS * VALUE_BYTES);
+          new ResponseBudget(8 << 20, Duration.ofHours(1)),
+          () -> tree,
+          BUDGET_KEYS * VALUE_BYTES,
+          new ReadThreads(2));
 
   private static KeySpace empty() {
     KeySpaceBatch batch = KeySpace.initial(new HistoryLimits(1, 3 * VALUE_BYTES)).batch();

@@ -14,6 +14,7 @@ import io.conclave.net.wire.Connections;
 import io.conclave.net.wire.Http2Limits;
 import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
+import io.conclave.reading.ReadThreads;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Settings;
@@ -66,7 +67,7 @@ final class StreamedCallTest {
             new GrpcServer.Limits(1 << 20),
             new TransferBudget(1 << 20, minute, System::nanoTime),
             answers,
-            new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20),
+            new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20, new ReadThreads(2)),
             new CallCounters(new GrpcMetrics(new PrometheusRegistry()), false),
             hasLeader::get);
     var limits = new Http2Limits(Http2Limits.STREAMS_MAX, minute, minute, Duration.ofMinutes(10));

@@ -3,6 +3,7 @@ package io.conclave.net.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.reading.ReadThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,7 @@ final class ReadAheadTest {
   }
 
   private int load(int bytes) {
-    ReadAhead ahead = new ReadAhead(budget, () -> {});
+    ReadAhead ahead = new ReadAhead(budget, () -> {}, new ReadThreads(2));
     try {
       return ahead.load(List.of(bytes), bytes, (each, _) -> each).getFirst();
     } finally {

@@ -35,7 +35,7 @@ final class EventLoopsTest {
   @BeforeEach
   void listen() {
     listener =
-        MemberLoops.of(kit.system().classicSystem())
+        MemberThreads.loops(kit.system().classicSystem())
             .listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100, accepted::add)
             .toCompletableFuture()
             .join();

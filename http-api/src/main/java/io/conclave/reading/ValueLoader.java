@@ -1,4 +1,4 @@
-package io.conclave.net.http;
+package io.conclave.reading;
 
 import java.util.Iterator;
 import java.util.List;

@@ -1,0 +1,78 @@
+package io.conclave.api.v3;
+
+import io.conclave.api.keys.KeyGateway;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.history.OldKeys;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.ComparedValues;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ResultSize;
+import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.Reply;
+import io.conclave.reading.ReadThreads.Pool;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Chooses the thread for each read of the service {@code KV}, by the work that it may take. */
+final class ReadScheduler {
+  private final KeyGateway keys;
+  private final OldTrees old;
+
+  ReadScheduler(KeyGateway keys, OldTrees old) {
+    this.keys = keys;
+    this.old = old;
+  }
+
+  /**
+   * Runs a read of the current keys: at once, unless it visits many keys or compares values on
+   * disk.
+   *
+   * @param confirmed whether the cluster has confirmed {@code tree}
+   */
+  CompletionStage<Reply> current(
+      KeySpace tree, KeyOperation operation, boolean confirmed, Supplier<Reply> read) {
+    long quick = KeyGateway.quickBytesMax(confirmed);
+    boolean mayBlock = ComparedValues.mayRead(tree, operation);
+    return !mayBlock && ResultSize.scannedBytes(tree, operation, quick) <= quick
+        ? Reply.now(read.get())
+        : runOn(mayBlock ? Pool.SCAN : Pool.KEYS, () -> Reply.now(read.get()));
+  }
+
+  /**
+   * Gets the trees of older revisions, and runs a read on them. The next page of a cached tree does
+   * not wait for trees that are being built, and a light tree does not wait for heavy ones.
+   */
+  CompletionStage<Reply> past(
+      KeySpace tree,
+      KeyOperation operation,
+      Map<Long, List<KeyRange>> past,
+      Function<Map<Long, OldKeys>, CompletionStage<Reply>> read) {
+    if (operation instanceof KeyOperation.Range range
+        && range.target() != KeyOperation.SortTarget.VALUE
+        && old.cached(tree, range.revision(), List.of(range.keys())).orElse(null)
+            instanceof OldKeys cached) {
+      return runOn(Pool.KEYS, () -> read.apply(Map.of(range.revision(), cached)));
+    }
+    // The light attempt is discarded, so that a waiting request holds no memory.
+    Supplier<CompletionStage<Reply>> heavy =
+        () -> old.heavy(tree, past).map(read).orElseGet(() -> Reply.now(OldTrees.TOO_LARGE));
+    return runOn(
+        Pool.OLD,
+        () -> old.light(tree, past).map(read).orElseGet(() -> runOn(Pool.OLD_LARGE, heavy)));
+  }
+
+  /** Builds the deferred parts of a write's result. Sorting them by value may read the disk. */
+  KeyResult resolve(KeyResult result, boolean maySort) {
+    return maySort ? keys.threads().readOffCarriers(result::resolved) : result.resolved();
+  }
+
+  private CompletionStage<Reply> runOn(Pool pool, Supplier<CompletionStage<Reply>> read) {
+    return keys.readOn(
+            keys.threads().pool(pool), read, why -> Reply.now(new Reply.Failed(EtcdError.of(why))))
+        .thenCompose(reply -> reply);
+  }
+}

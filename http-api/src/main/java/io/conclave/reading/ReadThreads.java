@@ -1,0 +1,134 @@
+package io.conclave.reading;
+
+import io.conclave.collection.BlockingIterator;
+import io.conclave.collection.LazyList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The pools on which one member runs reads that are too long for an event loop. Each kind of read
+ * has its own pool, so that it cannot delay the others. The threads are platform threads, because a
+ * virtual thread that reads a file occupies one of the few carriers. They start on demand and end
+ * when idle. Each queued task belongs to a request, and those are limited.
+ */
+public final class ReadThreads {
+  private final List<ThreadPoolExecutor> pools;
+
+  /** A kind of read, with its number of threads for each processor and their limit. */
+  public enum Pool {
+    /** Reads a few megabytes of values at most. */
+    VALUES(4, 64),
+    /** Visits many keys without reading the disk. */
+    KEYS(1, 16),
+    /** May read all values of the store. */
+    SCAN(2, 16),
+    /** Builds small trees of older revisions. The limit bounds their memory. */
+    OLD(2, 4),
+    /** Builds large trees of older revisions, of which only one fits in memory. */
+    OLD_LARGE(1, 1),
+    BROWSE(1, 4),
+    HISTORY(1, 4),
+    USAGE(1, 4),
+    /** Sums the sizes in the history. These scans take turns, so that there is only one sketch. */
+    HISTORY_USAGE(1, 1);
+
+    private final int perProcessor;
+    private final int limit;
+
+    Pool(int perProcessor, int limit) {
+      this.perProcessor = perProcessor;
+      this.limit = limit;
+    }
+  }
+
+  public ReadThreads(int processors) {
+    // Even on one processor, one user's long read must leave a thread for the others.
+    pools =
+        Arrays.stream(Pool.values()).map(pool -> create(pool, Math.max(2, processors))).toList();
+  }
+
+  private static ThreadPoolExecutor create(Pool kind, int processors) {
+    int count = Math.min(kind.limit, kind.perProcessor * processors);
+    String name = "read-" + kind.name().toLowerCase(Locale.ROOT).replace('_', '-') + "-";
+    var pool =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            30,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name(name, 1).factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  @SuppressWarnings("EnumOrdinal") // The list is built from values().
+  public Executor pool(Pool kind) {
+    return pools.get(kind.ordinal());
+  }
+
+  /**
+   * Ends each thread as soon as it is idle. A late task still runs, so its request gets a response.
+   */
+  public void release() {
+    pools.forEach(pool -> pool.setKeepAliveTime(1, TimeUnit.NANOSECONDS));
+  }
+
+  /** Returns the list such that a virtual thread leaves its blocking steps to {@link Pool#SCAN}. */
+  public <T> List<T> offCarriers(List<T> list) {
+    return list instanceof LazyList<T>
+        ? new LazyList<>(list.size(), () -> offCarriers(list.iterator()))
+        : list;
+  }
+
+  /** Runs a long read on {@link Pool#SCAN} if this thread is virtual, and otherwise at once. */
+  public <T> T readOffCarriers(Supplier<T> read) {
+    return Thread.currentThread().isVirtual() ? await(read, Pool.SCAN) : read.get();
+  }
+
+  private <T> Iterator<T> offCarriers(Iterator<T> elements) {
+    if (!(elements instanceof BlockingIterator<T> steps)) {
+      return elements;
+    }
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return steps.hasNext();
+      }
+
+      @Override
+      public T next() {
+        return steps.nextMayBlock() ? readOffCarriers(steps::next) : steps.next();
+      }
+    };
+  }
+
+  /**
+   * Runs a read on a pool and waits for it.
+   *
+   * @throws CancellationException if the waiting thread is interrupted
+   */
+  public <T> T await(Supplier<T> read, Pool pool) {
+    CompletableFuture<T> result = CompletableFuture.supplyAsync(read, pool(pool));
+    try {
+      return result.get();
+    } catch (InterruptedException closed) {
+      result.cancel(false);
+      throw new CancellationException();
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof RuntimeException cause
+          ? cause
+          : new IllegalStateException(failed);
+    }
+  }
+}
