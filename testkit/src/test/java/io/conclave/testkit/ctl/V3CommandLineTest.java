@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.grpc.Client;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.ClusterService;
+import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.ctl.Etcdctl.Running;
 import io.conclave.testkit.golden.InProcessServer;
@@ -144,15 +145,15 @@ class V3CommandLineTest {
               wait,
               Optional.empty());
       try (var early = new Client(List.of(closed.clientUrl().toString()), settings)) {
-        Message list = Message.of("MemberListRequest");
-        early.call("Cluster/MemberList", list);
+        MemberListRequest list = new MemberListRequest();
+        early.call(ClusterService.MEMBER_LIST, list);
         assertEquals(printed("Role root created\n"), run("role add root", at));
         run("user add root:pw", at);
         run("user grant-role root root", at);
         assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
         assertEquals(
             new Outcome(1, "", "Error: etcdserver: user name is empty\n"), run("put /a 1", at));
-        assertEquals(1, early.call("Cluster/MemberList", list).messages("members").size());
+        assertEquals(1, early.call(ClusterService.MEMBER_LIST, list).members().size());
       }
     }
   }

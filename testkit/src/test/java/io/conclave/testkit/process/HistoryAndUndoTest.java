@@ -11,7 +11,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.history.Undo;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -163,10 +166,10 @@ final class HistoryAndUndoTest extends HistoryFixture {
     Store.Transport racing =
         atWrite(
             2,
-            (method, request) -> {
+            request -> {
               createAndDelete("k2");
               createAndDelete("k9");
-              return client.call(method, request);
+              return client.call(KvService.TXN, request);
             });
     assertThrows(StoreFailure.class, () -> undoThrough(racing, before, PATIENCE));
     assertPrinted("k2: restored, but another client created and deleted it");
@@ -178,9 +181,9 @@ final class HistoryAndUndoTest extends HistoryFixture {
     Store.Transport overtaken =
         atWrite(
             2,
-            (method, request) -> {
+            request -> {
               put("k3", "theirs");
-              return client.call(method, request);
+              return client.call(KvService.TXN, request);
             });
     assertThrows(StoreFailure.class, () -> undoThrough(overtaken, full, PATIENCE));
     assertPrinted("Put 10 of 11 keys back");
@@ -194,16 +197,16 @@ final class HistoryAndUndoTest extends HistoryFixture {
       Store.Transport losing =
           atWrite(
               2,
-              (method, request) -> {
+              request -> {
                 if (isApplied) {
-                  client.call(method, request);
+                  client.call(KvService.TXN, request);
                 }
-                return timeOut(method, request);
+                return timeOut(request);
               });
       undoThrough(losing, before, PATIENCE);
       assertPrinted("Put 9 keys back");
       assertEquals(9, keys().size());
-      assertEquals(1, get("k5").number("version"));
+      assertEquals(1, get("k5").version());
     }
   }
 
@@ -227,7 +230,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
         () -> {
           put("other", "1");
           long last = put("other", "2");
-          client.call("KV/Compact", Message.of("CompactionRequest").set("revision", last));
+          client.call(KvService.COMPACT, new CompactionRequest().revision(last));
         };
     assertEquals(0, undoAfter(before, "", compact), this::printed);
     assertEquals(10, keys().size());
@@ -245,8 +248,8 @@ final class HistoryAndUndoTest extends HistoryFixture {
   void keysThatWereToExpireDoNotBecomePermanent() throws Exception {
     long living = grant();
     long ended = grant();
-    client.call("KV/Put", putRequest("living", "1").set("lease", living));
-    client.call("KV/Put", putRequest("ended", "2").set("lease", ended));
+    client.call(KvService.PUT, putRequest("living", "1").lease(living));
+    client.call(KvService.PUT, putRequest("ended", "2").lease(ended));
     send("PUT", "/v2/keys" + prefix + "ttl", "value=3&ttl=1000");
     long before = revision();
     deleteAll();
@@ -256,18 +259,18 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertPrinted("ended: its lease has ended");
     assertPrinted("ttl: it had a v2 TTL");
     assertEquals(Map.of("living", "1"), keys());
-    assertEquals(living, get("living").number("lease"));
+    assertEquals(living, get("living").lease());
 
     assertEquals(0, undo(before, "--yes --expiring 10m"));
     assertTrue(send("GET", "/v2/keys" + prefix + "ttl", "").contains("\"ttl\":"));
-    assertTrue(get("ended").number("lease") != 0);
+    assertTrue(get("ended").lease() != 0);
 
     deleteAll();
     assertEquals(1, undoAfter(before, "--expiring permanent", () -> revoke(living)));
     assertPrinted("living: its lease has ended");
     assertEquals(Map.of(), keys());
     assertEquals(0, undo(before, "--yes --expiring permanent"));
-    assertEquals(0, get("ttl").number("lease"));
+    assertEquals(0, get("ttl").lease());
   }
 
   @Test
@@ -290,21 +293,15 @@ final class HistoryAndUndoTest extends HistoryFixture {
   @Test
   void aPlanMayHaveMoreKeysThanARequestHasFields() throws Exception {
     long before = revision();
-    Message change = Message.of("Change").set("revision", before + 1);
-    List<Message> created = new ArrayList<>();
+    Change change = new Change().revision(before + 1);
+    List<Change> created = new ArrayList<>();
     for (int i = 0; i < 20_000; i++) {
-      Message kv = Message.of("KeyValue").set("mod_revision", before + 1).set("version", 1);
-      created.add(change.without("key").set("key", prefix + i).set("kv", kv));
+      KeyValue kv = new KeyValue().modRevision(before + 1).version(1);
+      created.add(change.withoutKey().key(prefix + i).kv(kv));
     }
     put("0", "x");
     // Creating so many keys takes long, so they are only added to the member's response.
-    Store.Transport inflating =
-        (method, request) -> {
-          Message response = client.call(method, request);
-          return method.equals("History/ChangeList") && request.flag("values")
-              ? response.without("changes").setAll("changes", created)
-              : response;
-        };
+    Store.Transport inflating = editingPlan(response -> response.changes(created));
     undoThrough(inflating, before, Undo.Consent.DRY_RUN, PATIENCE);
     assertPrinted("... and 19980 more");
     assertPrinted("several transactions of up to 4 keys");

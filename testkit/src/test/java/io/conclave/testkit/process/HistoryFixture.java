@@ -17,7 +17,20 @@ import io.conclave.ctl.history.Undo;
 import io.conclave.ctl.process.Console;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.loopback.FreePort;
+import io.conclave.net.grpc.ChangeListRequest;
+import io.conclave.net.grpc.ChangeListResponse;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LeaseService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.TxnResponse;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.wire.Readiness;
 import java.io.ByteArrayInputStream;
@@ -39,6 +52,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -139,32 +153,28 @@ abstract class HistoryFixture {
     return response.body();
   }
 
-  private static long revisionOf(Message response) {
-    return response.message("header").orElseThrow().number("revision");
-  }
-
   long revision() throws CallFailure {
-    return revisionOf(client.call("KV/Range", all("RangeRequest")));
+    return client.call(KvService.RANGE, all()).headerOrEmpty().revision();
   }
 
   private KeyRange range() {
     return new KeyRange(Bytes.utf8(prefix), Bytes.utf8(prefix.replaceFirst("/$", "0")));
   }
 
-  private Message all(String type) {
-    return Message.of(type).set("key", range().key()).set("range_end", range().end());
+  private RangeRequest all() {
+    return new RangeRequest().key(range().key()).rangeEnd(range().end());
   }
 
-  Message putRequest(String name, String value) {
-    return Message.of("PutRequest").set("key", prefix + name).set("value", value);
+  PutRequest putRequest(String name, String value) {
+    return new PutRequest().key(prefix + name).value(value);
   }
 
   long put(String name, String value) throws CallFailure {
-    return revisionOf(client.call("KV/Put", putRequest(name, value)));
+    return client.call(KvService.PUT, putRequest(name, value)).headerOrEmpty().revision();
   }
 
   void delete(String name) throws CallFailure {
-    client.call("KV/DeleteRange", Message.of("DeleteRangeRequest").set("key", prefix + name));
+    client.call(KvService.DELETE_RANGE, new DeleteRangeRequest().key(prefix + name));
   }
 
   void createAndDelete(String name) throws CallFailure {
@@ -173,7 +183,12 @@ abstract class HistoryFixture {
   }
 
   long deleteAll() throws CallFailure {
-    return revisionOf(client.call("KV/DeleteRange", all("DeleteRangeRequest")));
+    return client
+        .call(
+            KvService.DELETE_RANGE,
+            new DeleteRangeRequest().key(range().key()).rangeEnd(range().end()))
+        .headerOrEmpty()
+        .revision();
   }
 
   /** Returns the revision at which all the keys existed. */
@@ -184,43 +199,65 @@ abstract class HistoryFixture {
     return deleteAll() - 1;
   }
 
-  Message get(String name) throws CallFailure {
-    Message request = Message.of("RangeRequest").set("key", prefix + name);
-    return client.call("KV/Range", request).messages("kvs").getFirst();
+  KeyValue get(String name) throws CallFailure {
+    RangeRequest request = new RangeRequest().key(prefix + name);
+    return client.call(KvService.RANGE, request).kvs().getFirst();
   }
 
   Map<String, String> keys() throws CallFailure {
     Map<String, String> keys = new TreeMap<>();
-    for (Message kv : client.call("KV/Range", all("RangeRequest")).messages("kvs")) {
-      keys.put(kv.bytes("key").utf8().substring(prefix.length()), kv.bytes("value").utf8());
+    for (KeyValue kv : client.call(KvService.RANGE, all()).kvs()) {
+      keys.put(kv.key().utf8().substring(prefix.length()), kv.value().utf8());
     }
     return keys;
   }
 
   static long grant() throws CallFailure {
-    Message request = Message.of("LeaseGrantRequest").set("TTL", 1000);
-    return client.call("Lease/LeaseGrant", request).number("ID");
+    LeaseGrantRequest request = new LeaseGrantRequest().ttl(1000);
+    return client.call(LeaseService.LEASE_GRANT, request).id();
   }
 
   static void revoke(long lease) throws CallFailure {
-    client.call("Lease/LeaseRevoke", Message.of("LeaseRevokeRequest").set("ID", lease));
+    client.call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(lease));
   }
 
-  static Message timeOut(String method, Message request) throws CallFailure {
-    return client.call(method, request, Duration.ZERO);
+  static TxnResponse timeOut(TxnRequest request) throws CallFailure {
+    return client.call(KvService.TXN, request, Duration.ZERO);
+  }
+
+  interface Write {
+    TxnResponse send(TxnRequest request) throws CallFailure;
   }
 
   /** Returns a transport that gives the transaction with this number to {@code special}. */
-  static Store.Transport atWrite(int number, Store.Transport special) {
+  static Store.Transport atWrite(int number, Write special) {
     AtomicInteger writes = new AtomicInteger();
-    return (method, request) -> {
-      boolean isWrite =
-          method.equals("KV/Txn")
-              && request.messages("success").stream()
-                  .anyMatch(operation -> operation.message("request_put").isPresent());
-      return isWrite && writes.incrementAndGet() == number
-          ? special.call(method, request)
-          : client.call(method, request);
+    return new Store.Transport() {
+      @Override
+      @SuppressWarnings("unchecked") // The response to a TxnRequest is a TxnResponse.
+      public <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
+          throws CallFailure {
+        return request instanceof TxnRequest txn
+                && txn.success().stream().anyMatch(operation -> operation.requestPut().isPresent())
+                && writes.incrementAndGet() == number
+            ? (R) special.send(txn)
+            : client.call(method, request);
+      }
+    };
+  }
+
+  /** Returns a transport that edits the lists of changes from which a plan is made. */
+  static Store.Transport editingPlan(Consumer<ChangeListResponse> edit) {
+    return new Store.Transport() {
+      @Override
+      public <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
+          throws CallFailure {
+        R response = client.call(method, request);
+        if (request instanceof ChangeListRequest list && list.values()) {
+          edit.accept((ChangeListResponse) response);
+        }
+        return response;
+      }
     };
   }
 

@@ -3,10 +3,10 @@ package io.conclave.ctl.grpc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi.Call;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status.Code;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,16 +21,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /** One gRPC call in progress. One thread may send while another receives; any may close it. */
-public final class CallStream implements AutoCloseable {
+public final class CallStream<Q extends Message, R extends Message> implements AutoCloseable {
   private static final int PREFIX_BYTES = 5;
 
   private final Connection connection;
-  private final Call call;
+  private final Rpc<Q, R> call;
   private final Map<String, String> headers = new HashMap<>();
   private ByteBuffer data = ByteBuffer.allocate(0);
   private boolean ended;
 
-  CallStream(Connection connection, Call call, List<String> metadata) throws CallFailure {
+  CallStream(Connection connection, Rpc<Q, R> call, List<String> metadata) throws CallFailure {
     this.connection = connection;
     this.call = call;
     Address address = connection.address();
@@ -52,11 +52,11 @@ public final class CallStream implements AutoCloseable {
   }
 
   /** Sends a further request of a watch or a keep-alive. */
-  public void send(Message request) throws CallFailure {
+  public void send(Q request) throws CallFailure {
     send(request, false);
   }
 
-  synchronized void send(Message request, boolean isLast) throws CallFailure {
+  synchronized void send(Q request, boolean isLast) throws CallFailure {
     Bytes body = Protobuf.encode(request);
     byte[] prefix = ByteBuffer.allocate(PREFIX_BYTES).put((byte) 0).putInt(body.length()).array();
     try {
@@ -67,7 +67,7 @@ public final class CallStream implements AutoCloseable {
   }
 
   /** Like {@link #next()}, but the call fails if no response arrives in time. */
-  public Optional<Message> next(Duration timeout) throws CallFailure {
+  public Optional<R> next(Duration timeout) throws CallFailure {
     var timer = connection.failAfter(timeout);
     try {
       return next();
@@ -77,14 +77,14 @@ public final class CallStream implements AutoCloseable {
   }
 
   /** Waits for the next response. Returns empty if the call has ended successfully. */
-  public Optional<Message> next() throws CallFailure {
+  public Optional<R> next() throws CallFailure {
     try {
       byte[] prefix = read(PREFIX_BYTES);
       if (prefix.length == PREFIX_BYTES) {
         int length = ByteBuffer.wrap(prefix).getInt(1);
         byte[] body = read(length);
         if (body.length == length) {
-          return Optional.of(Protobuf.decodeResponse(call.response(), Bytes.adopt(body)));
+          return Optional.of(call.parseResponse(Bytes.adopt(body)));
         }
       }
       checkStatus();

@@ -5,10 +5,14 @@ import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.EtcdApi.Call;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthenticateRequest;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
@@ -24,9 +28,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 
 /**
- * Sends v3 calls to a cluster. Calls are named by service and method, such as {@code KV/Range}.
- * Until the timeout, the endpoints are tried in turn. A call that may have changed something is not
- * sent again. With credentials, the client gets a token and renews it when it expires. Thread-safe.
+ * Sends v3 calls to a cluster. Until the timeout, the endpoints are tried in turn. A call that may
+ * have changed something is not sent again. With credentials, the client gets a token and renews it
+ * when it expires. Thread-safe.
  */
 public final class Client implements AutoCloseable {
   /** The timeout of calls that wait for other clients, such as a lock. */
@@ -39,10 +43,8 @@ public final class Client implements AutoCloseable {
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** The calls other than reads that have the same effect if they are sent twice. */
-  private static final Set<String> REPEATABLE = Set.of("Authenticate", "HashKV");
-
-  /** The calls of streams in which the client sends more than one request. */
-  private static final Set<String> BIDIRECTIONAL = Set.of("Watch", "LeaseKeepAlive");
+  private static final Set<Rpc<?, ?>> REPEATABLE =
+      Set.of(AuthService.AUTHENTICATE, MaintenanceService.HASH_KV);
 
   /**
    * How a client connects.
@@ -137,7 +139,7 @@ public final class Client implements AutoCloseable {
         var timer = connection.failAfter(timeout);
         try {
           // A member refuses the missing key without a quorum or credentials.
-          unary(connection, named("KV/Range"), Message.of("RangeRequest"), List.of());
+          unary(connection, KvService.RANGE, new RangeRequest(), List.of());
           return true;
         } finally {
           timer.complete(false);
@@ -155,14 +157,16 @@ public final class Client implements AutoCloseable {
   }
 
   /** Sends a request and returns its response, within {@code --command-timeout}. */
-  public Message call(String name, Message request) throws CallFailure {
-    return call(name, request, settings.commandTimeout());
+  public <Q extends Message, R extends Message> R call(Rpc<Q, R> call, Q request)
+      throws CallFailure {
+    return call(call, request, settings.commandTimeout());
   }
 
   /** Sends a request and returns its response, within {@code timeout}. */
-  public Message call(String name, Message request, Duration timeout) throws CallFailure {
-    Call call = named(name);
-    boolean repeatable = call.isRead() || REPEATABLE.contains(call.name());
+  public <Q extends Message, R extends Message> R call(Rpc<Q, R> call, Q request, Duration timeout)
+      throws CallFailure {
+
+    boolean repeatable = call.isRead() || REPEATABLE.contains(call);
     return attempt(
         call,
         timeout,
@@ -175,23 +179,25 @@ public final class Client implements AutoCloseable {
    * --command-timeout}. The caller closes the stream, and reports its failure to {@link #recover}
    * before it opens another.
    */
-  public CallStream open(String name, Message request) throws CallFailure {
-    return open(name, request, settings.commandTimeout());
+  public <Q extends Message, R extends Message> CallStream<Q, R> open(Rpc<Q, R> call, Q request)
+      throws CallFailure {
+    return open(call, request, settings.commandTimeout());
   }
 
-  CallStream open(String name, Message request, Duration timeout) throws CallFailure {
-    Call call = named(name);
+  <Q extends Message, R extends Message> CallStream<Q, R> open(
+      Rpc<Q, R> call, Q request, Duration timeout) throws CallFailure {
+
     return attempt(
         call,
         timeout,
         true,
         connection -> {
           List<String> metadata = new ArrayList<>(metadata(connection));
-          boolean isLong = BIDIRECTIONAL.contains(call.name());
+          boolean isLong = call.clientStreams();
           if (isLong) {
             metadata.addAll(List.of("hasleader", "true")); // fails at a member that is cut off
           }
-          var stream = new CallStream(connection, call, metadata);
+          var stream = new CallStream<>(connection, call, metadata);
           stream.send(request, !isLong);
           return stream;
         });
@@ -215,7 +221,7 @@ public final class Client implements AutoCloseable {
     Console.pause(RETRY_PAUSE);
   }
 
-  private <T> T attempt(Call call, Duration timeout, boolean repeatable, Attempt<T> attempt)
+  private <T> T attempt(Rpc<?, ?> call, Duration timeout, boolean repeatable, Attempt<T> attempt)
       throws CallFailure {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     Map<Address, String> problems = new LinkedHashMap<>();
@@ -309,13 +315,12 @@ public final class Client implements AutoCloseable {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
     Credentials user = settings.credentials().get();
-    Message request =
-        Message.of("AuthenticateRequest")
-            .set("name", Words.bytes(user.user()))
-            .set("password", Words.bytes(user.password()));
+    AuthenticateRequest request =
+        new AuthenticateRequest()
+            .name(Words.bytes(user.user()))
+            .password(Words.bytes(user.password()));
     try {
-      tokenOrNull =
-          unary(connection, named("Auth/Authenticate"), request, List.of()).bytes("token").utf8();
+      tokenOrNull = unary(connection, AuthService.AUTHENTICATE, request, List.of()).token();
     } catch (CallFailure failure) {
       if (failure.is(EtcdError.AUTH_NOT_ENABLED)) {
         tokenOrNull = "";
@@ -337,24 +342,15 @@ public final class Client implements AutoCloseable {
         : List.of("token", token);
   }
 
-  private static Message unary(
-      Connection connection, Call call, Message request, List<String> metadata) throws CallFailure {
-    var stream = new CallStream(connection, call, metadata);
+  private static <Q extends Message, R extends Message> R unary(
+      Connection connection, Rpc<Q, R> call, Q request, List<String> metadata) throws CallFailure {
+    var stream = new CallStream<>(connection, call, metadata);
     stream.send(request, true);
-    Optional<Message> response = stream.next();
+    Optional<R> response = stream.next();
     if (response.isEmpty() || stream.next().isPresent()) {
       throw new CallFailure(Code.INTERNAL, "the server did not send exactly one response");
     }
     return response.get();
-  }
-
-  private static Call named(String name) {
-    for (Call call : EtcdApi.grpcCalls().values()) {
-      if (call.path().endsWith("." + name)) {
-        return call;
-      }
-    }
-    throw new IllegalArgumentException("there is no call " + name);
   }
 
   /** Closes the idle connection. A later call connects again. */

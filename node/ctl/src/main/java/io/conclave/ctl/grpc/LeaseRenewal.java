@@ -1,7 +1,9 @@
 package io.conclave.ctl.grpc;
 
 import io.conclave.ctl.process.Console;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.LeaseKeepAliveRequest;
+import io.conclave.net.grpc.LeaseKeepAliveResponse;
+import io.conclave.net.grpc.LeaseService;
 import io.conclave.net.grpc.Status.Code;
 import java.time.Duration;
 
@@ -11,13 +13,13 @@ public final class LeaseRenewal implements AutoCloseable {
   private static final int RENEWALS = 3;
 
   private final Client client;
-  private final Message request;
-  private CallStream streamOrNull;
+  private final LeaseKeepAliveRequest request;
+  private CallStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> streamOrNull;
   private Duration ttl = Duration.ZERO;
 
   public LeaseRenewal(Client client, long lease) {
     this.client = client;
-    this.request = Message.of("LeaseKeepAliveRequest").set("ID", lease);
+    this.request = new LeaseKeepAliveRequest().id(lease);
   }
 
   /**
@@ -27,7 +29,7 @@ public final class LeaseRenewal implements AutoCloseable {
    * @throws CallFailure if no member responds within the TTL, or at first within the command
    *     timeout
    */
-  public Message next() throws CallFailure {
+  public LeaseKeepAliveResponse next() throws CallFailure {
     Duration limit = ttl.isZero() ? client.settings().commandTimeout() : ttl;
     long deadlineNanos = System.nanoTime() + limit.toNanos();
     Console.pause(ttl.dividedBy(RENEWALS));
@@ -35,16 +37,16 @@ public final class LeaseRenewal implements AutoCloseable {
       try {
         Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
         if (streamOrNull == null) {
-          streamOrNull = client.open("Lease/LeaseKeepAlive", request, left);
+          streamOrNull = client.open(LeaseService.LEASE_KEEP_ALIVE, request, left);
         } else {
           streamOrNull.send(request);
         }
-        Message response =
+        LeaseKeepAliveResponse response =
             streamOrNull
                 .next(limit.dividedBy(RENEWALS))
                 .orElseThrow(
                     () -> new CallFailure(Code.UNAVAILABLE, "the member ended the stream"));
-        ttl = Duration.ofSeconds(Math.clamp(response.number("TTL"), 0, Integer.MAX_VALUE));
+        ttl = Duration.ofSeconds(Math.clamp(response.ttl(), 0, Integer.MAX_VALUE));
         return response;
       } catch (CallFailure failure) {
         close();

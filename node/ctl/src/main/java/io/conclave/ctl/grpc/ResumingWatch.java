@@ -1,8 +1,13 @@
 package io.conclave.ctl.grpc;
 
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Event;
 import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchProgressRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
 import java.io.PrintStream;
 import java.util.List;
 
@@ -11,9 +16,9 @@ import java.util.List;
  */
 public final class ResumingWatch implements AutoCloseable {
   private final Client client;
-  private final Message create;
+  private final WatchCreateRequest create;
   private final PrintStream warnings;
-  private volatile CallStream streamOrNull;
+  private volatile CallStream<WatchRequest, WatchResponse> streamOrNull;
   private boolean hasConnected;
   private boolean hasWarned;
 
@@ -21,28 +26,26 @@ public final class ResumingWatch implements AutoCloseable {
    * @param create a {@code WatchCreateRequest}, whose start revision this watch advances
    * @param warnings gets a line when no endpoint can be reached
    */
-  public ResumingWatch(Client client, Message create, PrintStream warnings) {
+  public ResumingWatch(Client client, WatchCreateRequest create, PrintStream warnings) {
     this.client = client;
     this.create = create;
     this.warnings = warnings;
   }
 
   /** Returns the next response. The confirmation of the watch is returned after each reconnect. */
-  public Message next() throws CallFailure {
+  public WatchResponse next() throws CallFailure {
     while (true) {
       try {
         if (streamOrNull == null) {
-          streamOrNull =
-              client.open("Watch/Watch", Message.of("WatchRequest").set("create_request", create));
+          streamOrNull = client.open(WatchService.WATCH, new WatchRequest().createRequest(create));
           hasConnected = true;
           hasWarned = false;
         }
-        Message response =
+        WatchResponse response =
             streamOrNull
                 .next()
                 .orElseThrow(() -> new CallFailure(Code.UNAVAILABLE, "the member ended the watch"));
-        var canceled =
-            new CallFailure(Code.UNAUTHENTICATED, response.bytes("cancel_reason").utf8());
+        var canceled = new CallFailure(Code.UNAUTHENTICATED, response.cancelReason());
         if (canceled.isAboutToken() && client.settings().credentials().isPresent()) {
           throw canceled;
         }
@@ -62,26 +65,22 @@ public final class ResumingWatch implements AutoCloseable {
     }
   }
 
-  private void advance(Message response) {
-    long start = create.number("start_revision");
-    List<Message> events = response.messages("events");
+  private void advance(WatchResponse response) {
+    long start = create.startRevision();
+    List<Event> events = response.events();
     if (!events.isEmpty()) {
-      create.set(
-          "start_revision",
-          events.getLast().message("kv").orElseThrow().number("mod_revision") + 1);
-    } else if (start == 0 || !response.flag("created")) {
-      long revision =
-          response.message("header").map(header -> header.number("revision")).orElse(0L);
-      create.set("start_revision", Math.max(start, revision + 1));
+      create.startRevision(events.getLast().kv().orElseThrow().modRevision() + 1);
+    } else if (start == 0 || !response.created()) {
+      long revision = response.headerOrEmpty().revision();
+      create.startRevision(Math.max(start, revision + 1));
     }
   }
 
   /** Asks the member for a progress notification. May be called from any thread. */
   public void requestProgress() throws CallFailure {
-    CallStream stream = streamOrNull;
+    CallStream<WatchRequest, WatchResponse> stream = streamOrNull;
     if (stream != null) {
-      stream.send(
-          Message.of("WatchRequest").set("progress_request", Message.of("WatchProgressRequest")));
+      stream.send(new WatchRequest().progressRequest(new WatchProgressRequest()));
     }
   }
 

@@ -3,7 +3,9 @@ package io.conclave.ctl.history;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.ChangeListRequest;
+import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.StringWriter;
@@ -56,16 +58,16 @@ public final class ChangeListing {
   public void print() throws StoreFailure, IOException {
     Store.Extent extent = store.extent(query.scope.keys());
     long first = query.since.isPresent() ? firstRevision(query.since.get()) : 0;
-    Message request =
-        Store.about("ChangeListRequest", query.scope.keys())
-            .set("newest_first", !query.oldestFirst)
-            .set("min_revision", first > extent.first() ? first : 0)
-            .set("values", query.diff);
+    ChangeListRequest request =
+        Store.changesOf(query.scope.keys())
+            .newestFirst(!query.oldestFirst)
+            .minRevision(first > extent.first() ? first : 0)
+            .values(query.diff);
     if (query.until.isPresent()) {
-      request.set("max_revision", Math.max(1, store.revisionAt(query.until.get())));
+      request.maxRevision(Math.max(1, store.revisionAt(query.until.get())));
     }
     boolean isFiltered = query.user.isPresent() || !query.actions.isEmpty();
-    request.set("limit", isFiltered ? 0 : query.limit);
+    request.limit(isFiltered ? 0 : query.limit);
     long oldest = store.changes(request, this::visit).first();
     out.flush();
     if (printed == 0) {
@@ -111,9 +113,9 @@ public final class ChangeListing {
     }
   }
 
-  private boolean visit(Message change) throws IOException {
-    String action = change.bytes("action").utf8();
-    if (!query.user.map(change.bytes("user").utf8()::equals).orElse(true)
+  private boolean visit(Change change) throws IOException {
+    String action = change.action();
+    if (!query.user.map(change.user()::equals).orElse(true)
         || !query.actions.isEmpty() && !query.actions.contains(action)) {
       return true;
     }
@@ -125,64 +127,64 @@ public final class ChangeListing {
     return ++printed != query.limit;
   }
 
-  private void printRow(Message change, String action) {
+  private void printRow(Change change, String action) {
     if (printed == 0) {
       out.printf(row, "REVISION", "TIME", "USER", "ACTION", "KEY");
     }
-    Bytes user = change.bytes("user");
+    Bytes user = change.userBytes();
     out.printf(
         row,
-        change.number("revision"),
+        change.revision(),
         time(change, zone).orElse("-"),
         user.isEmpty() ? "-" : TerminalText.of(user).replace(" ", "\\x20"),
         action,
-        TerminalText.of(change.bytes("key")));
+        TerminalText.of(change.key()));
     if (query.diff) {
       diff(change).forEach(line -> out.println("    " + TerminalText.line(line)));
     }
   }
 
-  static Optional<String> time(Message change, ZoneId zone) {
-    long time = change.number("time");
+  static Optional<String> time(Change change, ZoneId zone) {
+    long time = change.time();
     return time == 0
         ? Optional.empty()
         : Optional.of(Moment.format(Instant.ofEpochMilli(time), zone));
   }
 
-  private static List<String> diff(Message change) {
-    return ValueDiff.between(value(change, "prev_kv"), value(change, "kv"));
-  }
-
-  private static Bytes value(Message change, String state) {
-    return change.message(state).map(kv -> kv.bytes("value")).orElse(Bytes.EMPTY);
+  private static List<String> diff(Change change) {
+    return ValueDiff.between(change.prevKvOrEmpty().value(), change.kvOrEmpty().value());
   }
 
   /** Returns one line of JSON. Keys and values are in base64, as in the JSON of etcdctl. */
-  private String json(Message change) throws IOException {
+  private String json(Change change) throws IOException {
     StringWriter line = new StringWriter();
     try (JsonGenerator json = Json.FACTORY.createGenerator(line)) {
       json.setHighestNonEscapedChar('~');
       json.writeStartObject();
-      json.writeNumberField("revision", change.number("revision"));
+      json.writeNumberField("revision", change.revision());
       json.writeStringField("time", time(change, zone).orElse(null));
-      for (String field : List.of("user", "action", "api")) {
-        json.writeStringField(field, change.bytes(field).utf8());
-      }
-      json.writeBinaryField("key", change.bytes("key").unsafeArray());
-      for (String prefix : List.of("", "prev_")) {
-        if (change.message(prefix + "kv").isPresent()) {
-          json.writeNumberField(prefix + "value_size", change.number(prefix + "value_size"));
-          if (query.diff) {
-            json.writeBinaryField(prefix + "value", value(change, prefix + "kv").unsafeArray());
-          }
-        }
-      }
+      json.writeStringField("user", change.user());
+      json.writeStringField("action", change.action());
+      json.writeStringField("api", change.api());
+      json.writeBinaryField("key", change.key().unsafeArray());
+      writeValue(json, "value", change.kv(), change.valueSize());
+      writeValue(json, "prev_value", change.prevKv(), change.prevValueSize());
       if (query.diff) {
         json.writeStringField("diff", String.join("\n", diff(change)));
       }
       json.writeEndObject();
     }
     return line.toString();
+  }
+
+  private void writeValue(JsonGenerator json, String name, Optional<KeyValue> state, long size)
+      throws IOException {
+    if (state.isPresent()) {
+      json.writeNumberField(name + "_size", size);
+      if (query.diff) {
+        json.writeBinaryField(name, state.get().value().unsafeArray());
+      }
+    }
   }
 
   /** Loads Jackson only if JSON is requested. */

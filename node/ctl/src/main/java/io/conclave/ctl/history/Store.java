@@ -3,8 +3,25 @@ package io.conclave.ctl.history;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.ChangeListRequest;
+import io.conclave.net.grpc.ChangeListResponse;
+import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.HistoryService;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseLeasesRequest;
+import io.conclave.net.grpc.LeaseLeasesResponse;
+import io.conclave.net.grpc.LeaseService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.RevisionGetRequest;
+import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.TxnResponse;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -17,18 +34,15 @@ public final class Store {
   private final Transport transport;
 
   /** Sends one request of the v3 API. It must not repeat a write that may have been applied. */
-  @FunctionalInterface
   public interface Transport {
-    /**
-     * @param method the name of the call, such as {@code KV/Txn}
-     */
-    Message call(String method, Message request) throws CallFailure;
+
+    <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request) throws CallFailure;
   }
 
   /** Receives changes, and returns whether it wants more. */
   @FunctionalInterface
   interface Visitor {
-    boolean visit(Message change) throws StoreFailure, IOException;
+    boolean visit(Change change) throws StoreFailure, IOException;
   }
 
   /**
@@ -42,7 +56,8 @@ public final class Store {
     this.transport = transport;
   }
 
-  private Message call(String method, Message request) throws StoreFailure {
+  private <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
+      throws StoreFailure {
     try {
       return transport.call(method, request);
     } catch (CallFailure failure) {
@@ -50,21 +65,18 @@ public final class Store {
     }
   }
 
-  /** Returns a request about a range; the types of several requests have these two fields. */
-  static Message about(String type, KeyRange keys) {
-    return Message.of(type).set("key", keys.key()).set("range_end", keys.end());
+  static ChangeListRequest changesOf(KeyRange keys) {
+    return new ChangeListRequest().key(keys.key()).rangeEnd(keys.end());
   }
 
-  static long revisionOf(Message response) {
-    return response.message("header").orElseThrow().number("revision");
+  static RangeRequest rangeOf(KeyRange keys) {
+    return new RangeRequest().key(keys.key()).rangeEnd(keys.end());
   }
 
   Extent extent(KeyRange keys) throws StoreFailure {
-    Message response =
-        call(
-            "History/ChangeList",
-            about("ChangeListRequest", keys).set("newest_first", true).set("max_revision", 1));
-    return new Extent(response.number("first_revision"), revisionOf(response));
+    ChangeListResponse response =
+        call(HistoryService.CHANGE_LIST, changesOf(keys).newestFirst(true).maxRevision(1));
+    return new Extent(response.firstRevision(), response.headerOrEmpty().revision());
   }
 
   long revisionAt(Moment moment) throws StoreFailure {
@@ -72,9 +84,9 @@ public final class Store {
       case Moment.Revision revision -> revision.number();
       case Moment.Time time ->
           call(
-                  "History/RevisionGet",
-                  Message.of("RevisionGetRequest").set("time", time.instant().toEpochMilli()))
-              .number("revision");
+                  HistoryService.REVISION_GET,
+                  new RevisionGetRequest().time(time.instant().toEpochMilli()))
+              .revision();
     };
   }
 
@@ -83,61 +95,57 @@ public final class Store {
    *
    * @return the extent of the history when the search began
    */
-  Extent changes(Message request, Visitor visitor) throws StoreFailure, IOException {
-    boolean newestFirst = request.flag("newest_first");
-    if (request.number("limit") == 0) {
-      request.set("limit", CHANGES_PER_RESPONSE);
+  Extent changes(ChangeListRequest request, Visitor visitor) throws StoreFailure, IOException {
+    boolean newestFirst = request.newestFirst();
+    if (request.limit() == 0) {
+      request.limit(CHANGES_PER_RESPONSE);
     }
-    Message response = call("History/ChangeList", request);
-    Extent extent = new Extent(response.number("first_revision"), revisionOf(response));
-    long last = request.number("max_revision");
+    ChangeListResponse response = call(HistoryService.CHANGE_LIST, request);
+    Extent extent = new Extent(response.firstRevision(), response.headerOrEmpty().revision());
+    long last = request.maxRevision();
     long end = last > 0 ? Math.min(last, extent.current) : extent.current;
     while (true) {
-      for (Message change : response.messages("changes")) {
+      for (Change change : response.changes()) {
         if (!visitor.visit(change)) {
           return extent;
         }
       }
-      long next = response.number("next_revision");
-      if (!response.flag("more") || next < extent.first) {
+      long next = response.nextRevision();
+      if (!response.more() || next < extent.first) {
         return extent;
       }
-      Message rest =
-          request
-              .without("skip")
-              .set("skip", response.number("next_skip"))
-              .set("max_revision", end)
-              .set(newestFirst ? "max_revision" : "min_revision", next);
-      response = call("History/ChangeList", rest);
-      if (response.number("first_revision") > next) {
+      ChangeListRequest rest = request.withoutSkip().skip(response.nextSkip()).maxRevision(end);
+      rest = newestFirst ? rest.maxRevision(next) : rest.minRevision(next);
+      response = call(HistoryService.CHANGE_LIST, rest);
+      if (response.firstRevision() > next) {
         throw new StoreFailure(EtcdError.COMPACTED.message());
       }
     }
   }
 
-  Message txn(Message request) throws StoreFailure {
-    return call("KV/Txn", request);
+  TxnResponse txn(TxnRequest request) throws StoreFailure {
+    return call(KvService.TXN, request);
   }
 
   /** Returns the key's {@code KeyValue}, or an empty list if it does not exist. */
-  List<Message> get(Bytes key) throws StoreFailure {
-    return call("KV/Range", about("RangeRequest", KeyRange.of(key))).messages("kvs");
+  List<KeyValue> get(Bytes key) throws StoreFailure {
+    return call(KvService.RANGE, rangeOf(KeyRange.of(key))).kvs();
   }
 
   Set<Long> leases() throws StoreFailure {
     Set<Long> ids = new HashSet<>();
-    Message response = call("Lease/LeaseLeases", Message.of("LeaseLeasesRequest"));
-    response.messages("leases").forEach(lease -> ids.add(lease.number("ID")));
+    LeaseLeasesResponse response = call(LeaseService.LEASE_LEASES, new LeaseLeasesRequest());
+    response.leases().forEach(lease -> ids.add(lease.id()));
     return ids;
   }
 
   long grantLease(long seconds) throws StoreFailure {
-    Message request = Message.of("LeaseGrantRequest").set("TTL", seconds);
-    return call("Lease/LeaseGrant", request).number("ID");
+    LeaseGrantRequest request = new LeaseGrantRequest().ttl(seconds);
+    return call(LeaseService.LEASE_GRANT, request).id();
   }
 
   boolean mayRead(KeyRange keys) throws StoreFailure {
-    return isPermitted("KV/Range", about("RangeRequest", keys).set("count_only", true));
+    return isPermitted(KvService.RANGE, rangeOf(keys).countOnly(true));
   }
 
   /**
@@ -145,18 +153,19 @@ public final class Store {
    * transaction, but never takes the failure branch of one without comparisons.
    */
   boolean mayWrite(KeyRange keys) throws StoreFailure {
-    return isPermitted("KV/Txn", Message.of("TxnRequest").setAll("failure", List.of(delete(keys))));
+    return isPermitted(KvService.TXN, new TxnRequest().failure(List.of(delete(keys))));
   }
 
-  static Message delete(KeyRange keys) {
-    return Message.of("RequestOp").set("request_delete_range", about("DeleteRangeRequest", keys));
+  static RequestOp delete(KeyRange keys) {
+    return new RequestOp()
+        .requestDeleteRange(new DeleteRangeRequest().key(keys.key()).rangeEnd(keys.end()));
   }
 
-  static Message range(Message request) {
-    return Message.of("RequestOp").set("request_range", request);
+  static RequestOp range(RangeRequest request) {
+    return new RequestOp().requestRange(request);
   }
 
-  private boolean isPermitted(String method, Message request) throws StoreFailure {
+  private <Q extends Message> boolean isPermitted(Rpc<Q, ?> method, Q request) throws StoreFailure {
     try {
       call(method, request);
       return true;

@@ -2,7 +2,9 @@ package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.TxnRequest;
 import java.util.Collections;
 import java.util.List;
 
@@ -57,34 +59,35 @@ record TxnLimits(int operations, int bytes) {
     return fitting;
   }
 
-  private static Message withOperations(int count) {
-    return probe(Collections.nCopies(count, Store.about("Compare", NO_KEYS)));
+  private static TxnRequest withOperations(int count) {
+    return probe(
+        Collections.nCopies(count, new Compare().key(NO_KEYS.key()).rangeEnd(NO_KEYS.end())));
   }
 
-  private static Message withBytes(int size) {
+  private static TxnRequest withBytes(int size) {
     long padding = Math.max(0, size - padded(0).encodedBytes());
     long excess = padded(padding).encodedBytes() - size; // the lengths of the fields have grown
     return padded(Math.max(0, padding - excess));
   }
 
-  private static Message padded(long bytes) {
+  private static TxnRequest padded(long bytes) {
     Bytes padding = Bytes.adopt(new byte[(int) bytes]);
-    return probe(List.of(Store.about("Compare", NO_KEYS).set("value", padding)));
+    return probe(List.of(new Compare().key(NO_KEYS.key()).rangeEnd(NO_KEYS.end()).value(padding)));
   }
 
   /**
    * Returns a write, since only writes have the size limit. It reads a future revision, so the
    * member refuses it after checking the limits, and does not append it to the log.
    */
-  private static Message probe(List<Message> compares) {
-    Message future = Store.about("RangeRequest", NO_KEYS).set("revision", Long.MAX_VALUE);
-    return Message.of("TxnRequest")
-        .setAll("compare", compares)
-        .setAll("success", List.of(Store.range(future)))
-        .setAll("failure", List.of(Store.delete(NO_KEYS)));
+  private static TxnRequest probe(List<Compare> compares) {
+    RangeRequest future = Store.rangeOf(NO_KEYS).revision(Long.MAX_VALUE);
+    return new TxnRequest()
+        .compare(compares)
+        .success(List.of(Store.range(future)))
+        .failure(List.of(Store.delete(NO_KEYS)));
   }
 
-  private static boolean accepts(Store store, Message probe) throws StoreFailure {
+  private static boolean accepts(Store store, TxnRequest probe) throws StoreFailure {
     try {
       store.txn(probe);
       return true;

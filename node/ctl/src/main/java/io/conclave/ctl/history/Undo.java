@@ -2,7 +2,8 @@ package io.conclave.ctl.history;
 
 import io.conclave.ctl.history.Step.State;
 import io.conclave.ctl.process.Console;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.ChangeListRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -136,12 +137,12 @@ public final class Undo {
   }
 
   private boolean deletedAtTarget(UndoPlan plan) throws StoreFailure, IOException {
-    List<Message> first = new ArrayList<>();
-    Message atTarget =
-        Store.about("ChangeListRequest", plan.scope.keys())
-            .set("min_revision", plan.target)
-            .set("max_revision", plan.target)
-            .set("limit", 1);
+    List<Change> first = new ArrayList<>();
+    ChangeListRequest atTarget =
+        Store.changesOf(plan.scope.keys())
+            .minRevision(plan.target)
+            .maxRevision(plan.target)
+            .limit(1);
     try {
       store.changes(atTarget, change -> !first.add(change));
     } catch (StoreFailure failure) {
@@ -149,32 +150,29 @@ public final class Undo {
         throw failure;
       }
     }
-    return first.stream().anyMatch(change -> change.message("kv").isEmpty());
+    return first.stream().anyMatch(change -> change.kv().isEmpty());
   }
 
   /** Users often name the revision of the mistake, instead of the one before it. */
   private void explainEmpty(UndoPlan plan, UndoReport report) throws StoreFailure, IOException {
-    List<Message> last = new ArrayList<>();
-    Message newest =
-        Store.about("ChangeListRequest", plan.scope.keys())
-            .set("newest_first", true)
-            .set("limit", 1);
+    List<Change> last = new ArrayList<>();
+    ChangeListRequest newest = Store.changesOf(plan.scope.keys()).newestFirst(true).limit(1);
     store.changes(newest, change -> !last.add(change));
     console
         .out()
         .printf(
             "Nothing to undo for %s: no key differs from revision %d.%s%n",
             plan.scope, plan.target, last.isEmpty() ? plan.scope.advice() : "");
-    if (!last.isEmpty() && last.getFirst().number("revision") <= plan.target) {
-      Message change = last.getFirst();
+    if (!last.isEmpty() && last.getFirst().revision() <= plan.target) {
+      Change change = last.getFirst();
       console
           .out()
           .printf(
               "The last change (%s) has revision %d%s. To undo it: %s%n",
-              change.bytes("action").utf8(),
-              change.number("revision"),
+              change.action(),
+              change.revision(),
               ChangeListing.time(change, ZoneId.systemDefault()).map(", at "::concat).orElse(""),
-              report.command(change.number("revision") - 1, ""));
+              report.command(change.revision() - 1, ""));
     }
   }
 

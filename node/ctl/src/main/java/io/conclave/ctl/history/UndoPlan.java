@@ -3,7 +3,9 @@ package io.conclave.ctl.history;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.Step.State;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.ChangeListRequest;
+import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -54,10 +56,7 @@ final class UndoPlan {
   static UndoPlan make(Store store, Scope scope, long target, Expiring expiring, ValueSpool values)
       throws StoreFailure, IOException {
     UndoPlan plan = new UndoPlan(store, scope, target, expiring, values);
-    Message request =
-        Store.about("ChangeListRequest", scope.keys())
-            .set("min_revision", target + 1)
-            .set("values", true);
+    ChangeListRequest request = Store.changesOf(scope.keys()).minRevision(target + 1).values(true);
     plan.revision = store.changes(request, plan::add).current();
     plan.steps.values().removeIf(plan::isUnchanged);
     plan.leaveOutDenied(plan.matching(Step::isPending));
@@ -70,27 +69,27 @@ final class UndoPlan {
     return steps.values().stream().filter(wanted).toList();
   }
 
-  private boolean add(Message change) throws StoreFailure, IOException {
-    Step step = steps.get(change.bytes("key"));
+  private boolean add(Change change) throws StoreFailure, IOException {
+    Step step = steps.get(change.key());
     if (step == null) {
       step = firstChange(change);
       steps.put(step.key, step);
     }
-    boolean isV2 = change.bytes("api").utf8().equals("v2");
+    boolean isV2 = change.api().equals("v2");
     hasV2Changes |= isV2;
-    if (isV2 && change.bytes("action").utf8().equals("expire") && !change.flag("prev_has_ttl")) {
+    if (isV2 && change.action().equals("expire") && !change.prevHasTtl()) {
       step.expiring |= !step.isDelete() && step.lease == 0; // its directory had the TTL
     }
-    Optional<Message> now = change.message("kv");
-    step.modRevision = now.map(kv -> kv.number("mod_revision")).orElse(0L);
-    step.currentLease = now.map(kv -> kv.number("lease")).orElse(0L);
-    step.hasCurrentTtl = change.flag("has_ttl");
+    Optional<KeyValue> now = change.kv();
+    step.modRevision = now.map(KeyValue::modRevision).orElse(0L);
+    step.currentLease = now.map(KeyValue::lease).orElse(0L);
+    step.hasCurrentTtl = change.hasTtl();
     step.hasSameValue = now.isPresent() ? hasOldValue(step, now.get()) : step.isDelete();
     return true;
   }
 
-  private Step firstChange(Message change) throws StoreFailure, IOException {
-    Step step = new Step(change.bytes("key"));
+  private Step firstChange(Change change) throws StoreFailure, IOException {
+    Step step = new Step(change.key());
     heapBytesLeft -= STEP_BYTES + step.key.length();
     if (heapBytesLeft < 0) {
       throw new StoreFailure(
@@ -98,20 +97,20 @@ final class UndoPlan {
                   + " one by one, or raise the heap, as with JAVA_OPTS=-Xmx4g")
               .formatted(steps.size()));
     }
-    Optional<Message> before = change.message("prev_kv");
+    Optional<KeyValue> before = change.prevKv();
     if (before.isPresent()) {
-      step.valueOrNull = values.add(before.get().bytes("value"));
-      step.lease = before.get().number("lease");
-      step.expiring = change.flag("prev_has_ttl");
-    } else if (change.message("kv").map(kv -> kv.number("version") > 1).orElse(true)) {
+      step.valueOrNull = values.add(before.get().value());
+      step.lease = before.get().lease();
+      step.expiring = change.prevHasTtl();
+    } else if (change.kv().map(kv -> kv.version() > 1).orElse(true)) {
       // The key existed, but the history came from an etcd that had compacted that state.
       step.state = State.COMPACTED;
     }
     return step;
   }
 
-  boolean hasOldValue(Step step, Message kv) throws IOException {
-    Bytes value = kv.bytes("value");
+  boolean hasOldValue(Step step, KeyValue kv) throws IOException {
+    Bytes value = kv.value();
     return !step.isDelete()
         && step.valueOrNull.length() == value.length()
         && values.read(step.valueOrNull).equals(value);

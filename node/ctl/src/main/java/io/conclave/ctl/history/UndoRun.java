@@ -2,7 +2,16 @@ package io.conclave.ctl.history;
 
 import io.conclave.ctl.history.Step.State;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.ChangeListRequest;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.ResponseOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.TxnResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,9 +35,6 @@ import java.util.function.LongConsumer;
  */
 final class UndoRun {
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
-
-  /** The number of {@code MOD} in the enum {@code CompareTarget}. */
-  private static final int MOD_REVISION = 2;
 
   private final Store store;
   private final UndoPlan plan;
@@ -118,8 +124,7 @@ final class UndoRun {
   private void checkHistory() throws StoreFailure, IOException {
     long from = checked + 1;
     while (mustCheck) {
-      Message request =
-          Store.about("ChangeListRequest", plan.scope.keys()).set("min_revision", from);
+      ChangeListRequest request = Store.changesOf(plan.scope.keys()).minRevision(from);
       try {
         checked = store.changes(request, this::notice).current();
         mustCheck = false;
@@ -133,11 +138,11 @@ final class UndoRun {
     }
   }
 
-  private boolean notice(Message change) {
-    Step step = plan.steps.get(change.bytes("key"));
+  private boolean notice(Change change) {
+    Step step = plan.steps.get(change.key());
     if (step != null && step.isPending()) {
       leaveOut(step, State.CHANGED);
-    } else if (step != null && change.number("revision") < step.writtenAt) {
+    } else if (step != null && change.revision() < step.writtenAt) {
       step.state = State.RACED;
     }
     return true;
@@ -153,17 +158,16 @@ final class UndoRun {
     if (unsettled.isEmpty()) {
       return;
     }
-    List<Message> reads = new ArrayList<>();
+    List<RequestOp> reads = new ArrayList<>();
     for (Step step : unsettled) {
-      Message read = Store.about("RangeRequest", KeyRange.of(step.key)).set("keys_only", true);
+      RangeRequest read = Store.rangeOf(KeyRange.of(step.key)).keysOnly(true);
       reads.add(Store.range(read));
     }
-    List<Message> found =
-        store.txn(Message.of("TxnRequest").setAll("success", reads)).messages("responses");
+    List<ResponseOp> found = store.txn(new TxnRequest().success(reads)).responses();
     for (int i = 0; i < found.size(); i++) {
       Step step = unsettled.get(i);
-      List<Message> kvs = found.get(i).message("response_range").orElseThrow().messages("kvs");
-      long modRevision = kvs.isEmpty() ? 0 : kvs.getFirst().number("mod_revision");
+      List<KeyValue> kvs = found.get(i).responseRange().orElseThrow().kvs();
+      long modRevision = kvs.isEmpty() ? 0 : kvs.getFirst().modRevision();
       if (modRevision != step.modRevision && step.state != State.DONE) {
         if (hasLostResponse && isRestored(step)) {
           step.state = State.DONE;
@@ -177,10 +181,10 @@ final class UndoRun {
   }
 
   private boolean isRestored(Step step) throws StoreFailure, IOException {
-    List<Message> kvs = store.get(step.key);
+    List<KeyValue> kvs = store.get(step.key);
     return kvs.isEmpty()
         ? step.isDelete()
-        : plan.hasOldValue(step, kvs.getFirst()) && kvs.getFirst().number("lease") == leaseOf(step);
+        : plan.hasOldValue(step, kvs.getFirst()) && kvs.getFirst().lease() == leaseOf(step);
   }
 
   private List<Step> nextBatch() {
@@ -209,19 +213,19 @@ final class UndoRun {
       newLease = store.grantLease(seconds);
     }
     revisionBefore = revisionBefore == 0 ? checked : revisionBefore;
-    Message response;
+    TxnResponse response;
     try {
       response = store.txn(transaction(batch));
     } catch (StoreFailure failure) {
       recover(batch, failure);
       return;
     }
-    if (!response.flag("succeeded")) {
+    if (!response.succeeded()) {
       unsettled = batch;
       mustCheck = true;
       return;
     }
-    long revision = Store.revisionOf(response);
+    long revision = response.headerOrEmpty().revision();
     for (Step step : batch) {
       step.state = State.DONE;
       step.writtenAt = revision;
@@ -258,27 +262,27 @@ final class UndoRun {
     throw failure;
   }
 
-  private Message transaction(List<Step> batch) throws IOException {
-    List<Message> compares = new ArrayList<>();
-    List<Message> writes = new ArrayList<>();
+  private TxnRequest transaction(List<Step> batch) throws IOException {
+    List<Compare> compares = new ArrayList<>();
+    List<RequestOp> writes = new ArrayList<>();
     for (Step step : batch) {
       compares.add(
-          Message.of("Compare")
-              .set("key", step.key)
-              .set("target", MOD_REVISION)
-              .set("mod_revision", step.modRevision));
+          new Compare()
+              .key(step.key)
+              .target(Compare.CompareTarget.MOD)
+              .modRevision(step.modRevision));
       writes.add(step.isDelete() ? Store.delete(KeyRange.of(step.key)) : put(step));
     }
-    return Message.of("TxnRequest").setAll("compare", compares).setAll("success", writes);
+    return new TxnRequest().compare(compares).success(writes);
   }
 
-  private Message put(Step step) throws IOException {
-    Message put =
-        Message.of("PutRequest")
-            .set("key", step.key)
-            .set("value", plan.values.read(step.valueOrNull))
-            .set("lease", leaseOf(step));
-    return Message.of("RequestOp").set("request_put", put);
+  private RequestOp put(Step step) throws IOException {
+    PutRequest put =
+        new PutRequest()
+            .key(step.key)
+            .value(plan.values.read(step.valueOrNull))
+            .lease(leaseOf(step));
+    return new RequestOp().requestPut(put);
   }
 
   private long leaseOf(Step step) {

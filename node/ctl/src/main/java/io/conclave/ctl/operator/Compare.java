@@ -11,7 +11,7 @@ import io.conclave.ctl.operator.StoredKeys.Stored;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -152,16 +152,16 @@ public final class Compare {
 
   private void compareV3(ComparedCluster one, ComparedCluster other) throws Failure {
     long[] known = settled.build().sorted().toArray();
-    Optional<Message> nextOfFirst = one.nextV3Key();
-    Optional<Message> nextOfSecond = other.nextV3Key();
+    Optional<KeyValue> nextOfFirst = one.nextV3Key();
+    Optional<KeyValue> nextOfSecond = other.nextV3Key();
     while (nextOfFirst.isPresent() || nextOfSecond.isPresent()) {
       Bytes key =
           Stream.concat(nextOfFirst.stream(), nextOfSecond.stream())
-              .map(kv -> kv.bytes("key"))
+              .map(KeyValue::key)
               .min(Bytes::compareTo)
               .orElseThrow();
-      Optional<Message> first = nextOfFirst.filter(kv -> kv.bytes("key").equals(key));
-      Optional<Message> second = nextOfSecond.filter(kv -> kv.bytes("key").equals(key));
+      Optional<KeyValue> first = nextOfFirst.filter(kv -> kv.key().equals(key));
+      Optional<KeyValue> second = nextOfSecond.filter(kv -> kv.key().equals(key));
       boolean isSettled =
           (first.isEmpty() || one.hasOneStore)
               && (second.isEmpty() || other.hasOneStore)
@@ -170,17 +170,17 @@ public final class Compare {
           && compareValues(key, value(key, first, one), value(key, second, other), 0)
           && first.isPresent()
           && second.isPresent()) {
-        compareLeases(key, first.get().number("lease") != 0, second.get().number("lease") != 0);
+        compareLeases(key, first.get().lease() != 0, second.get().lease() != 0);
       }
       nextOfFirst = first.isPresent() ? one.nextV3Key() : nextOfFirst;
       nextOfSecond = second.isPresent() ? other.nextV3Key() : nextOfSecond;
     }
   }
 
-  private static Optional<Bytes> value(Bytes key, Optional<Message> inV3, ComparedCluster cluster)
+  private static Optional<Bytes> value(Bytes key, Optional<KeyValue> inV3, ComparedCluster cluster)
       throws Failure {
     return inV3.isPresent()
-        ? Optional.of(inV3.get().bytes("value"))
+        ? Optional.of(inV3.get().value())
         : cluster.valueInOwnV2Store(key.utf8());
   }
 

@@ -12,8 +12,18 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v2.KeyCommands;
 import io.conclave.ctl.v2.KeyEvent;
 import io.conclave.ctl.v2.KeyRequestBuilder;
+import io.conclave.net.grpc.AuthRoleGetRequest;
+import io.conclave.net.grpc.AuthRoleListRequest;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthUserGetRequest;
+import io.conclave.net.grpc.AuthUserListRequest;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.Rpc;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -41,7 +51,7 @@ final class ComparedCluster implements AutoCloseable {
 
   private final Cluster cluster;
   private final Client client;
-  private final Deque<Message> page = new ArrayDeque<>();
+  private final Deque<KeyValue> page = new ArrayDeque<>();
   private Bytes nextKey = ZERO;
   private int pageKeys = PAGE_KEYS_MIN;
   private boolean hasMore = true;
@@ -78,20 +88,15 @@ final class ComparedCluster implements AutoCloseable {
   }
 
   /** Returns the next {@code KeyValue} of v3 in byte order, or empty at the end. */
-  Optional<Message> nextV3Key() throws Failure {
+  Optional<KeyValue> nextV3Key() throws Failure {
     if (hasV3 && hasMore && page.isEmpty()) {
-      Message response =
-          call(
-              "KV/Range",
-              Message.of("RangeRequest")
-                  .set("key", nextKey)
-                  .set("range_end", ZERO)
-                  .set("limit", pageKeys));
-      page.addAll(response.messages("kvs"));
-      hasMore = response.flag("more");
+      RangeResponse response =
+          call(KvService.RANGE, new RangeRequest().key(nextKey).rangeEnd(ZERO).limit(pageKeys));
+      page.addAll(response.kvs());
+      hasMore = response.more();
       if (hasMore) {
-        nextKey = page.getLast().bytes("key").concat(ZERO);
-        long bytes = page.stream().mapToLong(kv -> kv.bytes("value").length()).sum();
+        nextKey = page.getLast().key().concat(ZERO);
+        long bytes = page.stream().mapToLong(kv -> kv.value().length()).sum();
         pageKeys =
             Math.clamp(
                 bytes < PAGE_BYTES ? pageKeys * 2 : pageKeys / 2, PAGE_KEYS_MIN, PAGE_KEYS_MAX);
@@ -104,9 +109,9 @@ final class ComparedCluster implements AutoCloseable {
     if (!hasV3) {
       return Optional.empty();
     }
-    return call("KV/Range", Message.of("RangeRequest").set("key", key)).messages("kvs").stream()
+    return call(KvService.RANGE, new RangeRequest().key(key)).kvs().stream()
         .findFirst()
-        .map(kv -> kv.bytes("value"));
+        .map(KeyValue::value);
   }
 
   /** Looks a key up in a separate v2 store. Unlike a listing, this finds hidden keys. */
@@ -134,9 +139,11 @@ final class ComparedCluster implements AutoCloseable {
     }
     if (hasV3) {
       boolean isUser = kind.equals("user");
-      String method = isUser ? "UserList" : "RoleList";
-      for (Bytes name :
-          call("Auth/" + method, Message.of("Auth" + method + "Request")).allBytes(kind + "s")) {
+      List<Bytes> names =
+          isUser
+              ? call(AuthService.USER_LIST, new AuthUserListRequest()).usersBytes()
+              : call(AuthService.ROLE_LIST, new AuthRoleListRequest()).rolesBytes();
+      for (Bytes name : names) {
         List<String> grants = (isUser ? roles(name) : permissions(name)).sorted().toList();
         all.merge(
             name.utf8(),
@@ -148,25 +155,21 @@ final class ComparedCluster implements AutoCloseable {
   }
 
   private Stream<String> roles(Bytes user) throws Failure {
-    return call("Auth/UserGet", Message.of("AuthUserGetRequest").set("name", user))
-        .texts("roles")
-        .stream();
+    return call(AuthService.USER_GET, new AuthUserGetRequest().name(user)).roles().stream();
   }
 
   private Stream<String> permissions(Bytes role) throws Failure {
     if (role.utf8().equals("root")) {
       return Stream.of(); // It may do everything, whatever a version lists for it.
     }
-    return call("Auth/RoleGet", Message.of("AuthRoleGetRequest").set("role", role))
-        .messages("perm")
-        .stream()
+    return call(AuthService.ROLE_GET, new AuthRoleGetRequest().role(role)).perm().stream()
         .map(
             one ->
                 "%d\n%s\n%s"
                     .formatted(
-                        one.number("permType"),
-                        TerminalText.of(one.bytes("key")),
-                        TerminalText.of(one.bytes("range_end"))));
+                        one.permTypeNumber(),
+                        TerminalText.of(one.key()),
+                        TerminalText.of(one.rangeEnd())));
   }
 
   private List<Json> v2Accounts(String what) throws Failure {
@@ -181,9 +184,10 @@ final class ComparedCluster implements AutoCloseable {
     }
   }
 
-  private Message call(String name, Message request) throws Failure {
+  private <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
+      throws Failure {
     try {
-      return client.call(name, request, PAGE_TIMEOUT);
+      return client.call(method, request, PAGE_TIMEOUT);
     } catch (CallFailure failure) {
       boolean isDenied =
           failure.is(EtcdError.PERMISSION_DENIED) || failure.is(EtcdError.USER_EMPTY);

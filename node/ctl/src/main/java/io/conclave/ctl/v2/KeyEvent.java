@@ -5,7 +5,10 @@ import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.http.Json;
 import io.conclave.ctl.process.Console;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.LeaseTimeToLiveRequest;
+import io.conclave.net.grpc.ResponseHeader;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Optional;
@@ -32,40 +35,42 @@ public record KeyEvent(Json json, String index, Bytes value) {
    * Converts a {@code KeyValue} of a v3 response, so that a command has one format for all keys.
    */
   static KeyEvent ofV3(
-      String action, Message kv, Optional<Message> previous, Message response, Client client) {
+      String action,
+      KeyValue kv,
+      Optional<KeyValue> previous,
+      ResponseHeader header,
+      Client client) {
     String text =
         "{\"action\":\"%s\",\"node\":%s,\"prevNode\":%s}"
             .formatted(
                 action,
                 nodeOfV3(kv, ttl(kv, client)),
                 previous.map(old -> nodeOfV3(old, 0)).orElse("null"));
-    long revision = response.message("header").map(header -> header.number("revision")).orElse(0L);
+    long revision = header.revision();
     try {
-      return new KeyEvent(Json.parse(Bytes.utf8(text)), Long.toString(revision), kv.bytes("value"));
+      return new KeyEvent(Json.parse(Bytes.utf8(text)), Long.toString(revision), kv.value());
     } catch (IOException impossible) {
       throw new IllegalStateException(impossible);
     }
   }
 
   /** Returns the seconds that the key's lease has left; 0 without a lease, and -1 if unknown. */
-  private static long ttl(Message kv, Client client) {
-    Message request = Message.of("LeaseTimeToLiveRequest").set("ID", kv.number("lease"));
+  private static long ttl(KeyValue kv, Client client) {
+    LeaseTimeToLiveRequest request = new LeaseTimeToLiveRequest().id(kv.lease());
     try {
-      return kv.number("lease") == 0
-          ? 0
-          : client.call("Lease/LeaseTimeToLive", request).number("TTL");
+      return kv.lease() == 0 ? 0 : client.call(LeaseService.LEASE_TIME_TO_LIVE, request).ttl();
     } catch (CallFailure unknown) {
       return -1;
     }
   }
 
-  private static String nodeOfV3(Message kv, long ttl) {
+  private static String nodeOfV3(KeyValue kv, long ttl) {
     return "{\"key\":%s,\"value\":%s,\"createdIndex\":%s,\"modifiedIndex\":%s,\"ttl\":%s}"
         .formatted(
-            Json.quote(kv.bytes("key").utf8()),
-            Json.quote(kv.bytes("value").utf8()),
-            kv.number("create_revision"),
-            kv.number("mod_revision"),
+            Json.quote(kv.key().utf8()),
+            Json.quote(kv.value().utf8()),
+            kv.createRevision(),
+            kv.modRevision(),
             ttl);
   }
 

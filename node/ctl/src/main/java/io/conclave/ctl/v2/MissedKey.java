@@ -6,7 +6,10 @@ import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
 import java.util.List;
 import java.util.Optional;
 
@@ -33,14 +36,13 @@ final class MissedKey {
       if (quiet.reportsV3() && client.reachesMember()) {
         for (String spelling : List.of(key, key.startsWith("/") ? key.substring(1) : "/" + key)) {
           boolean isWanted = spelling.equals(key) && ApiChoice.isAutomatic(console);
-          Message response =
-              client.call(
-                  "KV/Range",
-                  Message.of("RangeRequest").set("key", spelling).set("serializable", !quorum));
-          List<Message> found = response.messages("kvs");
+          RangeResponse response =
+              client.call(KvService.RANGE, new RangeRequest().key(spelling).serializable(!quorum));
+          List<KeyValue> found = response.kvs();
           if (!found.isEmpty()) {
             if (isWanted) {
-              return KeyEvent.ofV3("get", found.getFirst(), Optional.empty(), response, client);
+              return KeyEvent.ofV3(
+                  "get", found.getFirst(), Optional.empty(), response.headerOrEmpty(), client);
             }
             failure =
                 new Failure(missed.status(), failure.getMessage() + HINT + forShell(spelling));
@@ -57,8 +59,8 @@ final class MissedKey {
     throw failure;
   }
 
-  private static Failure notFound(String key, Message response) {
-    long revision = response.message("header").map(header -> header.number("revision")).orElse(0L);
+  private static Failure notFound(String key, RangeResponse response) {
+    long revision = response.headerOrEmpty().revision();
     return Failure.error(Failure.SERVER, "100: Key not found (" + key + ") [" + revision + "]");
   }
 

@@ -6,15 +6,15 @@ import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.AuthRoleGetRequest;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.Permission;
 import java.util.List;
 
 /** The permissions of a role that v2 does not list, because no pattern describes them. */
 record RoleRanges(List<String> read, List<String> write) {
   static final RoleRanges NONE = new RoleRanges(List.of(), List.of());
 
-  private static final int READ_ONLY = 0;
-  private static final int WRITE_ONLY = 1;
   private static final Bytes OPEN_END = Bytes.utf8("\0");
 
   /** Asks v3 for the ranges. There are none if v3 cannot be reached, or has other roles than v2. */
@@ -23,20 +23,19 @@ record RoleRanges(List<String> read, List<String> write) {
       if (role.equals("root") || !cluster.hasOneStore() || !client.reachesMember()) {
         return NONE;
       }
-      List<Message> all =
-          client
-              .call("Auth/RoleGet", Message.of("AuthRoleGetRequest").set("role", role))
-              .messages("perm");
-      return new RoleRanges(allExcept(WRITE_ONLY, all), allExcept(READ_ONLY, all));
+      List<Permission> all =
+          client.call(AuthService.ROLE_GET, new AuthRoleGetRequest().role(role)).perm();
+      return new RoleRanges(
+          allExcept(Permission.Type.WRITE, all), allExcept(Permission.Type.READ, all));
     } catch (Failure noV3) {
       return NONE;
     }
   }
 
-  private static List<String> allExcept(int type, List<Message> permissions) {
+  private static List<String> allExcept(Permission.Type type, List<Permission> permissions) {
     return permissions.stream()
-        .filter(each -> each.number("permType") != type)
-        .map(each -> new Scope(each.bytes("key"), each.bytes("range_end")))
+        .filter(each -> each.permType() != type)
+        .map(each -> new Scope(each.key(), each.rangeEnd()))
         .filter(keys -> Scope.isRange(keys.pattern()))
         .map(RoleRanges::text)
         .toList();

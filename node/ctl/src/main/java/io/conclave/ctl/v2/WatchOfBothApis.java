@@ -6,7 +6,9 @@ import io.conclave.ctl.grpc.ResumingWatch;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Event;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchResponse;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.SynchronousQueue;
 
@@ -54,10 +56,10 @@ final class WatchOfBothApis implements KeyEvents, AutoCloseable {
   }
 
   private void followV3(Cluster cluster, String key, Console console) {
-    Message create = Message.of("WatchCreateRequest").set("key", key).set("prev_kv", true);
+    WatchCreateRequest create = new WatchCreateRequest().key(key).prevKv(true);
     try (Client client = cluster.v3Client();
         var watch = new ResumingWatch(client, create, console.err())) {
-      if (cluster.reportsV3() && client.reachesMember() && !watch.next().flag("canceled")) {
+      if (cluster.reportsV3() && client.reachesMember() && !watch.next().canceled()) {
         forward(watch, client);
       }
     } catch (Failure | InterruptedException unavailableOrClosed) {
@@ -67,14 +69,14 @@ final class WatchOfBothApis implements KeyEvents, AutoCloseable {
 
   private void forward(ResumingWatch watch, Client client) throws InterruptedException {
     try {
-      for (Message response = watch.next(); !response.flag("canceled"); response = watch.next()) {
-        for (Message change : response.messages("events")) {
+      for (WatchResponse response = watch.next(); !response.canceled(); response = watch.next()) {
+        for (Event change : response.events()) {
           KeyEvent event =
               KeyEvent.ofV3(
-                  change.number("type") == 0 ? "set" : "delete",
-                  change.message("kv").orElseThrow(),
-                  change.message("prev_kv"),
-                  response,
+                  change.eventType() == Event.EventType.PUT ? "set" : "delete",
+                  change.kv().orElseThrow(),
+                  change.prevKv(),
+                  response.headerOrEmpty(),
                   client);
           results.put(() -> event);
         }

@@ -19,11 +19,6 @@ abstract class AdminCommand extends V3Command {
     }
   }
 
-  /** Sends a request that has no fields set. */
-  final Message call(String name, String requestType) throws Failure {
-    return client().call(name, Message.of(requestType));
-  }
-
   /** Prints a response whose simple form is {@code lines}, and whose fields are its header. */
   final void print(Message response, String... lines) throws Failure {
     printer().print(response, () -> printLines(lines));
@@ -53,9 +48,5 @@ abstract class AdminCommand extends V3Command {
       case FIELDS -> fields.run();
       case PROTOBUF -> throw printer().unsupported();
     }
-  }
-
-  static Message header(Message response) {
-    return response.message("header").orElse(Message.of("ResponseHeader"));
   }
 }

@@ -1,7 +1,11 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.AlarmMember;
+import io.conclave.net.grpc.AlarmRequest;
+import io.conclave.net.grpc.AlarmResponse;
+import io.conclave.net.grpc.AlarmType;
+import io.conclave.net.grpc.MaintenanceService;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -13,13 +17,12 @@ import picocli.CommandLine.Parameters;
     description = "list or disarm the alarms of all members",
     subcommands = {AlarmGroup.ListAll.class, AlarmGroup.Disarm.class})
 final class AlarmGroup {
-  private static final List<String> TYPES = List.of("NONE", "NOSPACE", "CORRUPT");
-  private static final long DEACTIVATE = 2;
 
   /** Returns the name of an alarm's type, or its number if it is unknown. */
-  static String typeOf(Message alarm) {
-    long type = alarm.number("alarm");
-    return type >= 0 && type < TYPES.size() ? TYPES.get((int) type) : Long.toString(type);
+  static String typeOf(AlarmMember alarm) {
+    return alarm.alarm() == AlarmType.UNRECOGNIZED
+        ? Long.toString(alarm.alarmNumber())
+        : alarm.alarm().name();
   }
 
   /** A command of this group. */
@@ -27,29 +30,29 @@ final class AlarmGroup {
     @Parameters(hidden = true)
     List<String> arguments = new ArrayList<>();
 
-    final Message activeAlarms() throws Failure {
+    final AlarmResponse activeAlarms() throws Failure {
       requireCount(arguments, 0, "alarm " + spec.name() + " command accepts no arguments");
-      return call("Maintenance/Alarm", "AlarmRequest");
+      return client().call(MaintenanceService.ALARM, new AlarmRequest());
     }
 
-    final void printAlarms(Message response) throws Failure {
+    final void printAlarms(AlarmResponse response) throws Failure {
       Printer printer = printer();
-      List<Message> alarms = response.messages("alarms");
+      List<AlarmMember> alarms = response.alarms();
       printer.print(
           response,
           () -> alarms.forEach(alarm -> printer.line(line(alarm))),
           () -> {
             printer.header(response);
-            for (Message alarm : alarms) {
-              printer.field("MemberID", Long.toUnsignedString(alarm.number("memberID")));
+            for (AlarmMember alarm : alarms) {
+              printer.field("MemberID", Long.toUnsignedString(alarm.memberId()));
               printer.field("AlarmType", typeOf(alarm));
               printer.line("");
             }
           });
     }
 
-    private static String line(Message alarm) {
-      long member = alarm.number("memberID");
+    private static String line(AlarmMember alarm) {
+      long member = alarm.memberId();
       String prefix = member == 0 ? "" : "memberID:" + Long.toUnsignedString(member) + " ";
       return prefix + "alarm:" + typeOf(alarm) + " ";
     }
@@ -67,16 +70,16 @@ final class AlarmGroup {
   static final class Disarm extends AlarmCommand {
     @Override
     void run() throws Failure {
-      List<Message> ended = new ArrayList<>();
-      for (Message alarm : activeAlarms().messages("alarms")) {
-        Message request =
-            Message.of("AlarmRequest")
-                .set("action", DEACTIVATE)
-                .set("memberID", alarm.number("memberID"))
-                .set("alarm", alarm.number("alarm"));
-        ended.addAll(client().call("Maintenance/Alarm", request).messages("alarms"));
+      List<AlarmMember> ended = new ArrayList<>();
+      for (AlarmMember alarm : activeAlarms().alarms()) {
+        AlarmRequest request =
+            new AlarmRequest()
+                .action(AlarmRequest.AlarmAction.DEACTIVATE)
+                .memberId(alarm.memberId())
+                .alarmNumber(alarm.alarmNumber());
+        ended.addAll(client().call(MaintenanceService.ALARM, request).alarms());
       }
-      printAlarms(Message.of("AlarmResponse").setAll("alarms", ended));
+      printAlarms(new AlarmResponse().alarms(ended));
     }
   }
 }

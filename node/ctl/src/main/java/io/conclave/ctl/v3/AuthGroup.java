@@ -6,8 +6,16 @@ import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.process.Failure;
 import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.Diagnosis;
+import io.conclave.net.grpc.AuthDisableRequest;
+import io.conclave.net.grpc.AuthEnableRequest;
+import io.conclave.net.grpc.AuthRoleAddRequest;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthStatusRequest;
+import io.conclave.net.grpc.AuthStatusResponse;
+import io.conclave.net.grpc.AuthUserGrantRoleRequest;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Rpc;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,9 +34,10 @@ final class AuthGroup {
     @Parameters(hidden = true)
     List<String> arguments = new ArrayList<>();
 
-    final Message send(String method) throws Failure {
+    final <Q extends Message, R extends Message> R send(Rpc<Q, R> method, Q request)
+        throws Failure {
       requireCount(arguments, 0, "auth " + spec.name() + " command does not accept any arguments");
-      return call("Auth/" + method, method + "Request");
+      return client().call(method, request);
     }
   }
 
@@ -37,13 +46,13 @@ final class AuthGroup {
     @Override
     void run() throws Failure {
       try {
-        send("AuthEnable");
+        send(AuthService.AUTH_ENABLE, new AuthEnableRequest());
       } catch (CallFailure failure) {
         if (!failure.is(EtcdError.ROOT_ROLE_MISSING)) {
           throw failure;
         }
         grantRootRole();
-        send("AuthEnable");
+        send(AuthService.AUTH_ENABLE, new AuthEnableRequest());
       }
       printLines("Authentication Enabled");
       console().out().flush();
@@ -65,15 +74,14 @@ final class AuthGroup {
 
     private void grantRootRole() throws Failure {
       try {
-        client().call("Auth/RoleAdd", Message.of("AuthRoleAddRequest").set("name", "root"));
+        client().call(AuthService.ROLE_ADD, new AuthRoleAddRequest().name("root"));
       } catch (CallFailure failure) {
         if (!failure.is(EtcdError.ROLE_EXISTS)) {
           throw failure;
         }
       }
-      Message grant =
-          Message.of("AuthUserGrantRoleRequest").set("user", "root").set("role", "root");
-      client().call("Auth/UserGrantRole", grant);
+      AuthUserGrantRoleRequest grant = new AuthUserGrantRoleRequest().user("root").role("root");
+      client().call(AuthService.USER_GRANT_ROLE, grant);
     }
   }
 
@@ -81,7 +89,7 @@ final class AuthGroup {
   static final class Disable extends AuthCommand {
     @Override
     void run() throws Failure {
-      send("AuthDisable");
+      send(AuthService.AUTH_DISABLE, new AuthDisableRequest());
       printLines("Authentication Disabled");
     }
   }
@@ -90,11 +98,11 @@ final class AuthGroup {
   static final class Status extends AuthCommand {
     @Override
     void run() throws Failure {
-      Message response = send("AuthStatus");
+      AuthStatusResponse response = send(AuthService.AUTH_STATUS, new AuthStatusRequest());
       printWithoutFields(
           response,
-          "Authentication Status: " + response.flag("enabled"),
-          "AuthRevision: " + Long.toUnsignedString(response.number("authRevision")));
+          "Authentication Status: " + response.enabled(),
+          "AuthRevision: " + Long.toUnsignedString(response.authRevision()));
     }
   }
 }

@@ -1,7 +1,8 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.KvService;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -26,10 +27,7 @@ final class CompactionCommand extends V3Command {
       throw Exit.BAD_ARGUMENTS.because("compaction command needs 1 argument");
     }
     long revision = GoNumbers.parse(arguments.getFirst(), 10, Exit.ERROR, "%s");
-    client()
-        .call(
-            "KV/Compact",
-            Message.of("CompactionRequest").set("revision", revision).set("physical", physical));
+    client().call(KvService.COMPACT, new CompactionRequest().revision(revision).physical(physical));
     printer().line("compacted revision " + revision);
   }
 }

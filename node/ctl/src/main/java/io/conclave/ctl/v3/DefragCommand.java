@@ -1,7 +1,8 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.DefragmentRequest;
+import io.conclave.net.grpc.MaintenanceService;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -30,11 +31,11 @@ final class DefragCommand extends PerEndpointCommand {
     }
     boolean failed = false;
     for (String endpoint : endpoints()) {
-      Result result =
+      Result<?> result =
           callOne(
               client(),
               endpoint,
-              one -> one.call("Maintenance/Defragment", Message.of("DefragmentRequest")));
+              one -> one.call(MaintenanceService.DEFRAGMENT, new DefragmentRequest()));
       if (result.response().isPresent()) {
         printLines("Finished defragmenting etcd member[" + endpoint + "]");
         console().out().flush();

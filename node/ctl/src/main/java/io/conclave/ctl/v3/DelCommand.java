@@ -3,7 +3,8 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.KvService;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code del}. */
 @Command(name = "del", description = "delete a key or a range of keys")
-final class DelCommand extends V3Command implements Operation {
+final class DelCommand extends V3Command implements Operation<DeleteRangeRequest> {
   @Parameters(
       paramLabel = "KEY [RANGE_END]",
       hideParamSyntax = true,
@@ -29,19 +30,18 @@ final class DelCommand extends V3Command implements Operation {
   boolean previous;
 
   @Override
-  public Message request(Console console) throws Failure {
+  public DeleteRangeRequest request(Console console) throws Failure {
     if (arguments.isEmpty() || arguments.size() > 2) {
       throw Exit.BAD_ARGUMENTS.because(
           "del command needs one argument as key and an optional argument as range_end");
     }
-    return KeyRange.of(arguments, prefix, fromKey)
-        .request("DeleteRangeRequest")
-        .set("prev_kv", previous);
+    KeyRange range = KeyRange.of(arguments, prefix, fromKey);
+    return new DeleteRangeRequest().key(range.key()).rangeEnd(range.end()).prevKv(previous);
   }
 
   @Override
   void run() throws Failure {
-    Message request = request(console());
-    new KeyPrinter(printer()).print(client().call("KV/DeleteRange", request));
+    DeleteRangeRequest request = request(console());
+    new KeyPrinter(printer()).print(client().call(KvService.DELETE_RANGE, request));
   }
 }

@@ -3,7 +3,10 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.HistoryService;
+import io.conclave.net.grpc.Usage;
+import io.conclave.net.grpc.UsageGetRequest;
+import io.conclave.net.grpc.UsageGetResponse;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -55,9 +58,9 @@ final class DuCommand extends V3Command {
    * @param children those that are listed, largest first
    * @param more whether it has further children
    */
-  private record Entry(Message usage, List<Entry> children, boolean more) {
+  private record Entry(Usage usage, List<Entry> children, boolean more) {
     Bytes prefix() {
-      return usage.bytes("prefix");
+      return usage.prefix();
     }
   }
 
@@ -65,13 +68,11 @@ final class DuCommand extends V3Command {
   void run() throws Failure {
     checkArguments();
     Printer printer = printer();
-    Message response = usage(arguments.isEmpty() ? Bytes.EMPTY : arguments.getFirst());
+    UsageGetResponse response = usage(arguments.isEmpty() ? Bytes.EMPTY : arguments.getFirst());
     // For /app, a list with the one child /app/ would say nothing.
-    List<Message> children = response.messages("children");
-    Bytes slashed = total(response).bytes("prefix").concat(SLASH);
-    if (children.size() == 1
-        && !response.flag("more")
-        && children.getFirst().bytes("prefix").equals(slashed)) {
+    List<Usage> children = response.children();
+    Bytes slashed = response.totalOrEmpty().prefix().concat(SLASH);
+    if (children.size() == 1 && !response.more() && children.getFirst().prefix().equals(slashed)) {
       response = usage(slashed);
     }
     Entry all = listed(response, depth);
@@ -79,12 +80,10 @@ final class DuCommand extends V3Command {
       printer.line(
           "{\"revision\":%s,\"recent_seconds\":%s,%s}"
               .formatted(
-                  response.message("header").map(header -> header.number("revision")).orElse(0L),
-                  response.number("recent_seconds"),
-                  jsonFields(all)));
+                  response.headerOrEmpty().revision(), response.recentSeconds(), jsonFields(all)));
       return;
     }
-    String writes = "WRITES/" + response.number("recent_seconds") / 60 + "MIN";
+    String writes = "WRITES/" + response.recentSeconds() / 60 + "MIN";
     printer.line(ROW.formatted("KEYS", "LIVE", "HISTORY", writes, "PREFIX"));
     printChildren(printer, all, "");
     printer.line(row(all.usage::number, "total"));
@@ -113,7 +112,7 @@ final class DuCommand extends V3Command {
     }
   }
 
-  private Message usage(Bytes prefix) throws Failure {
+  private UsageGetResponse usage(Bytes prefix) throws Failure {
     if (++listings > LISTINGS_MAX) {
       throw Exit.BAD_ARGUMENTS.because(
           "more than %s prefixes would have to be listed: lower --depth or --limit"
@@ -121,27 +120,23 @@ final class DuCommand extends V3Command {
     }
     return client()
         .call(
-            "History/UsageGet",
-            Message.of("UsageGetRequest")
-                .set("prefix", prefix)
-                .set("limit", limit)
-                .set("live_only", liveOnly)
-                .set("serializable", consistency.equals("s")));
+            HistoryService.USAGE_GET,
+            new UsageGetRequest()
+                .prefix(prefix)
+                .limit(limit)
+                .liveOnly(liveOnly)
+                .serializable(consistency.equals("s")));
   }
 
-  private static Message total(Message response) {
-    return response.message("total").orElse(Message.of("Usage"));
-  }
-
-  private Entry listed(Message response, long levels) throws Failure {
+  private Entry listed(UsageGetResponse response, long levels) throws Failure {
     List<Entry> children = new ArrayList<>();
-    for (Message child : response.messages("children")) {
+    for (Usage child : response.children()) {
       children.add(
-          levels > 1 && !child.flag("is_key")
-              ? listed(usage(child.bytes("prefix")), levels - 1)
+          levels > 1 && !child.isKey()
+              ? listed(usage(child.prefix()), levels - 1)
               : new Entry(child, List.of(), false));
     }
-    return new Entry(total(response), children, response.flag("more"));
+    return new Entry(response.totalOrEmpty(), children, response.more());
   }
 
   private void printChildren(Printer printer, Entry parent, String indent) {
@@ -178,7 +173,7 @@ final class DuCommand extends V3Command {
     var json = new StringBuilder("\"prefix\":\"");
     json.append(Base64.getEncoder().encodeToString(entry.prefix().unsafeArray()));
     json.append("\",\"name\":").append(GoJson.string(TerminalText.of(entry.prefix())));
-    json.append(",\"is_key\":").append(entry.usage.flag("is_key"));
+    json.append(",\"is_key\":").append(entry.usage.isKey());
     for (String figure : List.of("keys", "live_bytes", "history_bytes", "recent_writes")) {
       json.append(",\"").append(figure).append("\":").append(entry.usage.number(figure));
     }

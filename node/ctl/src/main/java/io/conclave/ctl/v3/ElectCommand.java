@@ -2,9 +2,14 @@ package io.conclave.ctl.v3;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
-import io.conclave.ctl.grpc.CallStream;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.ElectionService;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.LeaderRequest;
+import io.conclave.net.grpc.LeaderResponse;
+import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.StatusRequest;
 import io.conclave.signal.Signals;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +62,7 @@ final class ElectCommand extends V3Command {
 
   private void observeUntilSignal() throws Failure {
     client()
-        .call("Maintenance/Status", Message.of("StatusRequest")); // fails if no member is reachable
+        .call(MaintenanceService.STATUS, new StatusRequest()); // fails if no member is reachable
     Thread thread = Thread.currentThread();
     List<Runnable> restoreSignals =
         Stream.of("INT", "TERM").map(name -> Signals.on(name, thread::interrupt)).toList();
@@ -78,27 +83,21 @@ final class ElectCommand extends V3Command {
   }
 
   private void observe() throws Failure {
-    try (CallStream stream =
-        client()
-            .open(
-                "Election/Observe",
-                Message.of("LeaderRequest").set("name", arguments.getFirst()))) {
-      for (Optional<Message> next = stream.next(); next.isPresent(); next = stream.next()) {
-        Message leader = next.get().message("kv").orElseThrow();
-        if (leader.number("mod_revision") != printed) {
-          printed = leader.number("mod_revision");
-          print(
-              Message.of("RangeResponse")
-                  .set("header", next.get().message("header"))
-                  .setAll("kvs", List.of(leader)));
+    try (var stream =
+        client().open(ElectionService.OBSERVE, new LeaderRequest().name(arguments.getFirst()))) {
+      for (Optional<LeaderResponse> next = stream.next(); next.isPresent(); next = stream.next()) {
+        KeyValue leader = next.get().kv().orElseThrow();
+        if (leader.modRevision() != printed) {
+          printed = leader.modRevision();
+          print(new RangeResponse().header(next.get().header()).kvs(List.of(leader)));
         }
       }
     }
     throw Exit.ERROR.because("elect: observer lost");
   }
 
-  private void print(Message leader) throws Failure {
-    new KeyPrinter(printer()).print(leader.without("count"));
+  private void print(RangeResponse leader) throws Failure {
+    new KeyPrinter(printer()).print(leader.withoutCount());
     console().out().flush();
   }
 }

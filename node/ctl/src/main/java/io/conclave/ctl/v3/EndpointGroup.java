@@ -5,8 +5,18 @@ import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
 import io.conclave.go.GoText;
+import io.conclave.net.grpc.AlarmRequest;
+import io.conclave.net.grpc.AlarmResponse;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.HashKVRequest;
+import io.conclave.net.grpc.HashKVResponse;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.StatusRequest;
+import io.conclave.net.grpc.StatusResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -41,8 +51,8 @@ final class EndpointGroup {
     }
 
     /** Prints the failures, and returns the other results. */
-    final List<Result> responses(List<Result> results, String subject) {
-      for (Result result : results) {
+    final <R extends Message> List<Result<R>> responses(List<Result<R>> results, String subject) {
+      for (Result<R> result : results) {
         if (result.response().isEmpty()) {
           printFailure("Failed to get the " + subject + " of endpoint %s (%s)", result);
         }
@@ -51,7 +61,7 @@ final class EndpointGroup {
     }
 
     /** Returns a JSON array that has each response in the field {@code name}. */
-    static String json(List<Result> responses, String name) {
+    static <R extends Message> String json(List<Result<R>> responses, String name) {
       return responses.stream()
           .map(
               result ->
@@ -68,13 +78,13 @@ final class EndpointGroup {
   static final class Health extends Report {
     @Override
     void run() throws Failure {
-      List<Result> results = callAll(Health::check);
+      List<Result<AlarmResponse>> results = callAll(Health::check);
       Printer printer = printer();
       if (printer.format() == Printer.Format.SIMPLE) {
         results.forEach(this::printSentence);
       } else {
         Table table = new Table("endpoint", "health", "took", "error");
-        for (Result result : results) {
+        for (Result<AlarmResponse> result : results) {
           printDetail(result.detail());
           table.add(result.endpoint(), isHealthy(result), took(result), result.error());
         }
@@ -87,24 +97,24 @@ final class EndpointGroup {
     }
 
     /** Reads a key through the quorum, and then the alarms. A user needs no permission for it. */
-    private static Message check(Client endpoint) throws Failure {
-      callIfPermitted(endpoint, "KV/Range", Message.of("RangeRequest").set("key", "health"));
-      Message alarms =
-          callIfPermitted(endpoint, "Maintenance/Alarm", Message.of("AlarmRequest"))
-              .orElse(Message.of("AlarmResponse"));
-      if (!alarms.messages("alarms").isEmpty()) {
+    private static AlarmResponse check(Client endpoint) throws Failure {
+      callIfPermitted(endpoint, KvService.RANGE, new RangeRequest().key("health"));
+      AlarmResponse alarms =
+          callIfPermitted(endpoint, MaintenanceService.ALARM, new AlarmRequest())
+              .orElse(new AlarmResponse());
+      if (!alarms.alarms().isEmpty()) {
         throw Exit.ERROR.because(
-            alarms.messages("alarms").stream()
+            alarms.alarms().stream()
                 .map(alarm -> AlarmGroup.typeOf(alarm) + " ")
                 .collect(Collectors.joining("", "Active Alarm(s): ", "")));
       }
       return alarms;
     }
 
-    private static Optional<Message> callIfPermitted(Client endpoint, String name, Message request)
-        throws CallFailure {
+    private static <Q extends Message, R extends Message> Optional<R> callIfPermitted(
+        Client endpoint, Rpc<Q, R> method, Q request) throws CallFailure {
       try {
-        return Optional.of(endpoint.call(name, request));
+        return Optional.of(endpoint.call(method, request));
       } catch (CallFailure failure) {
         if (failure.is(EtcdError.PERMISSION_DENIED)) {
           return Optional.empty();
@@ -113,11 +123,11 @@ final class EndpointGroup {
       }
     }
 
-    private static boolean isHealthy(Result result) {
+    private static boolean isHealthy(Result<AlarmResponse> result) {
       return result.response().isPresent();
     }
 
-    private void printSentence(Result result) {
+    private void printSentence(Result<AlarmResponse> result) {
       if (isHealthy(result)) {
         printLines(
             "%s is healthy: successfully committed proposal: took = %s"
@@ -127,7 +137,7 @@ final class EndpointGroup {
       }
     }
 
-    private static String json(Result result) {
+    private static String json(Result<AlarmResponse> result) {
       return "{\"endpoint\":%s,\"health\":%s,\"took\":\"%s\"%s}"
           .formatted(
               GoJson.string(result.endpoint()),
@@ -136,7 +146,7 @@ final class EndpointGroup {
               isHealthy(result) ? "" : ",\"error\":" + GoJson.string(result.error()));
     }
 
-    private static void fields(Printer printer, Result result) {
+    private static void fields(Printer printer, Result<AlarmResponse> result) {
       printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
       printer.field("Health", isHealthy(result));
       printer.field("Took", took(result));
@@ -144,7 +154,7 @@ final class EndpointGroup {
       printer.line("");
     }
 
-    private static String took(Result result) {
+    private static String took(Result<AlarmResponse> result) {
       return GoText.text(result.took());
     }
   }
@@ -157,9 +167,9 @@ final class EndpointGroup {
   static final class Status extends Report {
     @Override
     void run() throws Failure {
-      List<Result> results =
-          callAll(endpoint -> endpoint.call("Maintenance/Status", Message.of("StatusRequest")));
-      List<Result> responses = responses(results, "status");
+      List<Result<StatusResponse>> results =
+          callAll(endpoint -> endpoint.call(MaintenanceService.STATUS, new StatusRequest()));
+      List<Result<StatusResponse>> responses = responses(results, "status");
       Table table =
           new Table(
               "endpoint",
@@ -172,20 +182,20 @@ final class EndpointGroup {
               "raft index",
               "raft applied index",
               "errors");
-      for (Result result : responses) {
-        Message status = result.response().orElseThrow();
-        long id = header(status).number("member_id");
+      for (Result<StatusResponse> result : responses) {
+        StatusResponse status = result.response().orElseThrow();
+        long id = status.headerOrEmpty().memberId();
         table.add(
             result.endpoint(),
             Long.toHexString(id),
-            status.bytes("version").utf8(),
-            Table.size(status.number("dbSize")),
-            status.number("leader") == id,
-            status.flag("isLearner"),
-            status.number("raftTerm"),
-            status.number("raftIndex"),
-            status.number("raftAppliedIndex"),
-            String.join(", ", status.texts("errors")));
+            status.version(),
+            Table.size(status.dbSize()),
+            status.leader() == id,
+            status.isLearner(),
+            status.raftTerm(),
+            status.raftIndex(),
+            status.raftAppliedIndex(),
+            String.join(", ", status.errors()));
       }
       Printer printer = printer();
       printReport(
@@ -195,17 +205,17 @@ final class EndpointGroup {
       }
     }
 
-    private static void fields(Printer printer, Result result) {
-      Message status = result.response().orElseThrow();
+    private static void fields(Printer printer, Result<StatusResponse> result) {
+      StatusResponse status = result.response().orElseThrow();
       printer.header(status);
-      printer.quotedField("Version", status.bytes("version"));
-      printer.field("DBSize", status.number("dbSize"));
-      printer.field("Leader", Long.toUnsignedString(status.number("leader")));
-      printer.field("IsLearner", status.flag("isLearner"));
-      printer.field("RaftIndex", status.number("raftIndex"));
-      printer.field("RaftTerm", status.number("raftTerm"));
-      printer.field("RaftAppliedIndex", status.number("raftAppliedIndex"));
-      printer.field("Errors", "[" + String.join(" ", status.texts("errors")) + "]");
+      printer.quotedField("Version", status.versionBytes());
+      printer.field("DBSize", status.dbSize());
+      printer.field("Leader", Long.toUnsignedString(status.leader()));
+      printer.field("IsLearner", status.isLearner());
+      printer.field("RaftIndex", status.raftIndex());
+      printer.field("RaftTerm", status.raftTerm());
+      printer.field("RaftAppliedIndex", status.raftAppliedIndex());
+      printer.field("Errors", "[" + String.join(" ", status.errors()) + "]");
       printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
       printer.line("");
     }
@@ -218,30 +228,29 @@ final class EndpointGroup {
 
     @Override
     void run() throws Failure {
-      List<Result> results =
+      List<Result<HashKVResponse>> results =
           callAll(
               endpoint ->
                   endpoint.call(
-                      "Maintenance/HashKV", Message.of("HashKVRequest").set("revision", revision)));
-      List<Result> responses = responses(results, "hash");
+                      MaintenanceService.HASH_KV, new HashKVRequest().revision(revision)));
+      List<Result<HashKVResponse>> responses = responses(results, "hash");
       Table table = new Table("endpoint", "hash");
-      responses.forEach(
-          one -> table.add(one.endpoint(), one.response().orElseThrow().number("hash")));
+      responses.forEach(one -> table.add(one.endpoint(), one.response().orElseThrow().hash()));
       Printer printer = printer();
       printReport(
           table, json(responses, "HashKV"), () -> responses.forEach(one -> fields(printer, one)));
-      for (Result result : results.reversed()) {
+      for (Result<HashKVResponse> result : results.reversed()) {
         if (result.response().isEmpty()) {
           throw Exit.ERROR.because(result.error());
         }
       }
     }
 
-    private static void fields(Printer printer, Result result) {
-      Message hash = result.response().orElseThrow();
+    private static void fields(Printer printer, Result<HashKVResponse> result) {
+      HashKVResponse hash = result.response().orElseThrow();
       printer.header(hash);
       printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
-      printer.field("Hash", hash.number("hash"));
+      printer.field("Hash", hash.hash());
       printer.line("");
     }
   }

@@ -3,7 +3,8 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.RangeRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code get}. */
 @Command(name = "get", description = "print a key or a range of keys")
-final class GetCommand extends V3Command implements Operation {
+final class GetCommand extends V3Command implements Operation<RangeRequest> {
   @Parameters(
       paramLabel = "KEY [RANGE_END]",
       hideParamSyntax = true,
@@ -86,7 +87,7 @@ final class GetCommand extends V3Command implements Operation {
   boolean valuesOnly;
 
   @Override
-  public Message request(Console console) throws Failure {
+  public RangeRequest request(Console console) throws Failure {
     if (arguments.isEmpty()) {
       throw Exit.BAD_ARGUMENTS.because(
           "get command needs one argument as key and an optional argument as range_end");
@@ -99,21 +100,21 @@ final class GetCommand extends V3Command implements Operation {
     if (!consistency.equals("l") && !consistency.equals("s")) {
       throw Exit.BAD_FEATURE.because("unknown consistency flag \"" + consistency + "\"");
     }
-    return range
-        .request("RangeRequest")
-        .set("serializable", consistency.equals("s"))
-        .set("sort_order", number(order, List.of("", "ASCEND", "DESCEND"), "order"))
-        .set(
-            "sort_target",
+    return new RangeRequest()
+        .key(range.key())
+        .rangeEnd(range.end())
+        .serializable(consistency.equals("s"))
+        .sortOrderNumber(number(order, List.of("", "ASCEND", "DESCEND"), "order"))
+        .sortTargetNumber(
             number(sortBy, List.of("KEY", "VERSION", "CREATE", "MODIFY", "VALUE"), "target"))
-        .set("limit", limit)
-        .set("revision", revision)
-        .set("min_mod_revision", minModified)
-        .set("max_mod_revision", maxModified)
-        .set("min_create_revision", minCreated)
-        .set("max_create_revision", maxCreated)
-        .set("keys_only", keysOnly)
-        .set("count_only", countOnly);
+        .limit(limit)
+        .revision(revision)
+        .minModRevision(minModified)
+        .maxModRevision(maxModified)
+        .minCreateRevision(minCreated)
+        .maxCreateRevision(maxCreated)
+        .keysOnly(keysOnly)
+        .countOnly(countOnly);
   }
 
   private static long number(String given, List<String> names, String what) throws Failure {
@@ -126,7 +127,7 @@ final class GetCommand extends V3Command implements Operation {
 
   @Override
   void run() throws Failure {
-    Message request = request(console());
+    RangeRequest request = request(console());
     Printer.Format format = printer().format();
     if (countOnly && format != Printer.Format.FIELDS && format != Printer.Format.JSON) {
       throw Exit.BAD_ARGUMENTS.because("--count-only is only for `--write-out=fields`");
@@ -134,6 +135,6 @@ final class GetCommand extends V3Command implements Operation {
     if (valuesOnly && format != Printer.Format.SIMPLE) {
       throw Exit.BAD_ARGUMENTS.because("print-value-only is only for `--write-out=simple`");
     }
-    new KeyPrinter(printer(), valuesOnly).print(client().call("KV/Range", request));
+    new KeyPrinter(printer(), valuesOnly).print(client().call(KvService.RANGE, request));
   }
 }

@@ -1,7 +1,14 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.DeleteRangeResponse;
+import io.conclave.net.grpc.Event;
+import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PutResponse;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.TxnResponse;
+import io.conclave.net.grpc.WatchResponse;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -16,105 +23,103 @@ record KeyPrinter(Printer printer, boolean valuesOnly) {
   }
 
   void print(Message response) throws Failure {
-    if (printer.format() == Printer.Format.JSON && response.type().name().equals("WatchResponse")) {
-      printer.line(watchJson(response));
+    if (printer.format() == Printer.Format.JSON && response instanceof WatchResponse watch) {
+      printer.line(watchJson(watch));
     } else {
       printer.print(response, () -> simple(response), () -> fields(response));
     }
   }
 
-  static String eventType(Message event) {
-    return event.flag("type") ? "DELETE" : "PUT";
+  static String eventType(Event event) {
+    return event.eventType() == Event.EventType.PUT ? "PUT" : "DELETE";
   }
 
   private void simple(Message message) {
-    switch (message.type().name()) {
-      case "KeyValue" -> {
+    switch (message) {
+      case KeyValue kv -> {
         if (!valuesOnly) {
-          printer.line(message.bytes("key"));
+          printer.line(kv.key());
         }
-        printer.line(message.bytes("value"));
+        printer.line(kv.value());
       }
-      case "PutResponse" -> {
+      case PutResponse put -> {
         printer.line("OK");
-        message.message("prev_kv").ifPresent(this::simple);
+        put.prevKv().ifPresent(this::simple);
       }
-      case "RangeResponse" -> message.messages("kvs").forEach(this::simple);
-      case "DeleteRangeResponse" -> {
-        printer.line(Long.toString(message.number("deleted")));
-        message.messages("prev_kvs").forEach(this::simple);
+      case RangeResponse range -> range.kvs().forEach(this::simple);
+      case DeleteRangeResponse delete -> {
+        printer.line(Long.toString(delete.deleted()));
+        delete.prevKvs().forEach(this::simple);
       }
-      case "TxnResponse" -> {
-        printer.line(message.flag("succeeded") ? "SUCCESS" : "FAILURE");
-        results(message)
+      case TxnResponse txn -> {
+        printer.line(txn.succeeded() ? "SUCCESS" : "FAILURE");
+        results(txn)
             .forEach(
                 result -> {
                   printer.line("");
                   simple(result);
                 });
       }
-      default -> {
-        for (Message event : message.messages("events")) {
+      case WatchResponse watch -> {
+        for (Event event : watch.events()) {
           printer.line(eventType(event));
-          event.message("prev_kv").ifPresent(this::simple);
-          event.message("kv").ifPresent(this::simple);
+          event.prevKv().ifPresent(this::simple);
+          event.kv().ifPresent(this::simple);
         }
       }
+      default -> throw new IllegalArgumentException("not a response about keys");
     }
   }
 
   private void fields(Message response) {
     printer.header(response);
-    switch (response.type().name()) {
-      case "PutResponse" -> response.message("prev_kv").ifPresent(kv -> fields("Prev", kv));
-      case "RangeResponse" -> {
-        response.messages("kvs").forEach(kv -> fields("", kv));
-        printer.field("More", response.flag("more"));
-        printer.field("Count", response.number("count"));
+    switch (response) {
+      case PutResponse put -> put.prevKv().ifPresent(kv -> fields("Prev", kv));
+      case RangeResponse range -> {
+        range.kvs().forEach(kv -> fields("", kv));
+        printer.field("More", range.more());
+        printer.field("Count", range.count());
       }
-      case "DeleteRangeResponse" -> {
-        printer.field("Deleted", response.number("deleted"));
-        response.messages("prev_kvs").forEach(kv -> fields("Prev", kv));
+      case DeleteRangeResponse delete -> {
+        printer.field("Deleted", delete.deleted());
+        delete.prevKvs().forEach(kv -> fields("Prev", kv));
       }
-      case "TxnResponse" -> {
-        printer.field("Succeeded", response.flag("succeeded"));
-        results(response).forEach(this::fields);
+      case TxnResponse txn -> {
+        printer.field("Succeeded", txn.succeeded());
+        results(txn).forEach(this::fields);
       }
-      default -> {
-        for (Message event : response.messages("events")) {
+      case WatchResponse watch -> {
+        for (Event event : watch.events()) {
           printer.field("Type", eventType(event));
-          event.message("prev_kv").ifPresent(kv -> fields("Prev", kv));
-          event.message("kv").ifPresent(kv -> fields("", kv));
+          event.prevKv().ifPresent(kv -> fields("Prev", kv));
+          event.kv().ifPresent(kv -> fields("", kv));
         }
       }
+      default -> throw new IllegalArgumentException("not a response about keys");
     }
   }
 
-  private void fields(String prefix, Message kv) {
-    printer.quotedField(prefix + "Key", kv.bytes("key"));
-    printer.field(prefix + "CreateRevision", kv.number("create_revision"));
-    printer.field(prefix + "ModRevision", kv.number("mod_revision"));
-    printer.field(prefix + "Version", kv.number("version"));
-    printer.quotedField(prefix + "Value", kv.bytes("value"));
-    printer.field(prefix + "Lease", kv.number("lease"));
+  private void fields(String prefix, KeyValue kv) {
+    printer.quotedField(prefix + "Key", kv.key());
+    printer.field(prefix + "CreateRevision", kv.createRevision());
+    printer.field(prefix + "ModRevision", kv.modRevision());
+    printer.field(prefix + "Version", kv.version());
+    printer.quotedField(prefix + "Value", kv.value());
+    printer.field(prefix + "Lease", kv.lease());
   }
 
-  private static Stream<Message> results(Message transaction) {
-    return transaction.messages("responses").stream()
-        .flatMap(
-            result ->
-                result.type().fields().stream()
-                    .flatMap(field -> result.message(field.name()).stream()));
+  private static Stream<Message> results(TxnResponse transaction) {
+    return transaction.responses().stream().flatMap(result -> result.response().stream());
   }
 
   /** etcdctl prints its client's type for a watch response, not the message. */
-  private static String watchJson(Message response) {
+  private static String watchJson(WatchResponse response) {
     return "{\"Header\":%s,\"Events\":[%s],\"CompactRevision\":%d,\"Canceled\":%b,\"Created\":%b}"
         .formatted(
-            response.message("header").map(GoJson::of).orElse("{}"),
-            response.messages("events").stream().map(GoJson::of).collect(Collectors.joining(",")),
-            response.number("compact_revision"),
-            response.flag("canceled"),
-            response.flag("created"));
+            response.header().map(GoJson::of).orElse("{}"),
+            response.events().stream().map(GoJson::of).collect(Collectors.joining(",")),
+            response.compactRevision(),
+            response.canceled(),
+            response.created());
   }
 }

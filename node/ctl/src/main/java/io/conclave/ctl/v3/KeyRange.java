@@ -2,7 +2,6 @@ package io.conclave.ctl.v3;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
 import java.util.List;
 
 /**
@@ -37,10 +36,5 @@ record KeyRange(Bytes key, Bytes end) {
         : fromKey
             ? from(key)
             : new KeyRange(key, arguments.size() > 1 ? arguments.get(1) : Bytes.EMPTY);
-  }
-
-  /** Creates a request of this type with the fields {@code key} and {@code range_end}. */
-  Message request(String type) {
-    return Message.of(type).set("key", key).set("range_end", end);
   }
 }

@@ -5,6 +5,14 @@ import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.LeaseRenewal;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseLeasesRequest;
+import io.conclave.net.grpc.LeaseLeasesResponse;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LeaseRevokeResponse;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.LeaseTimeToLiveRequest;
+import io.conclave.net.grpc.LeaseTimeToLiveResponse;
 import io.conclave.net.grpc.Message;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -46,7 +54,7 @@ final class LeaseCommands {
       Printer printer, Message response, String json, Runnable simple, Runnable fields)
       throws Failure {
     if (printer.format() == Printer.Format.JSON) {
-      String header = response.message("header").map(GoJson::of).orElse("{}");
+      String header = GoJson.of(Printer.headerOf(response));
       printer.line(
           header.substring(0, header.length() - 1) + (header.length() > 2 ? "," : "") + json + "}");
     } else {
@@ -61,10 +69,9 @@ final class LeaseCommands {
   }
 
   /** Prints the response of a grant or a renewal. */
-  private static void printTtl(Printer printer, Message response, String verb, String moreJson)
+  private static void printTtl(
+      Printer printer, Message response, long id, long ttl, String verb, String moreJson)
       throws Failure {
-    long id = response.number("ID");
-    long ttl = response.number("TTL");
     print(
         printer,
         response,
@@ -89,13 +96,16 @@ final class LeaseCommands {
       if (arguments.size() != 1) {
         throw Exit.BAD_ARGUMENTS.because("lease grant command needs TTL argument");
       }
-      Message request =
-          Message.of("LeaseGrantRequest")
-              .set("TTL", GoNumbers.parse(arguments.getFirst(), 10, "bad TTL (%s)"));
+      LeaseGrantRequest request =
+          new LeaseGrantRequest().ttl(GoNumbers.parse(arguments.getFirst(), 10, "bad TTL (%s)"));
       try {
+        Printer printer = printer();
+        var response = client().call(LeaseService.LEASE_GRANT, request);
         printTtl(
-            printer(),
-            client().call("Lease/LeaseGrant", request),
+            printer,
+            response,
+            response.id(),
+            response.ttl(),
             "granted with TTL(%ds)",
             ",\"Error\":\"\"");
       } catch (CallFailure failure) {
@@ -117,8 +127,8 @@ final class LeaseCommands {
       long id = id(arguments, "lease revoke command needs 1 argument");
       Printer printer = printer();
       try {
-        Message response =
-            client().call("Lease/LeaseRevoke", Message.of("LeaseRevokeRequest").set("ID", id));
+        LeaseRevokeResponse response =
+            client().call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(id));
         printer.print(response, () -> printer.line("lease " + hex(id) + " revoked"));
       } catch (CallFailure failure) {
         throw failure.reworded(Failure.REFUSED, "failed to revoke lease (%s)");
@@ -140,19 +150,19 @@ final class LeaseCommands {
     @Override
     void run() throws Failure {
       long id = id(arguments, "lease timetolive command needs lease ID as argument");
-      Message response;
+      LeaseTimeToLiveResponse response;
       try {
         response =
             client()
                 .call(
-                    "Lease/LeaseTimeToLive",
-                    Message.of("LeaseTimeToLiveRequest").set("ID", id).set("keys", withKeys));
+                    LeaseService.LEASE_TIME_TO_LIVE,
+                    new LeaseTimeToLiveRequest().id(id).keys(withKeys));
       } catch (CallFailure failure) {
         throw failure.reworded(Failure.NO_CONNECTION, "%s");
       }
-      long ttl = response.number("TTL");
-      long granted = response.number("grantedTTL");
-      List<Bytes> keys = response.allBytes("keys");
+      long ttl = response.ttl();
+      long granted = response.grantedTtl();
+      List<Bytes> keys = response.keys();
       String keysJson =
           keys.isEmpty()
               ? "null"
@@ -195,14 +205,13 @@ final class LeaseCommands {
   static final class All extends V3Command {
     @Override
     void run() throws Failure {
-      Message response;
+      LeaseLeasesResponse response;
       try {
-        response = client().call("Lease/LeaseLeases", Message.of("LeaseLeasesRequest"));
+        response = client().call(LeaseService.LEASE_LEASES, new LeaseLeasesRequest());
       } catch (CallFailure failure) {
         throw failure.reworded(Failure.NO_CONNECTION, "%s");
       }
-      List<Long> ids =
-          response.messages("leases").stream().map(lease -> lease.number("ID")).toList();
+      List<Long> ids = response.leases().stream().map(lease -> lease.id()).toList();
       Printer printer = printer();
       print(
           printer,
@@ -233,10 +242,9 @@ final class LeaseCommands {
     void run() throws Failure {
       long id = id(arguments, "lease keep-alive command needs lease ID as argument");
       try (var renewal = new LeaseRenewal(client(), id)) {
-        for (Message response = renewal.next();
-            response.number("TTL") > 0;
-            response = renewal.next()) {
-          printTtl(printer(), response, "keepalived with TTL(%d)", "");
+        for (var response = renewal.next(); response.ttl() > 0; response = renewal.next()) {
+          printTtl(
+              printer(), response, response.id(), response.ttl(), "keepalived with TTL(%d)", "");
           console().out().flush();
           if (once) {
             return;

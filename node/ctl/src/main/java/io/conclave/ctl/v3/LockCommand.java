@@ -3,7 +3,7 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RangeResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ final class LockCommand extends V3Command {
     }
     try (var session =
         new Session(client(), ttlSeconds > 0 ? ttlSeconds : TTL_SECONDS_IF_ZERO, console())) {
-      Message own = session.acquire(Words.bytes(arguments.getFirst()), Bytes.EMPTY);
+      RangeResponse own = session.acquire(Words.bytes(arguments.getFirst()), Bytes.EMPTY);
       if (arguments.size() > 1) {
         execute(session, own);
         return;
@@ -50,11 +50,11 @@ final class LockCommand extends V3Command {
     }
   }
 
-  private void execute(Session session, Message own) throws Failure {
+  private void execute(Session session, RangeResponse own) throws Failure {
     Map<String, String> variables =
         Map.of(
-            "ETCD_LOCK_KEY", own.messages("kvs").getFirst().bytes("key").utf8(),
-            "ETCD_LOCK_REV", Long.toString(Session.revision(own)));
+            "ETCD_LOCK_KEY", own.kvs().getFirst().key().utf8(),
+            "ETCD_LOCK_REV", Long.toString(own.headerOrEmpty().revision()));
     int status;
     try {
       status =

@@ -3,7 +3,17 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
+import io.conclave.net.grpc.ClusterService;
+import io.conclave.net.grpc.Member;
+import io.conclave.net.grpc.MemberAddRequest;
+import io.conclave.net.grpc.MemberAddResponse;
+import io.conclave.net.grpc.MemberListRequest;
+import io.conclave.net.grpc.MemberListResponse;
+import io.conclave.net.grpc.MemberPromoteRequest;
+import io.conclave.net.grpc.MemberRemoveRequest;
+import io.conclave.net.grpc.MemberUpdateRequest;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.http.MemberUrl;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,20 +73,17 @@ final class MemberGroup {
                 .collect(Collectors.joining("", "too many arguments", "")));
       }
       String name = only(arguments, "member name not provided");
-      Message request =
-          Message.of("MemberAddRequest")
-              .setTexts("peerURLs", peerUrls(urls))
-              .set("isLearner", learner);
-      Message response = client().call("Cluster/MemberAdd", request);
-      long id = response.message("member").map(member -> member.number("ID")).orElse(0L);
+      MemberAddRequest request = new MemberAddRequest().peerUrls(peerUrls(urls)).isLearner(learner);
+      MemberAddResponse response = client().call(ClusterService.MEMBER_ADD, request);
+      long id = response.member().map(member -> member.id()).orElse(0L);
       List<String> cluster = new ArrayList<>();
-      for (Message member : response.messages("members")) {
-        String known = member.number("ID") == id ? name : member.bytes("name").utf8();
-        member.texts("peerURLs").forEach(url -> cluster.add(known + "=" + url));
+      for (Member member : response.members()) {
+        String known = member.id() == id ? name : member.name();
+        member.peerUrls().forEach(url -> cluster.add(known + "=" + url));
       }
       printWithoutFields(
           response,
-          "Member %16x added to cluster %16x".formatted(id, header(response).number("cluster_id")),
+          "Member %16x added to cluster %16x".formatted(id, response.headerOrEmpty().clusterId()),
           "",
           variable("NAME", name),
           variable("INITIAL_CLUSTER", String.join(",", cluster)),
@@ -100,12 +107,10 @@ final class MemberGroup {
           "bad member ID arg (%s), expecting ID in Hex");
     }
 
-    final void send(String call, Message request, String outcome) throws Failure {
+    final <Q extends Message> void send(Rpc<Q, ?> call, Q request, String outcome) throws Failure {
       Message response = client().call(call, request);
-      long cluster = header(response).number("cluster_id");
-      printWithoutFields(
-          response,
-          "Member %16x %s cluster %16x".formatted(request.number("ID"), outcome, cluster));
+      long cluster = Printer.headerOf(response).clusterId();
+      printWithoutFields(response, "Member %16x %s cluster %16x".formatted(id(), outcome, cluster));
     }
   }
 
@@ -113,10 +118,7 @@ final class MemberGroup {
   static final class Remove extends Change {
     @Override
     void run() throws Failure {
-      send(
-          "Cluster/MemberRemove",
-          Message.of("MemberRemoveRequest").set("ID", id()),
-          "removed from");
+      send(ClusterService.MEMBER_REMOVE, new MemberRemoveRequest().id(id()), "removed from");
     }
   }
 
@@ -127,9 +129,8 @@ final class MemberGroup {
 
     @Override
     void run() throws Failure {
-      Message request =
-          Message.of("MemberUpdateRequest").set("ID", id()).setTexts("peerURLs", peerUrls(urls));
-      send("Cluster/MemberUpdate", request, "updated in");
+      MemberUpdateRequest request = new MemberUpdateRequest().id(id()).peerUrls(peerUrls(urls));
+      send(ClusterService.MEMBER_UPDATE, request, "updated in");
     }
   }
 
@@ -137,10 +138,7 @@ final class MemberGroup {
   static final class Promote extends Change {
     @Override
     void run() throws Failure {
-      send(
-          "Cluster/MemberPromote",
-          Message.of("MemberPromoteRequest").set("ID", id()),
-          "promoted in");
+      send(ClusterService.MEMBER_PROMOTE, new MemberPromoteRequest().id(id()), "promoted in");
     }
   }
 
@@ -162,23 +160,22 @@ final class MemberGroup {
       if (!Set.of("l", "s").contains(consistency)) {
         throw Exit.BAD_FEATURE.because("unknown consistency flag \"" + consistency + "\"");
       }
-      Message request =
-          Message.of("MemberListRequest").set("linearizable", consistency.equals("l"));
-      Message response = client().call("Cluster/MemberList", request);
+      MemberListRequest request = new MemberListRequest().linearizable(consistency.equals("l"));
+      MemberListResponse response = client().call(ClusterService.MEMBER_LIST, request);
       Printer printer = printer();
       if (printer.format() == Printer.Format.PROTOBUF) {
         print(response);
         return;
       }
       Table table = new Table("ID", "status", "name", "peer addrs", "client addrs", "is learner");
-      for (Message member : response.messages("members")) {
+      for (Member member : response.members()) {
         table.add(
-            Long.toHexString(member.number("ID")),
-            member.bytes("name").isEmpty() ? "unstarted" : "started",
-            member.bytes("name").utf8(),
-            String.join(",", member.texts("peerURLs")),
-            String.join(",", member.texts("clientURLs")),
-            member.flag("isLearner"));
+            Long.toHexString(member.id()),
+            member.nameBytes().isEmpty() ? "unstarted" : "started",
+            member.name(),
+            String.join(",", member.peerUrls()),
+            String.join(",", member.clientUrls()),
+            member.isLearner());
       }
       String json = GoJson.of(response);
       printReport(table, printer.hex() ? withHexIds(json) : json, () -> fields(printer, response));
@@ -191,16 +188,14 @@ final class MemberGroup {
           .replaceAll(id -> "\"%x\"".formatted(Long.parseUnsignedLong(id.group())));
     }
 
-    private static void fields(Printer printer, Message response) {
+    private static void fields(Printer printer, MemberListResponse response) {
       printer.header(response);
-      for (Message member : response.messages("members")) {
-        printer.field("ID", Long.toUnsignedString(member.number("ID")));
-        printer.quotedField("Name", member.bytes("name"));
-        member.texts("peerURLs").forEach(url -> printer.quotedField("PeerURL", Bytes.utf8(url)));
-        member
-            .texts("clientURLs")
-            .forEach(url -> printer.quotedField("ClientURL", Bytes.utf8(url)));
-        printer.field("IsLearner", member.flag("isLearner"));
+      for (Member member : response.members()) {
+        printer.field("ID", Long.toUnsignedString(member.id()));
+        printer.quotedField("Name", member.nameBytes());
+        member.peerUrls().forEach(url -> printer.quotedField("PeerURL", Bytes.utf8(url)));
+        member.clientUrls().forEach(url -> printer.quotedField("ClientURL", Bytes.utf8(url)));
+        printer.field("IsLearner", member.isLearner());
         printer.line("");
       }
     }

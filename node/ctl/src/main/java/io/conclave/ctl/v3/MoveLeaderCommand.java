@@ -3,7 +3,10 @@ package io.conclave.ctl.v3;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.MoveLeaderRequest;
+import io.conclave.net.grpc.StatusRequest;
+import io.conclave.net.grpc.StatusResponse;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -24,18 +27,18 @@ final class MoveLeaderCommand extends AdminCommand {
             "no leader endpoint given at [" + String.join(" ", endpoints) + "]");
     for (String endpoint : endpoints) {
       try (Client one = client().at(endpoint)) {
-        Message status;
+        StatusResponse status;
         try {
-          status = one.call("Maintenance/Status", Message.of("StatusRequest"));
+          status = one.call(MaintenanceService.STATUS, new StatusRequest());
         } catch (CallFailure unavailable) {
           failure = unavailable; // It matters only if no other endpoint is the leader.
           continue;
         }
-        long leader = status.number("leader");
-        if (leader == header(status).number("member_id")) {
-          Message request = Message.of("MoveLeaderRequest").set("targetID", target);
+        long leader = status.leader();
+        if (leader == status.headerOrEmpty().memberId()) {
+          MoveLeaderRequest request = new MoveLeaderRequest().targetId(target);
           printWithoutFields(
-              one.call("Maintenance/MoveLeader", request),
+              one.call(MaintenanceService.MOVE_LEADER, request),
               "Leadership transferred from %x to %x".formatted(leader, target));
           return;
         }

@@ -5,7 +5,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.Message;
 
 /** A command that can also be a line of {@code txn}. */
-interface Operation {
+interface Operation<Q extends Message> {
   /** Returns the request for the parsed flags and arguments. */
-  Message request(Console console) throws Failure;
+  Q request(Console console) throws Failure;
 }

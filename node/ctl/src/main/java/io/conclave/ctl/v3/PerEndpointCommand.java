@@ -3,6 +3,8 @@ package io.conclave.ctl.v3;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.ClusterService;
+import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.net.grpc.Message;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,8 +19,8 @@ abstract class PerEndpointCommand extends AdminCommand {
   List<String> ignored = new ArrayList<>();
 
   /** The calls for one endpoint. */
-  interface Calls {
-    Message send(Client endpoint) throws Failure;
+  interface Calls<R extends Message> {
+    R send(Client endpoint) throws Failure;
   }
 
   /**
@@ -27,8 +29,8 @@ abstract class PerEndpointCommand extends AdminCommand {
    * @param error why there is no response, as etcdctl words it; otherwise empty
    * @param detail why the endpoint could not be reached; may be empty
    */
-  record Result(
-      String endpoint, Optional<Message> response, String error, String detail, Duration took) {}
+  record Result<R extends Message>(
+      String endpoint, Optional<R> response, String error, String detail, Duration took) {}
 
   /** Returns whether {@code --cluster} is set. */
   abstract boolean isForCluster();
@@ -39,8 +41,8 @@ abstract class PerEndpointCommand extends AdminCommand {
       return client().endpoints();
     }
     try {
-      return call("Cluster/MemberList", "MemberListRequest").messages("members").stream()
-          .flatMap(member -> member.texts("clientURLs").stream())
+      return client().call(ClusterService.MEMBER_LIST, new MemberListRequest()).members().stream()
+          .flatMap(member -> member.clientUrls().stream())
           .toList();
     } catch (CallFailure failure) {
       printDetail(failure.detail());
@@ -50,9 +52,9 @@ abstract class PerEndpointCommand extends AdminCommand {
   }
 
   /** Calls all endpoints at once, so that dead members cost one timeout together. */
-  final List<Result> callAll(Calls calls) throws Failure {
+  final <R extends Message> List<Result<R>> callAll(Calls<R> calls) throws Failure {
     Client cluster = client();
-    List<CompletableFuture<Result>> running = new ArrayList<>();
+    List<CompletableFuture<Result<R>>> running = new ArrayList<>();
     for (String endpoint : endpoints()) {
       running.add(
           CompletableFuture.supplyAsync(
@@ -61,9 +63,9 @@ abstract class PerEndpointCommand extends AdminCommand {
     return running.stream().map(CompletableFuture::join).toList();
   }
 
-  static Result callOne(Client cluster, String endpoint, Calls calls) {
+  static <R extends Message> Result<R> callOne(Client cluster, String endpoint, Calls<R> calls) {
     long start = System.nanoTime();
-    Optional<Message> response = Optional.empty();
+    Optional<R> response = Optional.empty();
     String error = "";
     String detail = "";
     try (Client one = cluster.at(endpoint)) {
@@ -74,12 +76,12 @@ abstract class PerEndpointCommand extends AdminCommand {
     } catch (Failure failure) {
       error = failure.getMessage().replaceFirst("^Error: ", "");
     }
-    return new Result(
+    return new Result<>(
         endpoint, response, error, detail, Duration.ofNanos(System.nanoTime() - start));
   }
 
   /** Prints the failure of an endpoint to stderr, with its name and its error in {@code format}. */
-  final void printFailure(String format, Result result) {
+  final void printFailure(String format, Result<?> result) {
     printDetail(result.detail());
     console().err().println(format.formatted(result.endpoint(), result.error()));
   }

@@ -5,6 +5,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.ResponseHeader;
 import java.io.PrintStream;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -83,10 +84,20 @@ record Printer(PrintStream out, Format format, boolean hex) {
 
   /** Prints the header of a response in the format {@code fields}. */
   void header(Message response) {
-    Message header = response.message("header").orElse(Message.of("ResponseHeader"));
-    field("ClusterID", Long.toUnsignedString(header.number("cluster_id")));
-    field("MemberID", Long.toUnsignedString(header.number("member_id")));
-    field("Revision", header.number("revision"));
-    field("RaftTerm", Long.toUnsignedString(header.number("raft_term")));
+    ResponseHeader header = headerOf(response);
+    field("ClusterID", Long.toUnsignedString(header.clusterId()));
+    field("MemberID", Long.toUnsignedString(header.memberId()));
+    field("Revision", header.revision());
+    field("RaftTerm", Long.toUnsignedString(header.raftTerm()));
+  }
+
+  /** Returns the header of a response of any type, or an empty one. */
+  static ResponseHeader headerOf(Message response) {
+    for (var field : response.type().fields()) {
+      if (response.valueOrNull(field) instanceof ResponseHeader header) {
+        return header;
+      }
+    }
+    return new ResponseHeader();
   }
 }

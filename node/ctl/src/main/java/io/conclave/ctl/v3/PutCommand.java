@@ -3,7 +3,8 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.PutRequest;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code put}. */
 @Command(name = "put", description = "set the value of a key")
-final class PutCommand extends V3Command implements Operation {
+final class PutCommand extends V3Command implements Operation<PutRequest> {
   @Parameters(
       paramLabel = "KEY [VALUE]",
       hideParamSyntax = true,
@@ -36,7 +37,7 @@ final class PutCommand extends V3Command implements Operation {
   boolean ignoreLease;
 
   @Override
-  public Message request(Console console) throws Failure {
+  public PutRequest request(Console console) throws Failure {
     if (arguments.isEmpty()) {
       throw Exit.BAD_ARGUMENTS.because(
           "put command needs 1 argument and input from stdin or 2 arguments");
@@ -51,18 +52,18 @@ final class PutCommand extends V3Command implements Operation {
       throw Exit.BAD_ARGUMENTS.because(
           "put command needs 1 argument and input from stdin or 2 arguments");
     }
-    return Message.of("PutRequest")
-        .set("key", arguments.getFirst())
-        .set("value", value)
-        .set("lease", GoNumbers.parse(lease, 16, "bad lease ID (%s), expecting ID in Hex"))
-        .set("prev_kv", previous)
-        .set("ignore_value", ignoreValue)
-        .set("ignore_lease", ignoreLease);
+    return new PutRequest()
+        .key(arguments.getFirst())
+        .value(value)
+        .lease(GoNumbers.parse(lease, 16, "bad lease ID (%s), expecting ID in Hex"))
+        .prevKv(previous)
+        .ignoreValue(ignoreValue)
+        .ignoreLease(ignoreLease);
   }
 
   @Override
   void run() throws Failure {
-    Message request = request(console());
-    new KeyPrinter(printer()).print(client().call("KV/Put", request));
+    PutRequest request = request(console());
+    new KeyPrinter(printer()).print(client().call(KvService.PUT, request));
   }
 }

@@ -3,7 +3,16 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.AuthRoleAddRequest;
+import io.conclave.net.grpc.AuthRoleDeleteRequest;
+import io.conclave.net.grpc.AuthRoleGetRequest;
+import io.conclave.net.grpc.AuthRoleGetResponse;
+import io.conclave.net.grpc.AuthRoleGrantPermissionRequest;
+import io.conclave.net.grpc.AuthRoleListRequest;
+import io.conclave.net.grpc.AuthRoleListResponse;
+import io.conclave.net.grpc.AuthRoleRevokePermissionRequest;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.Permission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -32,9 +41,9 @@ final class RoleGroup {
 
   /** Reads a role and prints its permissions. */
   static void show(AdminCommand command, String role) throws Failure {
-    Message request = Message.of("AuthRoleGetRequest").set("role", Words.bytes(role));
-    Message response = command.client().call("Auth/RoleGet", request);
-    List<Message> permissions = response.messages("perm");
+    AuthRoleGetRequest request = new AuthRoleGetRequest().role(Words.bytes(role));
+    AuthRoleGetResponse response = command.client().call(AuthService.ROLE_GET, request);
+    List<Permission> permissions = response.perm();
     Printer printer = command.printer();
     printer.print(
         response,
@@ -46,23 +55,23 @@ final class RoleGroup {
         },
         () -> {
           printer.header(response);
-          for (Message permission : permissions) {
+          for (Permission permission : permissions) {
             printer.field("PermType", " " + typeOf(permission));
-            printer.quotedField("Key", permission.bytes("key"));
-            printer.quotedField("RangeEnd", permission.bytes("range_end"));
+            printer.quotedField("Key", permission.key());
+            printer.quotedField("RangeEnd", permission.rangeEnd());
           }
         });
   }
 
-  private static String typeOf(Message permission) {
-    long type = permission.number("permType");
+  private static String typeOf(Permission permission) {
+    long type = permission.permTypeNumber();
     return type >= 0 && type < TYPES.size() ? TYPES.get((int) type) : Long.toString(type);
   }
 
-  private static String[] lines(List<Message> permissions, String access) {
+  private static String[] lines(List<Permission> permissions, String access) {
     return permissions.stream()
         .filter(permission -> typeOf(permission).contains(access))
-        .map(permission -> "\t" + describe(permission.bytes("key"), permission.bytes("range_end")))
+        .map(permission -> "\t" + describe(permission.key(), permission.rangeEnd()))
         .toArray(String[]::new);
   }
 
@@ -93,8 +102,8 @@ final class RoleGroup {
   static final class Add extends RoleCommand {
     @Override
     void run() throws Failure {
-      Message request = Message.of("AuthRoleAddRequest").set("name", Words.bytes(name()));
-      print(client().call("Auth/RoleAdd", request), "Role " + name() + " created");
+      AuthRoleAddRequest request = new AuthRoleAddRequest().name(Words.bytes(name()));
+      print(client().call(AuthService.ROLE_ADD, request), "Role " + name() + " created");
     }
   }
 
@@ -102,8 +111,8 @@ final class RoleGroup {
   static final class Delete extends RoleCommand {
     @Override
     void run() throws Failure {
-      Message request = Message.of("AuthRoleDeleteRequest").set("role", Words.bytes(name()));
-      print(client().call("Auth/RoleDelete", request), "Role " + name() + " deleted");
+      AuthRoleDeleteRequest request = new AuthRoleDeleteRequest().role(Words.bytes(name()));
+      print(client().call(AuthService.ROLE_DELETE, request), "Role " + name() + " deleted");
     }
   }
 
@@ -123,8 +132,9 @@ final class RoleGroup {
     @Override
     void run() throws Failure {
       requireCount(arguments, 0, "role list command requires no arguments");
-      Message response = call("Auth/RoleList", "AuthRoleListRequest");
-      List<String> roles = response.texts("roles");
+      AuthRoleListResponse response =
+          client().call(AuthService.ROLE_LIST, new AuthRoleListRequest());
+      List<String> roles = response.roles();
       Printer printer = printer();
       printer.print(
           response,
@@ -186,13 +196,12 @@ final class RoleGroup {
       if (type < 0) {
         throw Exit.BAD_ARGUMENTS.because("invalid permission type: " + arguments.get(1));
       }
-      Message permission =
-          range(arguments.subList(2, arguments.size())).request("Permission").set("permType", type);
-      Message request =
-          Message.of("AuthRoleGrantPermissionRequest")
-              .set("name", Words.bytes(role))
-              .set("perm", permission);
-      print(client().call("Auth/RoleGrantPermission", request), "Role " + role + " updated");
+      KeyRange range = range(arguments.subList(2, arguments.size()));
+      Permission permission =
+          new Permission().key(range.key()).rangeEnd(range.end()).permTypeNumber(type);
+      AuthRoleGrantPermissionRequest request =
+          new AuthRoleGrantPermissionRequest().name(Words.bytes(role)).perm(permission);
+      print(client().call(AuthService.ROLE_GRANT_PERMISSION, request), "Role " + role + " updated");
     }
   }
 
@@ -213,11 +222,14 @@ final class RoleGroup {
       String role = arguments.getFirst();
       String key = arguments.get(1);
       KeyRange range = range(arguments.subList(1, arguments.size()));
-      Message request =
-          range.request("AuthRoleRevokePermissionRequest").set("role", Words.bytes(role));
+      var request =
+          new AuthRoleRevokePermissionRequest()
+              .key(range.key())
+              .rangeEnd(range.end())
+              .role(Words.bytes(role));
       String keys = range.end().isEmpty() ? "key " + key : "range " + interval(key, range.end());
       print(
-          client().call("Auth/RoleRevokePermission", request),
+          client().call(AuthService.ROLE_REVOKE_PERMISSION, request),
           "Permission of " + keys + " is revoked from role " + role);
     }
   }

@@ -7,7 +7,18 @@ import io.conclave.ctl.grpc.LeaseRenewal;
 import io.conclave.ctl.grpc.ResumingWatch;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchResponse;
 import io.conclave.signal.Signals;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,9 +30,6 @@ import java.util.concurrent.CountDownLatch;
  * session is open, SIGINT and SIGTERM interrupt the thread that opened it.
  */
 final class Session implements AutoCloseable {
-  private static final long DESCEND = 2;
-  private static final long SORT_BY_CREATE = 2;
-  private static final long COMPARE_CREATE = 1;
 
   private final Client client;
   private final Console console;
@@ -39,9 +47,7 @@ final class Session implements AutoCloseable {
     this.client = client;
     this.console = console;
     this.lease =
-        client
-            .call("Lease/LeaseGrant", Message.of("LeaseGrantRequest").set("TTL", ttlSeconds))
-            .number("ID");
+        client.call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().ttl(ttlSeconds)).id();
     this.renewer = Thread.ofPlatform().daemon().start(this::renew);
     for (String name : List.of("INT", "TERM")) {
       restoreSignals.add(
@@ -56,7 +62,7 @@ final class Session implements AutoCloseable {
 
   private void renew() {
     try (var renewal = new LeaseRenewal(client, lease)) {
-      while (renewal.next().number("TTL") > 0) {}
+      while (renewal.next().ttl() > 0) {}
     } catch (CallFailure failure) {
       if (!Thread.currentThread().isInterrupted()) {
         console.err().println("Warning: the lease could not be renewed: " + failure.text());
@@ -71,7 +77,7 @@ final class Session implements AutoCloseable {
   }
 
   /** Joins the queue, waits to be first, and returns the {@code RangeResponse} with the own key. */
-  Message acquire(Bytes name, Bytes value) throws Failure {
+  RangeResponse acquire(Bytes name, Bytes value) throws Failure {
     Bytes prefix = name.concat(Bytes.utf8("/"));
     Bytes key = prefix.concat(Bytes.utf8(Long.toHexString(lease)));
     setQueued(true);
@@ -103,70 +109,50 @@ final class Session implements AutoCloseable {
 
   /** Creates the key unless it exists, and returns the revision of its creation. */
   private long enqueue(Bytes key, Bytes value) throws CallFailure {
-    Message isNew =
-        Message.of("Compare")
-            .set("key", key)
-            .set("target", COMPARE_CREATE)
-            .set("create_revision", 0);
-    Message put =
-        Message.of("RequestOp")
-            .set(
-                "request_put",
-                Message.of("PutRequest").set("key", key).set("value", value).set("lease", lease));
-    Message get =
-        Message.of("RequestOp").set("request_range", Message.of("RangeRequest").set("key", key));
-    Message txn =
-        Message.of("TxnRequest")
-            .setAll("compare", List.of(isNew))
-            .setAll("success", List.of(put, get))
-            .setAll("failure", List.of(get));
-    Message found =
-        client
-            .call("KV/Txn", txn)
-            .messages("responses")
-            .getLast()
-            .message("response_range")
-            .orElseThrow();
-    return found.messages("kvs").getFirst().number("create_revision");
+    Compare isNew = new Compare().key(key).target(Compare.CompareTarget.CREATE).createRevision(0);
+    RequestOp put = new RequestOp().requestPut(new PutRequest().key(key).value(value).lease(lease));
+    RequestOp get = new RequestOp().requestRange(new RangeRequest().key(key));
+    TxnRequest txn =
+        new TxnRequest().compare(List.of(isNew)).success(List.of(put, get)).failure(List.of(get));
+    RangeResponse found =
+        client.call(KvService.TXN, txn).responses().getLast().responseRange().orElseThrow();
+    return found.kvs().getFirst().createRevision();
   }
 
-  private Message awaitTurn(Bytes prefix, Bytes key, long created) throws Failure {
-    Message predecessor =
-        KeyRange.prefix(prefix)
-            .request("RangeRequest")
-            .set("max_create_revision", created - 1)
-            .set("sort_target", SORT_BY_CREATE)
-            .set("sort_order", DESCEND)
-            .set("limit", 1)
-            .set("keys_only", true);
-    for (Message found = client.call("KV/Range", predecessor);
-        !found.messages("kvs").isEmpty();
-        found = client.call("KV/Range", predecessor)) {
-      awaitChange(found.messages("kvs").getFirst().bytes("key"), revision(found));
+  private RangeResponse awaitTurn(Bytes prefix, Bytes key, long created) throws Failure {
+    KeyRange range = KeyRange.prefix(prefix);
+    RangeRequest predecessor =
+        new RangeRequest()
+            .key(range.key())
+            .rangeEnd(range.end())
+            .maxCreateRevision(created - 1)
+            .sortTarget(RangeRequest.SortTarget.CREATE)
+            .sortOrder(RangeRequest.SortOrder.DESCEND)
+            .limit(1)
+            .keysOnly(true);
+    for (RangeResponse found = client.call(KvService.RANGE, predecessor);
+        !found.kvs().isEmpty();
+        found = client.call(KvService.RANGE, predecessor)) {
+      awaitChange(found.kvs().getFirst().key(), found.headerOrEmpty().revision());
     }
-    Message own = client.call("KV/Range", Message.of("RangeRequest").set("key", key));
-    if (own.messages("kvs").stream().noneMatch(kv -> kv.number("create_revision") == created)) {
+    RangeResponse own = client.call(KvService.RANGE, new RangeRequest().key(key));
+    if (own.kvs().stream().noneMatch(kv -> kv.createRevision() == created)) {
       throw sessionExpired();
     }
     return own;
   }
 
   private void awaitChange(Bytes key, long after) throws Failure {
-    Message create =
-        Message.of("WatchCreateRequest").set("key", key).set("start_revision", after + 1);
+    WatchCreateRequest create = new WatchCreateRequest().key(key).startRevision(after + 1);
     try (var watch = new ResumingWatch(client, create, console.err())) {
-      Message response;
+      WatchResponse response;
       do {
         response = watch.next();
-      } while (response.messages("events").isEmpty() && !response.flag("canceled"));
-      if (response.flag("canceled") && !response.flag("compact_revision")) {
-        throw Exit.ERROR.because(response.bytes("cancel_reason").utf8());
+      } while (response.events().isEmpty() && !response.canceled());
+      if (response.canceled() && response.compactRevision() == 0) {
+        throw Exit.ERROR.because(response.cancelReason());
       }
     }
-  }
-
-  static long revision(Message response) {
-    return response.message("header").orElseThrow().number("revision");
   }
 
   /** Waits for a signal, and returns false if the lease ends before. */
@@ -196,7 +182,7 @@ final class Session implements AutoCloseable {
     renewer.interrupt();
     try {
       if (wasAlive) {
-        client.call("Lease/LeaseRevoke", Message.of("LeaseRevokeRequest").set("ID", lease));
+        client.call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(lease));
       }
     } catch (CallFailure failure) {
       console.err().println("Warning: the lease could not be revoked: " + failure.text());

@@ -2,11 +2,12 @@ package io.conclave.ctl.v3;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
-import io.conclave.ctl.grpc.CallStream;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
 import io.conclave.etcd.v3.SnapshotHash;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.SnapshotRequest;
+import io.conclave.net.grpc.SnapshotResponse;
 import io.conclave.persistence.DurableFiles;
 import io.conclave.persistence.Progress;
 import java.io.IOException;
@@ -106,14 +107,12 @@ final class SnapshotSave extends AdminCommand {
             .anyMatch(level -> level.getParseResult().hasMatchedOption("--command-timeout"));
     Duration timeout = isLimited ? client().settings().commandTimeout() : Client.NO_TIMEOUT;
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    try (CallStream stream = client().open("Maintenance/Snapshot", Message.of("SnapshotRequest"))) {
-      Optional<Message> next = stream.next(timeout);
-      long sizeBytes =
-          next.map(first -> first.number("remaining_bytes") + first.bytes("blob").length())
-              .orElse(0L);
+    try (var stream = client().open(MaintenanceService.SNAPSHOT, new SnapshotRequest())) {
+      Optional<SnapshotResponse> next = stream.next(timeout);
+      long sizeBytes = next.map(first -> first.remainingBytes() + first.blob().length()).orElse(0L);
       var progress = new Progress("saving the snapshot", sizeBytes, console().err()::println);
       while (next.isPresent()) {
-        Bytes blob = next.get().bytes("blob");
+        Bytes blob = next.get().blob();
         DurableFiles.writeFully(channel, blob.asBuffer());
         hash(blob);
         progress.add(blob.length());

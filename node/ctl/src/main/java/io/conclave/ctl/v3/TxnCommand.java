@@ -3,7 +3,12 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.Compare.CompareTarget;
+import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -29,10 +34,6 @@ final class TxnCommand extends V3Command {
       Pattern.compile("([^(]*+)\\(\\s*+" + STRING + "\\)\\s++(\\S++)\\s++" + STRING);
   private static final List<String> OPERATORS = List.of("=", ">", "<", "!=");
 
-  /** The fields of a comparison, in the order of the enum {@code CompareTarget}. */
-  private static final List<String> TARGETS =
-      List.of("version", "create_revision", "mod_revision", "value", "lease");
-
   @Parameters(hidden = true)
   List<String> arguments = new ArrayList<>();
 
@@ -42,8 +43,8 @@ final class TxnCommand extends V3Command {
   boolean interactive;
 
   @FunctionalInterface
-  private interface LineParser {
-    Message parse(String line) throws Failure;
+  private interface LineParser<T> {
+    T parse(String line) throws Failure;
   }
 
   @Override
@@ -52,20 +53,20 @@ final class TxnCommand extends V3Command {
       throw Exit.BAD_ARGUMENTS.because("txn command does not accept argument");
     }
     client(); // a password is read before the transaction
-    Message request =
-        Message.of("TxnRequest")
-            .setAll("compare", part("compares:", TxnCommand::comparison))
-            .setAll("success", part("success requests (get, put, del):", this::operation))
-            .setAll("failure", part("failure requests (get, put, del):", this::operation));
-    new KeyPrinter(printer()).print(client().call("KV/Txn", request));
+    TxnRequest request =
+        new TxnRequest()
+            .compare(part("compares:", TxnCommand::comparison))
+            .success(part("success requests (get, put, del):", this::operation))
+            .failure(part("failure requests (get, put, del):", this::operation));
+    new KeyPrinter(printer()).print(client().call(KvService.TXN, request));
   }
 
-  private List<Message> part(String prompt, LineParser parser) throws Failure {
+  private <T> List<T> part(String prompt, LineParser<T> parser) throws Failure {
     if (interactive) {
       printer().line(prompt);
       console().out().flush();
     }
-    List<Message> part = new ArrayList<>();
+    List<T> part = new ArrayList<>();
     while (true) {
       String line =
           console().nextLine().orElseThrow(() -> Exit.INVALID_INPUT.because("EOF")).strip();
@@ -80,34 +81,38 @@ final class TxnCommand extends V3Command {
     }
   }
 
-  private static Message comparison(String line) throws Failure {
+  private static Compare comparison(String line) throws Failure {
     Matcher parts = COMPARISON.matcher(line);
     if (!parts.lookingAt() || !OPERATORS.contains(parts.group(3))) {
       String expected = "; expected target(\"key\") op \"value\", where op is =, !=, < or >";
       throw Exit.INVALID_INPUT.because(
           "malformed comparison: " + line + (line.contains("(") ? expected : ""));
     }
-    String field =
+    CompareTarget target =
         switch (parts.group(1)) {
-          case "ver", "version" -> "version";
-          case "c", "create" -> "create_revision";
-          case "m", "mod" -> "mod_revision";
-          case "val", "value" -> "value";
-          case "lease" -> "lease";
+          case "ver", "version" -> CompareTarget.VERSION;
+          case "c", "create" -> CompareTarget.CREATE;
+          case "m", "mod" -> CompareTarget.MOD;
+          case "val", "value" -> CompareTarget.VALUE;
+          case "lease" -> CompareTarget.LEASE;
           default ->
               throw Exit.INVALID_INPUT.because(
                   "malformed comparison: " + line + " (unknown target " + parts.group(1) + ")");
         };
-    Message comparison =
-        Message.of("Compare")
-            .set("key", string(parts.group(2)))
-            .set("result", OPERATORS.indexOf(parts.group(3)))
-            .set("target", TARGETS.indexOf(field));
+    Compare comparison =
+        new Compare()
+            .key(string(parts.group(2)))
+            .resultNumber(OPERATORS.indexOf(parts.group(3)))
+            .target(target);
     Bytes value = string(parts.group(4));
     try {
-      return field.equals("value")
-          ? comparison.set(field, value)
-          : comparison.set(field, Long.parseLong(value.utf8(), field.equals("lease") ? 16 : 10));
+      return switch (target) {
+        case VERSION -> comparison.version(Long.parseLong(value.utf8()));
+        case CREATE -> comparison.createRevision(Long.parseLong(value.utf8()));
+        case MOD -> comparison.modRevision(Long.parseLong(value.utf8()));
+        case LEASE -> comparison.lease(Long.parseLong(value.utf8(), 16));
+        default -> comparison.value(value);
+      };
     } catch (NumberFormatException invalid) {
       throw Exit.INVALID_INPUT.because("invalid txn compare request: " + line);
     }
@@ -119,23 +124,23 @@ final class TxnCommand extends V3Command {
         : GoQuoting.unquote(quoted);
   }
 
-  private Message operation(String line) throws Failure {
+  private RequestOp operation(String line) throws Failure {
     List<String> words = GoQuoting.split(line);
     if (words.size() < 2) {
       throw Exit.INVALID_INPUT.because("invalid txn compare request: " + line);
     }
     return switch (words.getFirst()) {
-      case "put" -> operation("request_put", new PutCommand(), words);
-      case "get" -> operation("request_range", new GetCommand(), words);
-      case "del" -> operation("request_delete_range", new DelCommand(), words);
+      case "put" -> new RequestOp().requestPut(request(new PutCommand(), words));
+      case "get" -> new RequestOp().requestRange(request(new GetCommand(), words));
+      case "del" -> new RequestOp().requestDeleteRange(request(new DelCommand(), words));
       default -> throw new IllegalArgumentException(line);
     };
   }
 
-  private Message operation(String field, Operation command, List<String> words) throws Failure {
+  private <Q extends Message> Q request(Operation<Q> command, List<String> words) throws Failure {
     Syntax.configure(new CommandLine(command))
         .parseArgs(words.stream().skip(1).toArray(String[]::new));
     // The input is the transaction, so a put cannot read its value from there.
-    return Message.of("RequestOp").set(field, command.request(console().withoutInput()));
+    return command.request(console().withoutInput());
   }
 }

@@ -3,7 +3,17 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthUserAddRequest;
+import io.conclave.net.grpc.AuthUserChangePasswordRequest;
+import io.conclave.net.grpc.AuthUserDeleteRequest;
+import io.conclave.net.grpc.AuthUserGetRequest;
+import io.conclave.net.grpc.AuthUserGetResponse;
+import io.conclave.net.grpc.AuthUserGrantRoleRequest;
+import io.conclave.net.grpc.AuthUserListRequest;
+import io.conclave.net.grpc.AuthUserListResponse;
+import io.conclave.net.grpc.AuthUserRevokeRoleRequest;
+import io.conclave.net.grpc.UserAddOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -115,12 +125,12 @@ final class UserGroup {
         secret = Words.bytes(name.substring(colon + 1));
         name = name.substring(0, colon);
       }
-      Message request =
-          Message.of("AuthUserAddRequest")
-              .set("name", Words.bytes(name))
-              .set("password", secret)
-              .set("options", Message.of("UserAddOptions").set("no_password", noPassword));
-      print(client().call("Auth/UserAdd", request), "User " + name + " created");
+      AuthUserAddRequest request =
+          new AuthUserAddRequest()
+              .name(Words.bytes(name))
+              .password(secret)
+              .options(new UserAddOptions().noPassword(noPassword));
+      print(client().call(AuthService.USER_ADD, request), "User " + name + " created");
     }
   }
 
@@ -128,11 +138,11 @@ final class UserGroup {
   static final class Passwd extends PasswordCommand {
     @Override
     void run() throws Failure {
-      Message request =
-          Message.of("AuthUserChangePasswordRequest")
-              .set("name", Words.bytes(name()))
-              .set("password", readPassword(name()));
-      print(client().call("Auth/UserChangePassword", request), "Password updated");
+      AuthUserChangePasswordRequest request =
+          new AuthUserChangePasswordRequest()
+              .name(Words.bytes(name()))
+              .password(readPassword(name()));
+      print(client().call(AuthService.USER_CHANGE_PASSWORD, request), "Password updated");
     }
   }
 
@@ -140,8 +150,8 @@ final class UserGroup {
   static final class Delete extends UserCommand {
     @Override
     void run() throws Failure {
-      Message request = Message.of("AuthUserDeleteRequest").set("name", Words.bytes(name()));
-      print(client().call("Auth/UserDelete", request), "User " + name() + " deleted");
+      AuthUserDeleteRequest request = new AuthUserDeleteRequest().name(Words.bytes(name()));
+      print(client().call(AuthService.USER_DELETE, request), "User " + name() + " deleted");
     }
   }
 
@@ -152,9 +162,9 @@ final class UserGroup {
 
     @Override
     void run() throws Failure {
-      Message request = Message.of("AuthUserGetRequest").set("name", Words.bytes(name()));
-      Message response = client().call("Auth/UserGet", request);
-      List<String> roles = response.texts("roles");
+      AuthUserGetRequest request = new AuthUserGetRequest().name(Words.bytes(name()));
+      AuthUserGetResponse response = client().call(AuthService.USER_GET, request);
+      List<String> roles = response.roles();
       if (!detail) {
         String all = roles.stream().map(role -> " " + role).collect(Collectors.joining());
         printWithoutFields(response, "User: " + name(), "Roles:" + all);
@@ -176,8 +186,9 @@ final class UserGroup {
     @Override
     void run() throws Failure {
       requireCount(arguments, 0, "user list command requires no arguments");
-      Message response = call("Auth/UserList", "AuthUserListRequest");
-      printWithoutFields(response, response.texts("users").toArray(String[]::new));
+      AuthUserListResponse response =
+          client().call(AuthService.USER_LIST, new AuthUserListRequest());
+      printWithoutFields(response, response.users().toArray(String[]::new));
     }
   }
 
@@ -192,12 +203,10 @@ final class UserGroup {
           arguments, 2, "user grant command requires user name and role name as its argument");
       String user = arguments.get(0);
       String role = arguments.get(1);
-      Message request =
-          Message.of("AuthUserGrantRoleRequest")
-              .set("user", Words.bytes(user))
-              .set("role", Words.bytes(role));
+      AuthUserGrantRoleRequest request =
+          new AuthUserGrantRoleRequest().user(Words.bytes(user)).role(Words.bytes(role));
       print(
-          client().call("Auth/UserGrantRole", request),
+          client().call(AuthService.USER_GRANT_ROLE, request),
           "Role " + role + " is granted to user " + user);
     }
   }
@@ -213,12 +222,10 @@ final class UserGroup {
           arguments, 2, "user revoke-role requires user name and role name as its argument");
       String user = arguments.get(0);
       String role = arguments.get(1);
-      Message request =
-          Message.of("AuthUserRevokeRoleRequest")
-              .set("name", Words.bytes(user))
-              .set("role", Words.bytes(role));
+      AuthUserRevokeRoleRequest request =
+          new AuthUserRevokeRoleRequest().name(Words.bytes(user)).role(Words.bytes(role));
       print(
-          client().call("Auth/UserRevokeRole", request),
+          client().call(AuthService.USER_REVOKE_ROLE, request),
           "Role " + role + " is revoked from user " + user);
     }
   }

@@ -7,7 +7,10 @@ import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.net.grpc.EtcdError;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Event;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +74,7 @@ final class WatchCommand extends V3Command {
       throw interact(client());
     }
     List<String> command = command(root().words());
-    Message create = request(command, console());
+    WatchCreateRequest create = request(command, console());
     try (var watch = new ResumingWatch(client(), create, console().err())) {
       while (print(watch.next(), command)) {}
     }
@@ -88,7 +91,7 @@ final class WatchCommand extends V3Command {
     return separator < 0 ? List.of() : words.subList(separator + 1, words.size());
   }
 
-  private Message request(List<String> command, Console console) throws Failure {
+  private WatchCreateRequest request(List<String> command, Console console) throws Failure {
     List<String> keys = arguments.subList(0, Math.max(0, arguments.size() - command.size()));
     if (!console.variable("ETCDCTL_WATCH_KEY").isEmpty()) {
       if (!keys.isEmpty()) {
@@ -107,44 +110,44 @@ final class WatchCommand extends V3Command {
     if (prefix && !rangeEnd.isEmpty()) {
       throw Exit.BAD_ARGUMENTS.because("`range_end` and `--prefix` are mutually exclusive");
     }
-    return (prefix ? KeyRange.prefix(key) : new KeyRange(key, rangeEnd))
-        .request("WatchCreateRequest")
-        .set("start_revision", revision)
-        .set("prev_kv", previous)
-        .set("progress_notify", progress);
+    KeyRange range = prefix ? KeyRange.prefix(key) : new KeyRange(key, rangeEnd);
+    return new WatchCreateRequest()
+        .key(range.key())
+        .rangeEnd(range.end())
+        .startRevision(revision)
+        .prevKv(previous)
+        .progressNotify(progress);
   }
 
   /** Prints a response and runs the command for its events. Returns false if it ends the watch. */
-  private synchronized boolean print(Message response, List<String> command) throws Failure {
-    boolean canceled = response.flag("canceled");
-    long current = response.message("header").map(header -> header.number("revision")).orElse(0L);
+  private synchronized boolean print(WatchResponse response, List<String> command) throws Failure {
+    boolean canceled = response.canceled();
+    long current = response.headerOrEmpty().revision();
     if (canceled) {
       String reason =
-          response.flag("compact_revision")
-              ? EtcdError.COMPACTED.message()
-              : response.bytes("cancel_reason").utf8();
+          response.compactRevision() != 0 ? EtcdError.COMPACTED.message() : response.cancelReason();
       console().err().println("watch was canceled (" + reason + ")");
-    } else if (response.flag("created")) {
+    } else if (response.created()) {
       return true;
-    } else if (response.messages("events").isEmpty()) {
+    } else if (response.events().isEmpty()) {
       printer().line("progress notify: " + current);
     }
-    new KeyPrinter(printer()).print(response.without("created"));
+    new KeyPrinter(printer()).print(response.withoutCreated());
     console().out().flush();
-    for (Message event : command.isEmpty() ? List.<Message>of() : response.messages("events")) {
+    for (Event event : command.isEmpty() ? List.<Event>of() : response.events()) {
       execute(command, current, event);
     }
     return !canceled;
   }
 
-  private void execute(List<String> command, long current, Message event) throws Failure {
-    Message kv = event.message("kv").orElseThrow();
+  private void execute(List<String> command, long current, Event event) throws Failure {
+    KeyValue kv = event.kv().orElseThrow();
     Map<String, String> variables =
         Map.of(
             "ETCD_WATCH_REVISION", Long.toString(current),
             "ETCD_WATCH_EVENT_TYPE", '"' + KeyPrinter.eventType(event) + '"',
-            "ETCD_WATCH_KEY", GoQuoting.quote(kv.bytes("key")),
-            "ETCD_WATCH_VALUE", GoQuoting.quote(kv.bytes("value")));
+            "ETCD_WATCH_KEY", GoQuoting.quote(kv.key()),
+            "ETCD_WATCH_VALUE", GoQuoting.quote(kv.value()));
     String problem;
     try {
       int status = ChildCommand.run(command, variables, console(), () -> "TERM");
