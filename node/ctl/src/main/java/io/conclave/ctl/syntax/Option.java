@@ -166,7 +166,7 @@ public enum Option {
   }
 
   /** Returns the name with its dashes, such as {@code --ttl}. */
-  String dashed() {
+  public String dashed() {
     return (word.length() == 1 ? "-" : "--") + word;
   }
 

@@ -8,7 +8,6 @@ import io.conclave.ctl.process.Words;
 import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
-import io.conclave.ctl.syntax.V3Spellings;
 import io.conclave.ctl.v3.Root;
 import java.util.ArrayList;
 import java.util.List;
@@ -156,7 +155,7 @@ public final class ApiChoice {
   }
 
   /** Returns whether a v2 option or a global v3 flag of this name takes a value. */
-  public static boolean takesValue(String flag) {
+  static boolean takesValue(String flag) {
     for (Option option : Option.values()) {
       if (option.isNamed(flag)) {
         return !option.isSwitch();

@@ -86,7 +86,7 @@ final class DuCommand extends V3Command {
     String writes = "WRITES/" + response.recentSeconds() / 60 + "MIN";
     printer.line(ROW.formatted("KEYS", "LIVE", "HISTORY", writes, "PREFIX"));
     printChildren(printer, all, "");
-    printer.line(row(all.usage::number, "total"));
+    printer.line(row(figure -> figure.applyAsLong(all.usage), "total"));
   }
 
   private void checkArguments() throws Failure {
@@ -141,7 +141,8 @@ final class DuCommand extends V3Command {
 
   private void printChildren(Printer printer, Entry parent, String indent) {
     for (Entry child : parent.children) {
-      printer.line(row(child.usage::number, indent + TerminalText.of(child.prefix())));
+      printer.line(
+          row(figure -> figure.applyAsLong(child.usage), indent + TerminalText.of(child.prefix())));
       printChildren(printer, child, indent + "  ");
     }
     if (parent.more) {
@@ -150,17 +151,18 @@ final class DuCommand extends V3Command {
   }
 
   /** The levels are read one after the other, so a child can have outgrown its parent's figure. */
-  private static long unlisted(Entry parent, String figure) {
-    long listed = parent.children.stream().mapToLong(child -> child.usage.number(figure)).sum();
-    return Math.max(0, parent.usage.number(figure) - listed);
+  private static long unlisted(Entry parent, ToLongFunction<Usage> figure) {
+    long listed =
+        parent.children.stream().mapToLong(child -> figure.applyAsLong(child.usage)).sum();
+    return Math.max(0, figure.applyAsLong(parent.usage) - listed);
   }
 
-  private String row(ToLongFunction<String> figures, String label) {
+  private String row(ToLongFunction<ToLongFunction<Usage>> figures, String label) {
     return ROW.formatted(
-        count(figures.applyAsLong("keys")),
-        Table.size(figures.applyAsLong("live_bytes")),
-        liveOnly ? "-" : Table.size(figures.applyAsLong("history_bytes")),
-        liveOnly ? "-" : count(figures.applyAsLong("recent_writes")),
+        count(figures.applyAsLong(Usage::keys)),
+        Table.size(figures.applyAsLong(Usage::liveBytes)),
+        liveOnly ? "-" : Table.size(figures.applyAsLong(Usage::historyBytes)),
+        liveOnly ? "-" : count(figures.applyAsLong(Usage::recentWrites)),
         label);
   }
 
@@ -174,9 +176,10 @@ final class DuCommand extends V3Command {
     json.append(Base64.getEncoder().encodeToString(entry.prefix().unsafeArray()));
     json.append("\",\"name\":").append(GoJson.string(TerminalText.of(entry.prefix())));
     json.append(",\"is_key\":").append(entry.usage.isKey());
-    for (String figure : List.of("keys", "live_bytes", "history_bytes", "recent_writes")) {
-      json.append(",\"").append(figure).append("\":").append(entry.usage.number(figure));
-    }
+    json.append(",\"keys\":").append(entry.usage.keys());
+    json.append(",\"live_bytes\":").append(entry.usage.liveBytes());
+    json.append(",\"history_bytes\":").append(entry.usage.historyBytes());
+    json.append(",\"recent_writes\":").append(entry.usage.recentWrites());
     json.append(",\"more\":").append(entry.more).append(",\"children\":");
     return json
         + entry.children.stream()

@@ -1,7 +1,7 @@
-package io.conclave.ctl.syntax;
+package io.conclave.ctl.v2;
 
 import io.conclave.ctl.process.Console;
-import io.conclave.ctl.v2.ApiChoice;
+import io.conclave.ctl.syntax.Option;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -11,7 +11,7 @@ import java.util.Map;
  * Translates the connection flags and variables of etcdctl 3 for the commands that it does not
  * have, so that {@code doctor} or {@code backup} work in a shell that is set up for v3.
  */
-public final class V3Spellings {
+final class V3Spellings {
   private static final Map<String, Option> FLAGS =
       Map.of(
           "cacert", Option.CA_FILE,
@@ -27,7 +27,7 @@ public final class V3Spellings {
    * Returns the words with v2's flags. The variables apply only with {@code ETCDCTL_API=3}, or to a
    * command that only diagnoses.
    */
-  public static List<String> translate(List<String> words, String command, Console console) {
+  static List<String> translate(List<String> words, String command, Console console) {
     boolean readsVariables =
         console.variable("ETCDCTL_API").equals("3") || List.of("doctor", "top").contains(command);
     List<String> result = new ArrayList<>();
