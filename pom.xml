@@ -30,11 +30,10 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- The libraries run on Java 21. The build, the tests and the programs use the JDK below. -->
     <maven.compiler.release>21</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
-    <conclave.jdk>[25,)</conclave.jdk>
-    <conclave.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders</conclave.jvm.args>
+    <!-- The build, the tests and the programs use the newest JDK in this range, and prefer long-term support. -->
+    <conclave.jdk>[21,)</conclave.jdk>
+    <conclave.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions "@${conclave.root}/deploy/java25.options"</conclave.jvm.args>
     <scala.binary>2.13</scala.binary>
     <pekko.version>1.7.0</pekko.version>
     <pekko.http.version>1.3.0</pekko.http.version>
@@ -53,6 +52,7 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <diff.utils.version>4.16</diff.utils.version>
     <dnsjava.version>3.6.3</dnsjava.version>
+    <asm.version>9.10</asm.version>
     <jspecify.version>1.0.1</jspecify.version>
     <google.java.format.version>1.37.0</google.java.format.version>
     <!-- check fails on a file that differs, write puts it right -->
@@ -379,6 +379,7 @@
             </goals>
             <configuration>
               <version>${conclave.jdk}</version>
+              <comparator>lts,version,current,env,vendor</comparator>
               <discoverToolchains>true</discoverToolchains>
               <!-- Also if Maven itself runs on a good one: programs that the build starts would get that of PATH. -->
               <useJdk>Never</useJdk>
@@ -610,6 +611,9 @@
     <!-- Writes a Maven repository to the release directory. The module node/ctl adds the packages. -->
     <profile>
       <id>release</id>
+      <properties>
+        <conclave.jdk>[25,)</conclave.jdk>
+      </properties>
       <build>
         <plugins>
           <plugin>

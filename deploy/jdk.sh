@@ -1,16 +1,22 @@
 # Finds a JDK that is new enough. Sourced by the launchers and by .ci/run; POSIX sh, no other effects.
 
-CONCLAVE_JDK_NEEDED=25
+CONCLAVE_JDK_NEEDED=21
+# The AOT caches, java25.options and the packages need this version.
+CONCLAVE_JDK_PREFERRED=25
 
-# jdk_suits HOME: is there a JDK of version $CONCLAVE_JDK_NEEDED or later? Reads its release file and starts
-# no process, so that asking costs nothing.
+# jdk_suits HOME: is there a JDK of version $CONCLAVE_JDK_NEEDED or later?
 jdk_suits() {
-  [ -x "$1/bin/java" ] && [ -x "$1/bin/javac" ] && [ -r "$1/release" ] || return 1
+  [ -x "$1/bin/java" ] && [ -x "$1/bin/javac" ] && java_is_at_least "$1" "$CONCLAVE_JDK_NEEDED"
+}
+
+# java_is_at_least HOME VERSION: reads the release file and starts no process, so that asking costs nothing.
+java_is_at_least() {
+  [ -r "$1/release" ] || return 1
   while IFS='=' read -r conclave_key conclave_value; do
     [ "$conclave_key" = JAVA_VERSION ] || continue
     conclave_value=${conclave_value#\"}
     conclave_value=${conclave_value%%[!0-9]*}
-    [ "${conclave_value:-0}" -ge "$CONCLAVE_JDK_NEEDED" ]
+    [ "${conclave_value:-0}" -ge "$2" ]
     return
   done <"$1/release"
   return 1

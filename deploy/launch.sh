@@ -33,10 +33,16 @@ launch() {
     [ -n "$(find "$conclave_target/${conclave_module##*/}.jar" "$conclave_target/lib" -name '*.jar' -newer "$conclave_cache")" ]; then
     conclave_cache=
   fi
+  conclave_newer_options=$CONCLAVE_DEPLOY/java25.options
+  if ! java_is_at_least "$CONCLAVE_JDK" "$CONCLAVE_JDK_PREFERRED"; then
+    conclave_newer_options=
+    conclave_cache=
+  fi
   name_java
   # JAVA_OPTS is meant to be split into words.
   # shellcheck disable=SC2086
-  exec "$conclave_java" "@$CONCLAVE_DEPLOY/${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
+  exec "$conclave_java" ${conclave_newer_options:+"@$conclave_newer_options"} \
+    "@$CONCLAVE_DEPLOY/${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
     ${conclave_cache:+"-XX:AOTCache=$conclave_cache" -Xlog:aot=off -Xlog:cds=off} ${JAVA_OPTS-} \
     -classpath "$conclave_target/${conclave_module##*/}.jar" "$@"
 }
@@ -73,8 +79,8 @@ build() {
     echo "Nothing is built yet and there is no mvn to build it: install Maven 3.8 or later." >&2
     exit 1
   fi
-  # Maven may run on an older Java; this name is where its toolchains plugin looks for others.
-  export JAVA25_HOME="$CONCLAVE_JDK"
+  # Maven may run on an older Java; its toolchains plugin looks for others in all variables JAVA*_HOME.
+  export JAVA_CONCLAVE_HOME="$CONCLAVE_JDK"
   [ -x "${JAVA_HOME:-}/bin/java" ] || export JAVA_HOME="$CONCLAVE_JDK"
   if command -v flock >/dev/null; then
     exec 9<"$CONCLAVE_DEPLOY/launch.sh"

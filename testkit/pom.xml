@@ -13,7 +13,6 @@
 
   <properties>
     <!-- These tools are programs, not libraries. -->
-    <maven.compiler.release>25</maven.compiler.release>
     <conclave.internal>true</conclave.internal>
   </properties>
 
@@ -57,6 +56,12 @@
       <groupId>io.conclave</groupId>
       <artifactId>leaks</artifactId>
       <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm</artifactId>
+      <version>${asm.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

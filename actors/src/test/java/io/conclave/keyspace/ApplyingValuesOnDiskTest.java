@@ -56,7 +56,7 @@ final class ApplyingValuesOnDiskTest {
               new Published<>(KeySpace.initial(100)),
               new WatchFeed(
                   kit.<WatcherHub.Command>createTestProbe().ref(), new EventLog(1000, 1 << 20)),
-              (bytes, _) -> new OnDisk(bytes),
+              (bytes, unused) -> new OnDisk(bytes),
               AppliedTree.Observer.NONE));
   private long index;
 

@@ -52,7 +52,7 @@ final class KeySpaceActorTest {
       new WatchCursor(new WatchQuery(KeyPath.ROOT, true, false, true, 0), 1000, () -> true);
   private final BehaviorTestKit<WatcherHub.Command> hubWithOneWatch =
       BehaviorTestKit.create(
-          WatcherHub.create(new WatchSettings(1, 1000), published::get, _ -> {}, eventLog));
+          WatcherHub.create(new WatchSettings(1, 1000), published::get, unused -> {}, eventLog));
   private long index;
 
   /** Events are appended to the log only while a watch is open. */
@@ -90,7 +90,7 @@ final class KeySpaceActorTest {
   void whoeverIsAnsweredFindsTheTreePublishedAndTheHubTold() {
     Proposer proposer =
         waiting(
-            (_, _) -> {
+            (unused, unused2) -> {
               assertEquals(1, published.get().index());
               assertEquals(1, eventLog.backlogEvents());
               told.add("checked");

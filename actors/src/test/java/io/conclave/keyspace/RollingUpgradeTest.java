@@ -148,7 +148,7 @@ final class RollingUpgradeTest {
   }
 
   private void applyAll() {
-    members.values().forEach(program -> log.forEach(_ -> program.apply(log)));
+    members.values().forEach(program -> log.forEach(unused -> program.apply(log)));
   }
 
   private boolean propose(Program program) {
@@ -180,7 +180,7 @@ final class RollingUpgradeTest {
 
   private KeySpace treeAfterAll() {
     Program program = empty();
-    log.forEach(_ -> program.apply(log));
+    log.forEach(unused -> program.apply(log));
     return program.tree();
   }
 
@@ -244,7 +244,7 @@ final class RollingUpgradeTest {
     append(new Payload.Command(CommandCodec.encode(new Command.RaiseVersion(NEXT))));
     append(new Payload.Command(CommandCodec.encode(MEANING)));
     Program late = empty();
-    assertThrows(LaterVersion.class, () -> log.forEach(_ -> late.apply(log)));
+    assertThrows(LaterVersion.class, () -> log.forEach(unused -> late.apply(log)));
     assertEquals(before, late.tree());
   }
 
@@ -307,7 +307,8 @@ final class RollingUpgradeTest {
     assertTrue(propose(members.firstEntry().getValue()), "who has not started does not count");
     applyAll();
     Program late = empty();
-    LaterVersion told = assertThrows(LaterVersion.class, () -> log.forEach(_ -> late.apply(log)));
+    LaterVersion told =
+        assertThrows(LaterVersion.class, () -> log.forEach(unused -> late.apply(log)));
     assertTrue(told.getMessage().contains("start the member with the version"), told.getMessage());
     assertTrue(late.applied() < before, "it has applied " + late.applied());
 

@@ -80,7 +80,7 @@ final class LoopbackMember implements AutoCloseable {
   }
 
   private static PinStore noPins() {
-    return new PinStore(Pins.NONE, _ -> {});
+    return new PinStore(Pins.NONE, unused -> {});
   }
 
   /** Returns the membership entry of an initial or an added member. */
@@ -135,7 +135,10 @@ final class LoopbackMember implements AutoCloseable {
                   ActorRef<WatcherHub.Command> hub =
                       context.spawn(
                           WatcherHub.create(
-                              WatchSettings.from(config), published.tree()::get, _ -> {}, eventLog),
+                              WatchSettings.from(config),
+                              published.tree()::get,
+                              unused -> {},
+                              eventLog),
                           "watch");
                   ActorRef<RaftSupervisor.Command> raftTree =
                       context.spawn(
@@ -143,7 +146,7 @@ final class LoopbackMember implements AutoCloseable {
                               setup,
                               new WatchFeed(hub, eventLog),
                               disk.factory(),
-                              (code, _) -> exits.add(code)),
+                              (code, unused) -> exits.add(code)),
                           "raft");
                   return Behaviors.receiveMessage(
                       message -> {
@@ -235,7 +238,7 @@ final class LoopbackMember implements AutoCloseable {
   /** A linearizable read. */
   String read(String key) {
     MemberReply<KeySpace> reply = get(access.read(deadline()));
-    if (!(reply instanceof MemberReply.Done(KeySpace root, var _))) {
+    if (!(reply instanceof MemberReply.Done(KeySpace root, var unused))) {
       throw new AssertionError(id + " answers " + reply);
     }
     return value(root, key);

@@ -139,7 +139,7 @@ final class RoleBehaviorTest {
   void aLeaderStopsTheReplicatorOfARemovedMember() {
     lead();
     acknowledge();
-    var _ = single.access.change(new Membership.Change.Remove(THIRD), deadlineNanos());
+    var unused = single.access.change(new Membership.Change.Remove(THIRD), deadlineNanos());
     settle();
     assertEquals(List.of(), named("replicator-" + THIRD));
     assertEquals(2, children.size(), children::toString);

@@ -68,7 +68,7 @@ final class SingleMember {
             new PeerSetup(
                 new Incarnation(1, 1),
                 this::nextBoot,
-                new PinStore(Pins.NONE, _ -> {}),
+                new PinStore(Pins.NONE, unused -> {}),
                 "127.0.0.1:2380"),
             new NoStreams(),
             published,

@@ -80,10 +80,10 @@ final class MetricsTest {
     for (MetricSnapshot metric : metrics.registry.scrape()) {
       String name = metric.getMetadata().getPrometheusName();
       switch (metric) {
-        case CounterSnapshot _ -> names.add(name + "_total");
-        case HistogramSnapshot _ ->
+        case CounterSnapshot unused -> names.add(name + "_total");
+        case HistogramSnapshot unused ->
             names.addAll(List.of(name + "_bucket", name + "_sum", name + "_count"));
-        case SummarySnapshot _ -> names.addAll(List.of(name + "_sum", name + "_count"));
+        case SummarySnapshot unused -> names.addAll(List.of(name + "_sum", name + "_count"));
         default -> names.add(name);
       }
     }

@@ -110,13 +110,16 @@ public final class ApplyingMember {
 
   private void take(Request request) {
     switch (request) {
-      case Request.Propose(Proposal.Change(var change, boolean _), long _, var proposer) ->
+      case Request.Propose(
+              Proposal.Change(var change, boolean unused),
+              long unused2,
+              var proposer) ->
           change(change, proposer);
-      case Request.Propose(Proposal.Command(var command), long _, var proposer) -> {
+      case Request.Propose(Proposal.Command(var command), long unused, var proposer) -> {
         var outcome = apply(CommandCodec.decode(command));
         proposer.applied(outcome, new LogPosition(2, ++raftIndex));
       }
-      case Request.Read(long _, var reader) -> {
+      case Request.Read(long unused, var reader) -> {
         if (published.view().get().isLeader()) {
           published.tree().set(tree);
           reader.applied(tree, new LogPosition(2, raftIndex));

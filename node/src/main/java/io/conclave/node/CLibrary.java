@@ -16,7 +16,8 @@ import java.util.Optional;
  * them. An embedded member never uses this class.
  *
  * <p>The calls go through {@code java.lang.foreign}, which is final only since Java 22. This class
- * reaches that package by reflection, so that the whole module compiles for Java 21.
+ * reaches that package by reflection, so that the whole module compiles for Java 21. There it is a
+ * preview with the same methods, and reflection needs no {@code --enable-preview}.
  */
 final class CLibrary {
   /** {@code SIG_DFL}, which is a null pointer. */
@@ -83,7 +84,7 @@ final class CLibrary {
    * Calls a function. Its result and each argument is an {@code Integer} or a {@code Long}; an
    * argument may also be a direct buffer, which is passed as a pointer.
    */
-  private static <T> T call(Class<T> result, String name, Object... arguments) {
+  static <T> T call(Class<T> result, String name, Object... arguments) {
     try {
       Object layouts = Array.newInstance(foreign("MemoryLayout"), arguments.length);
       Object[] values = new Object[arguments.length];

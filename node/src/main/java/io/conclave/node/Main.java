@@ -45,9 +45,6 @@ import org.slf4j.event.Level;
 public final class Main {
   private static final int MISUSED = 2;
 
-  /** The server needs a newer Java than an embedded member, because it uses {@link CLibrary}. */
-  private static final int JAVA_VERSION_MIN = 25;
-
   /** Stops the member or proxy that has been started. */
   private static volatile Runnable stop = () -> {};
 
@@ -86,13 +83,6 @@ public final class Main {
    */
   private static void start(FlagValues values, StartupLog log, List<String> arguments)
       throws StartRefused {
-    int java = Runtime.version().feature();
-    if (java < JAVA_VERSION_MIN) {
-      throw StartRefused.because(
-          "the server needs Java %d or later, but this is Java %d: use a newer JDK, or embed a"
-              + " member with RunningMember",
-          JAVA_VERSION_MIN, java);
-    }
     NodeSettings settings = NodeSettings.from(values, log);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("shutdown").unstarted(Main::end));
     StopSignals.install();

@@ -59,7 +59,7 @@ class EtcdDirectoryTest {
           EtcdData data =
               directory.read(
                   new ImportOptions(
-                      sample.equals("v3.4-with-v3-keys"), Optional.empty(), scratch, _ -> {}));
+                      sample.equals("v3.4-with-v3-keys"), Optional.empty(), scratch, unused -> {}));
           compare(name, own, data);
           if (sample.startsWith("v2.3")) { // others count some refusals in another way
             compareCounts(own.path("store-stats"), data.tree());

@@ -146,7 +146,7 @@ class EtcdWriterTest {
   void aJumpKeepsTheV3History() throws Exception {
     KeySpace tree = v3Keys();
     Path directory = scratch.resolve("back");
-    new EtcdWriter(tree, POSITION, Version.THREE, true, _ -> {}).write(directory);
+    new EtcdWriter(tree, POSITION, Version.THREE, true, unused -> {}).write(directory);
     KeySpace back = read(directory).tree();
     assertEquals(tree.index() + KeySpace.RESTORED_INDEX_JUMP, back.revision());
     assertEquals(tree.changes().from(0), back.changes().from(0));
@@ -196,13 +196,13 @@ class EtcdWriterTest {
   }
 
   private static KeySpace readV2(Path directory) throws IOException {
-    var options = new ImportOptions(true, Optional.empty(), directory, _ -> {});
+    var options = new ImportOptions(true, Optional.empty(), directory, unused -> {});
     return EtcdDirectory.at(directory, Optional.empty()).orElseThrow().read(options).tree();
   }
 
   private static EtcdWriter.Written write(
       KeySpace tree, Version version, LogPosition position, Path directory) throws IOException {
-    return new EtcdWriter(tree, position, version, false, _ -> {}).write(directory);
+    return new EtcdWriter(tree, position, version, false, unused -> {}).write(directory);
   }
 
   private static StoredNode onWallClock(StoredNode node, EtcdData data) {

@@ -36,6 +36,6 @@ public final class Samples {
 
   /** Returns the options of an import without flags. */
   static ImportOptions options(Path scratch) {
-    return new ImportOptions(false, Optional.empty(), scratch, _ -> {});
+    return new ImportOptions(false, Optional.empty(), scratch, unused -> {});
   }
 }

@@ -122,7 +122,7 @@ final class V3RecoveryTest {
   void aDamagedDatabaseIsRefusedUnlessItMayBeDropped() throws IOException {
     Files.write(database("deleted"), new byte[20_000]);
     assertRefused("deleted", database("deleted") + " is damaged");
-    var drop = new ImportOptions(true, Optional.empty(), samples, _ -> {});
+    var drop = new ImportOptions(true, Optional.empty(), samples, unused -> {});
     assertEquals(1, directory("deleted").read(drop).counts().keys());
   }
 

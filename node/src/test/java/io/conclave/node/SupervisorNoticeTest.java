@@ -1,10 +1,5 @@
 package io.conclave.node;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -12,12 +7,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -34,13 +25,13 @@ final class SupervisorNoticeTest {
   @TempDir private Path directory;
 
   @Test
-  void aSocketWithAFileGetsTheMessage() throws Throwable {
+  void aSocketWithAFileGetsTheMessage() {
     String path = directory.resolve("notify").toString();
     assertEquals("READY=1", received(path, path + "\0"));
   }
 
   @Test
-  void aSocketWithoutAFileGetsTheMessage() throws Throwable {
+  void aSocketWithoutAFileGetsTheMessage() {
     String name = "conclave-test-" + ProcessHandle.current().pid();
     assertEquals("READY=1", received("@" + name, "\0" + name));
   }
@@ -80,38 +71,20 @@ final class SupervisorNoticeTest {
   /**
    * Notifies the socket {@code name}, and returns what a socket bound to {@code bytes} receives.
    */
-  private static String received(String name, String bytes) throws Throwable {
-    int socket =
-        (int) function("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT).invokeExact(1, 2, 0);
-    try (Arena arena = Arena.ofConfined()) {
+  private static String received(String name, String bytes) {
+    int socket = CLibrary.socket(1, 2, 0);
+    try {
       byte[] path = bytes.getBytes(UTF_8);
-      MemorySegment address = arena.allocate(2 + path.length, 2);
-      address.set(JAVA_SHORT, 0, (short) 1);
-      MemorySegment.copy(path, 0, address, JAVA_BYTE, 2, path.length);
-      assertEquals(
-          0,
-          (int)
-              function("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT)
-                  .invokeExact(socket, address, 2 + path.length));
+      ByteBuffer address =
+          ByteBuffer.allocateDirect(2 + path.length).order(ByteOrder.nativeOrder());
+      address.putShort((short) 1).put(path).flip();
+      assertEquals(0, CLibrary.call(Integer.class, "bind", socket, address, address.limit()));
       SupervisorNotice.ready(Optional.of(name));
-      MemorySegment message = arena.allocate(100);
-      long length =
-          (long)
-              function("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT)
-                  .invokeExact(socket, message, 100L, NO_WAIT);
-      byte[] text = message.asSlice(0, Math.max(0, length)).toArray(JAVA_BYTE);
-      return new String(text, UTF_8);
+      ByteBuffer message = ByteBuffer.allocateDirect(100);
+      long length = CLibrary.call(Long.class, "recv", socket, message, 100L, NO_WAIT);
+      return UTF_8.decode(message.limit((int) Math.max(0, length))).toString();
     } finally {
-      int closed = (int) function("close", JAVA_INT, JAVA_INT).invokeExact(socket);
-      assertEquals(0, closed);
+      assertEquals(0, CLibrary.close(socket));
     }
-  }
-
-  @SuppressWarnings("restricted") // the JVM is started with access to native code
-  private static MethodHandle function(
-      String name, MemoryLayout result, MemoryLayout... parameters) {
-    Linker linker = Linker.nativeLinker();
-    return linker.downcallHandle(
-        linker.defaultLookup().findOrThrow(name), FunctionDescriptor.of(result, parameters));
   }
 }

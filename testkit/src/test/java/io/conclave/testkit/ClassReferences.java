@@ -1,13 +1,8 @@
 package io.conclave.testkit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
-import java.lang.classfile.ClassFile;
-import java.lang.classfile.ClassModel;
-import java.lang.classfile.constantpool.ClassEntry;
-import java.lang.classfile.constantpool.MemberRefEntry;
-import java.lang.classfile.constantpool.NameAndTypeEntry;
-import java.lang.classfile.constantpool.PoolEntry;
-import java.lang.classfile.constantpool.Utf8Entry;
 import java.lang.constant.ClassDesc;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +12,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.objectweb.asm.ClassReader;
 
 /**
  * The references in one compiled class.
@@ -27,6 +23,13 @@ import java.util.stream.Stream;
  */
 record ClassReferences(String name, Set<String> classes, Set<String> methods) {
   private static final Pattern DESCRIPTOR_CLASS = Pattern.compile("L([\\w/$]+);");
+
+  // These are the tags of entries in the constant pool.
+  private static final int TEXT = 1;
+  private static final int CLASS = 7;
+  private static final int FIELD = 9;
+  private static final int METHOD = 10;
+  private static final int INTERFACE_METHOD = 11;
 
   String packageName() {
     return packageOf(name);
@@ -45,25 +48,34 @@ record ClassReferences(String name, Set<String> classes, Set<String> methods) {
   }
 
   private static ClassReferences read(Path file) {
-    ClassModel model;
+    ClassReader reader;
     try {
-      model = ClassFile.of().parse(file);
+      reader = new ClassReader(Files.readAllBytes(file));
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     }
     Set<String> classes = new TreeSet<>();
     Set<String> methods = new TreeSet<>();
-    for (PoolEntry entry : model.constantPool()) {
-      switch (entry) {
-        case ClassEntry c -> addClass(c.asInternalName(), classes);
-        case MemberRefEntry m ->
-            methods.add(dotted(m.owner().asInternalName()) + "." + m.name().stringValue());
-        case NameAndTypeEntry n -> addDescriptor(n.type(), classes);
-        case Utf8Entry u -> addDescriptor(u, classes);
+    char[] buffer = new char[reader.getMaxStringLength()];
+    for (int item = 1; item < reader.getItemCount(); item++) {
+      int at = reader.getItem(item);
+      if (at == 0) {
+        continue; // a long or a double takes two entries
+      }
+      switch (reader.readByte(at - 1)) {
+        case TEXT ->
+            addDescriptor(
+                new String(reader.readBytes(at + 2, reader.readUnsignedShort(at)), UTF_8), classes);
+        case CLASS -> addClass(reader.readUTF8(at, buffer), classes);
+        case FIELD, METHOD, INTERFACE_METHOD -> {
+          int nameAndType = reader.getItem(reader.readUnsignedShort(at + 2));
+          methods.add(
+              dotted(reader.readClass(at, buffer)) + "." + reader.readUTF8(nameAndType, buffer));
+        }
         default -> {}
       }
     }
-    String name = dotted(model.thisClass().asInternalName());
+    String name = dotted(reader.getClassName());
     classes.remove(name);
     return new ClassReferences(name, classes, methods);
   }
@@ -82,11 +94,11 @@ record ClassReferences(String name, Set<String> classes, Set<String> methods) {
     }
   }
 
-  private static void addDescriptor(Utf8Entry text, Set<String> classes) {
-    if (!text.stringValue().matches("[(\\[]*L?[\\w/$;()\\[]*")) {
+  private static void addDescriptor(String text, Set<String> classes) {
+    if (!text.matches("[(\\[]*L?[\\w/$;()\\[]*")) {
       return;
     }
-    Matcher matcher = DESCRIPTOR_CLASS.matcher(text.stringValue());
+    Matcher matcher = DESCRIPTOR_CLASS.matcher(text);
     while (matcher.find()) {
       if (matcher.group(1).contains("/")) {
         classes.add(dotted(matcher.group(1)));

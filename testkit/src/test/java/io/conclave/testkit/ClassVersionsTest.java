@@ -4,41 +4,38 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.node.RunningMember;
-import io.conclave.testkit.mutation.Mutant;
 import java.io.DataInputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.classfile.ClassFile;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
+import org.objectweb.asm.Opcodes;
 
 /** Checks that the server's modules and their dependencies can be loaded by Java 21. */
 final class ClassVersionsTest {
   @Test
-  void onlyTheTestkitNeedsMoreThanJava21() throws Exception {
+  void noClassNeedsMoreThanJava21() throws Exception {
     Map<Path, Integer> versions = new TreeMap<>();
     for (String name : System.getProperty("java.class.path").split(File.pathSeparator)) {
       Path entry = Path.of(name).toRealPath();
       versions.put(entry, Files.isDirectory(entry) ? newestBelow(entry) : newestInJar(entry));
     }
-    assertEquals(ClassFile.JAVA_21_VERSION, versions.get(locationOf(RunningMember.class)));
+    assertEquals(Opcodes.V21, versions.get(locationOf(RunningMember.class)));
     assertTrue(
         versions.entrySet().stream()
             .anyMatch(
                 jar -> jar.getKey().toString().contains("pekko-actor") && jar.getValue() > 0));
 
-    versions.keySet().removeAll(List.of(locationOf(Mutant.class), locationOf(getClass())));
-    versions.values().removeIf(version -> version <= ClassFile.JAVA_21_VERSION);
+    versions.values().removeIf(version -> version <= Opcodes.V21);
     assertEquals(Map.of(), versions);
   }
 

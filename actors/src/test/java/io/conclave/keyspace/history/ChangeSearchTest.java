@@ -65,7 +65,7 @@ final class ChangeSearchTest {
       assertEquals(tree, reader.finish());
       assertEquals(
           expected,
-          all(PREFIX, false, 100, _ -> true).stream()
+          all(PREFIX, false, 100, unused -> true).stream()
               .map(ChangeSearch.Change::origin)
               .map(o -> "%d %s %s".formatted(o.time() % WALL_OFFSET, o.user().utf8(), o.cause()))
               .toList());

@@ -88,7 +88,7 @@ final class UsageSearchTest {
     TreeMap<Bytes, long[]> model = new TreeMap<>();
     changed.stream()
         .filter(counted)
-        .forEach(key -> model.computeIfAbsent(child(prefix, key), _ -> new long[2])[1]++);
+        .forEach(key -> model.computeIfAbsent(child(prefix, key), unused -> new long[2])[1]++);
     keys.stream().filter(counted).forEach(key -> model.get(child(prefix, key))[0]++);
     KeyRanges readable = KeyRanges.of(ranges);
 

@@ -32,7 +32,7 @@ final class LeaseRequestsTest {
   private final List<LeaseRequest> sent = new ArrayList<>();
   private final List<Object> results = new ArrayList<>();
   private final LeaseRequests leases =
-      new LeaseRequests(requests, (_, next) -> sent.add(next), new LeaseTiming(100, 1_000), 0);
+      new LeaseRequests(requests, (unused, next) -> sent.add(next), new LeaseTiming(100, 1_000), 0);
   private KeySpace tree = KeySpace.initial(10);
 
   private void renew(int commandVersion) {
@@ -77,7 +77,7 @@ final class LeaseRequestsTest {
     leases.tick(tree, 500 * MILLI);
     assertEquals(2, sent.size());
     var response = new LeaseResponse(sent.getFirst().id(), List.of(6L), 9);
-    sent.forEach(_ -> leases.received(response));
+    sent.forEach(unused -> leases.received(response));
     leases.abandon();
     assertEquals(List.of(response), results);
   }

@@ -256,7 +256,7 @@ final class DisputesTest {
       directory =
           new PeerDirectory(new Origin(7, new MemberId(id), disk.incarnation(), boot, disk.seq()));
       var introduction = new Introduction(new Pins.Known(disk.seq(), 0), 1, "m:" + id);
-      handshakes = new PeerHandshakes(directory, pins, introduction, this, _ -> {});
+      handshakes = new PeerHandshakes(directory, pins, introduction, this, unused -> {});
     }
 
     private Disk disk() {
@@ -287,7 +287,7 @@ final class DisputesTest {
 
     @Override
     public BiConsumer<PeerLane, PeerEnvelope> connect(MemberId member, Boot boot, String address) {
-      return (_, _) -> {};
+      return (unused, unused2) -> {};
     }
 
     @Override

@@ -263,8 +263,8 @@ final class PeerTransportTest {
                             directory,
                             new PinStore(recovered, this::save),
                             new NoStreams(),
-                            _ -> true,
-                            _ -> true,
+                            unused -> true,
+                            unused -> true,
                             Runnable::run,
                             saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),
                             news::add);

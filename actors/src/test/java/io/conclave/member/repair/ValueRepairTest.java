@@ -238,7 +238,7 @@ final class ValueRepairTest implements ValueFetcher.Port {
     fill("/k", 10, 2000);
     self.values.get(1).flipped = true;
     self.values.get(9).flipped = true;
-    Scrub scrub = new Scrub(self, this::tree, 2000 * Scrub.TICKS_PER_SECOND, _ -> {});
+    Scrub scrub = new Scrub(self, this::tree, 2000 * Scrub.TICKS_PER_SECOND, unused -> {});
 
     for (int i = 0; i < Scrub.FIRST_PASS_TICKS; i++) {
       scrub.tick();

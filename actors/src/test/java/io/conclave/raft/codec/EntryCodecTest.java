@@ -189,7 +189,7 @@ final class EntryCodecTest {
   private static Object decode(Object like, Bytes bytes) {
     return switch (like) {
       case HardState hardState -> EntryCodec.decodeHardState(bytes);
-      case LogEntry _ -> {
+      case LogEntry unused -> {
         BinaryReader in = new BinaryReader(bytes);
         assertEquals(EntryCodec.VERSION, in.readByte());
         assertEquals(ENTRY, in.readByte());

@@ -77,7 +77,7 @@ final class LogLimitTest {
     for (List<Effect> effects = core.drain(); !effects.isEmpty(); effects = core.drain()) {
       for (Effect effect : effects) {
         switch (effect) {
-          case Effect.Persist _ -> core.step(new Input.Persisted());
+          case Effect.Persist unused -> core.step(new Input.Persisted());
           case Effect.Apply(List<LogEntry> entries) ->
               core.step(new Input.Applied(entries.getLast().index()));
           case Effect.TakeSnapshot() -> snapshotsAsked++;

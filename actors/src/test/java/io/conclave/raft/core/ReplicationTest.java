@@ -40,7 +40,7 @@ final class ReplicationTest {
     for (var effects = core.drain(); !effects.isEmpty(); effects = core.drain()) {
       for (Effect effect : effects) {
         switch (effect) {
-          case Effect.Persist _ -> core.step(new Input.Persisted());
+          case Effect.Persist unused -> core.step(new Input.Persisted());
           case Effect.Apply apply ->
               core.step(new Input.Applied(apply.entries().getLast().index()));
           case Effect.Send(MemberId to, AppendEntries message) -> {

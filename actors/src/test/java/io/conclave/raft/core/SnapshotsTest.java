@@ -132,7 +132,7 @@ final class SnapshotsTest {
   private List<Long> acknowledged() {
     List<Long> indexes = new ArrayList<>();
     for (Effect effect : core.drain()) {
-      if (effect instanceof Effect.Send(MemberId _, RaftMessage message)
+      if (effect instanceof Effect.Send(MemberId unused, RaftMessage message)
           && message instanceof RaftMessage.AppendEntriesResponse response) {
         indexes.add(response.matchIndex());
       }
@@ -185,7 +185,7 @@ final class SnapshotsTest {
         leader.drain().stream()
             .anyMatch(
                 effect ->
-                    effect instanceof Effect.Send(MemberId _, RaftMessage.AppendEntries append)
+                    effect instanceof Effect.Send(MemberId unused, RaftMessage.AppendEntries append)
                         && !append.entries().isEmpty()));
   }
 

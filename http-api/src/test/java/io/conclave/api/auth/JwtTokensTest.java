@@ -12,6 +12,7 @@ import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Key;
@@ -181,7 +182,8 @@ final class JwtTokensTest {
       assertEquals(STRANGER, tokens.check(forged, HERE, auth, 0));
     }
     assertEquals(STRANGER, tokens.check(first, HERE, auth, 0));
-    assertEquals(ANN, tokens.check(first, InetAddress.ofLiteral("192.0.2.1"), auth, 0));
+    assertEquals(
+        ANN, tokens.check(first, new InetSocketAddress("192.0.2.1", 0).getAddress(), auth, 0));
     assertEquals(ANN, tokens.check(first, HERE, auth, 0));
     assertEquals(ANN, tokens.check(issue(tokens).orElseThrow(), HERE, auth, 0));
     assertEquals(STRANGER, tokens.check(second, HERE, auth, 0));

@@ -324,7 +324,7 @@ final class PermissionPropertyTest {
         };
     Watch watch = new Watch(user, request, new StringBuffer());
     watches.add(watch);
-    var _ =
+    var unused =
         http.sendAsync(
             build(user, request),
             BodyHandlers.ofByteArrayConsumer(

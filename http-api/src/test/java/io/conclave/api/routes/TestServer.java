@@ -60,7 +60,7 @@ public final class TestServer implements AutoCloseable {
   private final HttpServer peer;
   private final HttpServer monitoring;
   private volatile SnapshotFile.Source snapshots =
-      (_, _) -> {
+      (unused, unused2) -> {
         throw new IOException("not in this test");
       };
 

@@ -48,7 +48,7 @@ final class SnapshotCallsTest {
 
   private void serve(TestServer server, long databaseBytes, Content content) {
     server.serveSnapshots(
-        (_, _) -> {
+        (unused, unused2) -> {
           openFiles.incrementAndGet();
           return new SnapshotFile() {
             @Override

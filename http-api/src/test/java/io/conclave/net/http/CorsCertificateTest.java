@@ -23,7 +23,7 @@ final class CorsCertificateTest {
   void aCertificateNamesTheUserOnlyForNamedOrigins(String allowed, String origin, String user) {
     List<String> seen = new ArrayList<>();
     RequestHandler api =
-        (request, _) -> {
+        (request, unused) -> {
           seen.add(ClientAddress.from(request).commonName());
           return Responses.now(Responses.empty(200));
         };

@@ -22,8 +22,8 @@ final class IpLiteralTest {
         "fe80::1%1",
         "::ffff:127.0.0.1"
       })
-  void anAddressIsParsedAsByTheJdk(String text) {
-    assertEquals(Optional.of(InetAddress.ofLiteral(text)), IpLiteral.parse(text));
+  void anAddressIsParsedAsByTheJdk(String text) throws Exception {
+    assertEquals(Optional.of(InetAddress.getByName(text)), IpLiteral.parse(text));
   }
 
   @ParameterizedTest

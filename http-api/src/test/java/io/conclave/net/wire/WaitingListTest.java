@@ -93,7 +93,8 @@ final class WaitingListTest {
   void competingThreadsLoseNoWakeUpEvenWithoutTheTimer() throws Exception {
     var budget = new ByteBudget(1);
     var shared =
-        new WaitingList(() -> 1 - budget.reserved(), () -> 0, ForkJoinPool.commonPool(), _ -> {});
+        new WaitingList(
+            () -> 1 - budget.reserved(), () -> 0, ForkJoinPool.commonPool(), unused -> {});
     Runnable compete =
         () -> {
           for (int i = 0; i < 2_000; i++) {

@@ -191,7 +191,7 @@ class EtcdExportTest {
       export.writeTo(out);
     }
     assertEquals(export.sizeBytes() + SnapshotHash.BYTES, Files.size(file));
-    var options = new ImportOptions(false, Optional.empty(), scratch, _ -> {});
+    var options = new ImportOptions(false, Optional.empty(), scratch, unused -> {});
     V3Import.Imported imported = V3Import.ofSnapshotFile(file, options);
     assertEquals(List.of(), imported.warnings());
     return imported.tree();

@@ -149,7 +149,7 @@ final class SuccessionSimulation {
     }
     List<Peer> peers = reachable.stream().filter(one -> one != member).map(this::response).toList();
     new Succession(settings, member.note, CLUSTER, MemberUrl.parseList(member.url))
-        .choose(peers, members.size() - 1, waited, _ -> {})
+        .choose(peers, members.size() - 1, waited, unused -> {})
         .filter(source -> source.admits(member.hasEntries))
         .ifPresent(
             source -> {

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Interrupts the takeover, the migration from 1.0.0 and the way back after each of their steps. */
 @Tag("slow")
+@SuppressWarnings("try") // some resources exist only to be closed
 final class LayoutChangesTest {
   private static final Identity IDENTITY =
       new Identity(new MemberId(1), 2, "0".repeat(32), 1, false, true);
@@ -94,7 +95,7 @@ final class LayoutChangesTest {
   void aRunningMemberOrAForgottenWalDirPreventsAnyChange(boolean nested) throws Exception {
     writeEtcd("wal");
     writeMember(nested);
-    try (DataDirectory _ = DataDirectory.open(layout.withNesting(nested))) {
+    try (DataDirectory unused = DataDirectory.open(layout.withNesting(nested))) {
       assertThrows(StartRefused.class, new MoveReversal(layout)::run);
     }
     assertThrows(

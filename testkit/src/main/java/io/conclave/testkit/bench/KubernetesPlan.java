@@ -43,7 +43,8 @@ record KubernetesPlan(
       return Long.parseLong(size);
     }
     long unit = parts.group(4).isEmpty() ? 1000 : 1024;
-    return Long.parseLong(parts.group(2)) * Math.powExact(unit, 1 + "KMG".indexOf(parts.group(3)));
+    return Long.parseLong(parts.group(2))
+        * (long) Math.pow(unit, 1 + "KMG".indexOf(parts.group(3)));
   }
 
   int objects() {

@@ -177,7 +177,7 @@ public final class LinearizabilityChecker {
   private Optional<Optional<String>> after(Move move) {
     Optional<Optional<String>> after = move.step(state);
     boolean idle =
-        steps.peek() instanceof Step.Unknown(int _, Optional<String> before)
+        steps.peek() instanceof Step.Unknown(int unused, Optional<String> before)
             && after.equals(move.step(before));
     return idle ? Optional.empty() : after;
   }
@@ -199,14 +199,14 @@ public final class LinearizabilityChecker {
       Step last = steps.pop();
       state = last.before();
       switch (last) {
-        case Step.Completed(Event call, Optional<String> _) -> {
+        case Step.Completed(Event call, Optional<String> unused) -> {
           linearized.clear(call.number);
           call.response.relink();
           call.relink();
           unexplained++;
           return Optional.of(call.next);
         }
-        case Step.Unknown(int number, Optional<String> _) -> {
+        case Step.Unknown(int number, Optional<String> unused) -> {
           happened.clear(number);
           if (tryUnknown(number + 1, firstResponse())) {
             return Optional.of(head.next);

@@ -52,18 +52,20 @@ record Move(Operation operation, Action action) {
     return new Move(
         operation,
         switch (action) {
-          case Action.Set _ -> new Action.Set(value);
-          case Action.CompareAndSet(String expected, String _) ->
+          case Action.Set unused -> new Action.Set(value);
+          case Action.CompareAndSet(String expected, String unused) ->
               new Action.CompareAndSet(expected, value);
-          case Action.Read _, Action.Delete _ -> action;
+          case Action.Read unused -> action;
+          case Action.Delete unused -> action;
         });
   }
 
   private static Optional<String> written(Action action) {
     return switch (action) {
       case Action.Set(String value) -> Optional.of(value);
-      case Action.CompareAndSet(String _, String value) -> Optional.of(value);
-      case Action.Read _, Action.Delete _ -> Optional.empty();
+      case Action.CompareAndSet(String unused, String value) -> Optional.of(value);
+      case Action.Read unused -> Optional.empty();
+      case Action.Delete unused -> Optional.empty();
     };
   }
 
@@ -71,7 +73,7 @@ record Move(Operation operation, Action action) {
     if (operation.result() instanceof Result.Value(String value)) {
       mentioned.add(value);
     }
-    if (operation.action() instanceof Action.CompareAndSet(String expected, String _)) {
+    if (operation.action() instanceof Action.CompareAndSet(String expected, String unused)) {
       mentioned.add(expected);
     }
   }

@@ -32,7 +32,9 @@ final class RegisterModel {
       case Result.Value(String value) -> state.equals(Optional.of(value));
       case Result.Absent() -> state.isEmpty();
       case Result.Unknown() -> true;
-      case Result.Done(), Result.Mismatch(), Result.Failed() -> false;
+      case Result.Done() -> false;
+      case Result.Mismatch() -> false;
+      case Result.Failed() -> false;
     };
   }
 
@@ -44,7 +46,8 @@ final class RegisterModel {
       case Result.Mismatch() -> allow(state.isPresent() && !matches, state);
       case Result.Absent() -> allow(state.isEmpty(), state);
       case Result.Unknown() -> Optional.of(matches ? Optional.of(value) : state);
-      case Result.Value _, Result.Failed() -> Optional.empty();
+      case Result.Value unused -> Optional.empty();
+      case Result.Failed() -> Optional.empty();
     };
   }
 
@@ -53,7 +56,9 @@ final class RegisterModel {
       case Result.Done() -> allow(state.isPresent(), Optional.empty());
       case Result.Absent() -> allow(state.isEmpty(), state);
       case Result.Unknown() -> Optional.of(Optional.empty());
-      case Result.Value _, Result.Mismatch(), Result.Failed() -> Optional.empty();
+      case Result.Value unused -> Optional.empty();
+      case Result.Mismatch() -> Optional.empty();
+      case Result.Failed() -> Optional.empty();
     };
   }
 

@@ -61,7 +61,8 @@ public record SourcePatch(
       if (files.isEmpty() && killer.find()) {
         seed = OptionalLong.of(Long.parseLong(killer.group(1)));
       } else if (line.startsWith("+++ b/")) {
-        hunks = files.computeIfAbsent(line.substring("+++ b/".length()), _ -> new ArrayList<>());
+        hunks =
+            files.computeIfAbsent(line.substring("+++ b/".length()), unused -> new ArrayList<>());
         hunk = null;
       } else if (line.startsWith("@@")) {
         hunk = new Hunk(new ArrayList<>(), new ArrayList<>());

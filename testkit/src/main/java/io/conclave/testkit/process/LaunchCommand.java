@@ -80,6 +80,9 @@ public record LaunchCommand(List<String> words, String scheme) {
       words.addAll(List.of("env", "JAVA_OPTS=" + String.join(" ", options), launcher));
     } else {
       words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+      if (isJava25()) {
+        words.add("@" + projectRoot().resolve("deploy/java25.options"));
+      }
       words.add("@" + projectRoot().resolve("deploy/jvm.options"));
       words.addAll(options);
       words.addAll(classPath());
@@ -116,6 +119,9 @@ public record LaunchCommand(List<String> words, String scheme) {
   private static List<String> classPath() throws IOException {
     Path jar = projectRoot().resolve("node/target/node.jar");
     if (codeOf(RunningMember.class).endsWith(".jar") && Files.exists(jar)) {
+      if (!isJava25()) {
+        return List.of("-classpath", jar.toString());
+      }
       return List.of(
           "-XX:AOTCache=" + jar.resolveSibling("node.aot"),
           "-Xlog:aot=off",
@@ -126,6 +132,10 @@ public record LaunchCommand(List<String> words, String scheme) {
     String own =
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     return List.of("-classpath", own);
+  }
+
+  private static boolean isJava25() {
+    return Runtime.version().feature() >= 25;
   }
 
   /** Returns the {@code conclavectl} of this build, or the one beside {@code conclave.launcher}. */

@@ -96,7 +96,8 @@ final class LeaseTrial {
   private void expectResponsesWithFullDisks() {
     holders.forEach(LeaseHolder::stayConnected);
     boolean all = random.nextInt(3) == 0;
-    List<SimHost> full = cluster.up().stream().filter(_ -> all || random.nextBoolean()).toList();
+    List<SimHost> full =
+        cluster.up().stream().filter(unused -> all || random.nextBoolean()).toList();
     boolean needsElection = !all && full.stream().anyMatch(SimHost::leads);
     full.forEach(SimHost::fillDisk);
     writeFor(TTL_MICROS);

@@ -93,7 +93,8 @@ final class SimMember implements MemberPort {
         new PeerDirectory(
             new Origin(SimCluster.ID, host.id, host.disk().incarnation, boot, recovered.lastSeq()));
     this.peers = new SimPeers(host, life, directory, this);
-    this.repair = cluster.plan.trial().map(_ -> new SimRepair(host, life, directory, keySpace));
+    this.repair =
+        cluster.plan.trial().map(unused -> new SimRepair(host, life, directory, keySpace));
     this.loop =
         new MemberLoop(
             settings(host.id, cluster),
@@ -299,7 +300,7 @@ final class SimMember implements MemberPort {
 
   @Override
   public void save(Snapshot snapshot) {
-    host.values().ifPresent(_ -> ValueChecks.expectReadable(host, snapshot.tree()));
+    host.values().ifPresent(unused -> ValueChecks.expectReadable(host, snapshot.tree()));
     expectSameTree(snapshot.position(), snapshot.tree());
     journal.save(snapshot, host, this);
   }
@@ -391,7 +392,7 @@ final class SimMember implements MemberPort {
 
   @Override
   public void replace(KeySpace tree, LogPosition position) {
-    host.values().ifPresent(_ -> ValueChecks.expectReadable(host, tree));
+    host.values().ifPresent(unused -> ValueChecks.expectReadable(host, tree));
     expectSameTree(position, tree);
     keySpace.send(
         applied -> {
@@ -419,13 +420,13 @@ final class SimMember implements MemberPort {
     switch (input) {
       case Input.PeerMessage(MemberId from, RaftMessage message) ->
           cluster.promises.accepted(from, host.id, message);
-      case Input.Propose(long _, Proposal(var _, Proposal.Command(Bytes command)))
+      case Input.Propose(long unused, Proposal(var unused2, Proposal.Command(Bytes command)))
           when cluster.checker.isUnique(command) -> {
         if (!attempted.add(command)) {
           host.count(CountedEvent.PROPOSAL_REPEATED);
         }
       }
-      case Input.SnapshotGone _ -> host.count(CountedEvent.SNAPSHOT_GONE);
+      case Input.SnapshotGone unused -> host.count(CountedEvent.SNAPSHOT_GONE);
       default -> {}
     }
     reportAppended(core);
@@ -449,7 +450,7 @@ final class SimMember implements MemberPort {
           cluster.promises.overwrites(
               host.id, Math.max(hardState.term(), meta.position().term()), lastWritten);
         }
-        case Effect.DropSnapshot _ -> host.count(CountedEvent.SNAPSHOT_STALE);
+        case Effect.DropSnapshot unused -> host.count(CountedEvent.SNAPSHOT_STALE);
         case Effect.RoleChanged change when change.role() == Role.LEADER -> leads(change.term());
         default -> {}
       }

@@ -98,10 +98,10 @@ final class SimPeers implements PeerHandshakes.Effects {
         peer);
     return (lane, envelope) -> {
       switch (envelope.message()) {
-        case PeerMessage.Piece _ -> host.count(CountedEvent.MESSAGE_IN_PIECES);
+        case PeerMessage.Piece unused -> host.count(CountedEvent.MESSAGE_IN_PIECES);
         case PeerMessage.LeaseRequest request when request.renews() ->
             host.count(CountedEvent.RENEWAL_BYPASSED_LOG);
-        case PeerMessage.SnapshotGone _ -> host.count(CountedEvent.SNAPSHOT_GONE);
+        case PeerMessage.SnapshotGone unused -> host.count(CountedEvent.SNAPSHOT_GONE);
         default -> {}
       }
       boolean entries = lane == PeerLane.BULK && host.leads() && holdsEntries(envelope);
@@ -114,8 +114,9 @@ final class SimPeers implements PeerHandshakes.Effects {
    */
   private static boolean holdsEntries(PeerEnvelope envelope) {
     return switch (envelope.message()) {
-      case PeerMessage.Piece _ -> true;
-      case PeerMessage.Raft(RaftMessage.AppendEntries append, _) -> !append.entries().isEmpty();
+      case PeerMessage.Piece unused -> true;
+      case PeerMessage.Raft(RaftMessage.AppendEntries append, var unused) ->
+          !append.entries().isEmpty();
       default -> false;
     };
   }

@@ -27,7 +27,7 @@ final class SimRepair {
             keySpace::tree,
             () -> true,
             () -> new TreeSet<>(keySpace.tree().membership().members().keySet()),
-            _ -> {
+            unused -> {
               throw new SafetyViolation(host + " discards history that its peers could repair");
             });
     this.repair = new ValueRepair(member, SCRUB_BYTES_PER_SECOND, host.random());

@@ -119,7 +119,8 @@ final class SimValueDisk implements ValueDisk {
         host.count(CountedEvent.VALUE_DIRECTORY_REVERTED);
       }
       files.compute(
-          number, (_, _) -> leftOrNull == null ? null : leftOrNull.afterPowerLoss(random));
+          number,
+          (unused, unused2) -> leftOrNull == null ? null : leftOrNull.afterPowerLoss(random));
     }
     durableFiles.clear();
     durableFiles.putAll(files);

@@ -97,8 +97,8 @@ final class Twins {
           deleted.count() == 0 ? new Result.Absent() : new Result.Done();
       case KeyResult.Found found ->
           found.keys().isEmpty() ? new Result.Absent() : new Result.Mismatch();
-      case KeyResult.Decided _, KeyResult.Deferred _ ->
-          throw new SafetyViolation("answered " + result);
+      case KeyResult.Decided unused -> throw new SafetyViolation("answered " + result);
+      case KeyResult.Deferred unused -> throw new SafetyViolation("answered " + result);
     };
   }
 

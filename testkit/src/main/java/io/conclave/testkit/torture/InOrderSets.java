@@ -81,7 +81,7 @@ final class InOrderSets implements Workload {
   public List<String> violations() {
     Map<String, List<Addition>> byDirectory = new TreeMap<>();
     for (Addition addition : additions) {
-      byDirectory.computeIfAbsent(addition.directory(), _ -> new ArrayList<>()).add(addition);
+      byDirectory.computeIfAbsent(addition.directory(), unused -> new ArrayList<>()).add(addition);
     }
     List<String> violations = new ArrayList<>();
     byDirectory.forEach(
@@ -140,13 +140,13 @@ final class InOrderSets implements Workload {
     Map<String, List<String>> stored = new TreeMap<>();
     WireRequest get = WireRequest.get("/v2/keys" + directory + "?quorum=true&sorted=true");
     try (var connections = new MemberConnections(members, timeout)) {
-      JsonResponse response = connections.exchangeWithRetries(_ -> get);
+      JsonResponse response = connections.exchangeWithRetries(unused -> get);
       if (!response.isDone() && !response.isError(JsonResponse.KEY_NOT_FOUND)) {
         throw new IOException(response.toString());
       }
       for (JsonNode node : response.body().path("node").path("nodes")) {
         stored
-            .computeIfAbsent(node.path("key").asText(), _ -> new ArrayList<>())
+            .computeIfAbsent(node.path("key").asText(), unused -> new ArrayList<>())
             .add(node.path("value").asText());
       }
     }

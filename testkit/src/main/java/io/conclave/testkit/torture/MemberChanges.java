@@ -86,7 +86,7 @@ final class MemberChanges {
     WireRequest request = withPeerUrl("PUT", PATH + "/" + id, peerUrl);
     repeat(
         "update the member " + id,
-        _ -> Optional.of(send(via, request).status()).filter(Set.of(204, 409)::contains));
+        unused -> Optional.of(send(via, request).status()).filter(Set.of(204, 409)::contains));
   }
 
   void forgetRemovals() {

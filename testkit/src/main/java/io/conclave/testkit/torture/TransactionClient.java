@@ -107,8 +107,9 @@ final class TransactionClient implements Runnable {
     String value =
         switch (action) {
           case Action.Set(String set) -> set;
-          case Action.CompareAndSet(String _, String set) -> set;
-          case Action.Read _, Action.Delete _ -> "";
+          case Action.CompareAndSet(String unused, String set) -> set;
+          case Action.Read unused -> "";
+          case Action.Delete unused -> "";
         };
     if (result instanceof Result.Done) {
       ledger.applied(group, value, response.revision());
@@ -123,14 +124,15 @@ final class TransactionClient implements Runnable {
   private Result result(KeyGroup group, Action action, V3Response response) {
     JsonNode body = response.body();
     return switch (action) {
-      case Action.Read _ -> read(body).<Result>map(Result.Value::new).orElseGet(Result.Absent::new);
-      case Action.Set _ -> new Result.Done();
-      case Action.CompareAndSet _ when body.path("succeeded").asBoolean() -> new Result.Done();
-      case Action.CompareAndSet _ ->
+      case Action.Read unused ->
+          read(body).<Result>map(Result.Value::new).orElseGet(Result.Absent::new);
+      case Action.Set unused -> new Result.Done();
+      case Action.CompareAndSet unused when body.path("succeeded").asBoolean() -> new Result.Done();
+      case Action.CompareAndSet unused ->
           read(body.path("responses").path(0).path("response_range")).isPresent()
               ? new Result.Mismatch()
               : new Result.Absent();
-      case Action.Delete _ -> {
+      case Action.Delete unused -> {
         int deleted = body.path("deleted").asInt();
         if (deleted != 0 && deleted != KeyGroup.SIZE) {
           registers.violate("a deletion of " + group + " removed " + deleted + " keys");

@@ -92,7 +92,7 @@ final class V3Watches implements Workload {
         if (!write.isOk()) {
           return Optional.of("the last v3 write failed: " + write);
         }
-        V3Response read = V3Response.of(connections.exchangeWithRetries(_ -> group.range("")));
+        V3Response read = V3Response.of(connections.exchangeWithRetries(unused -> group.range("")));
         if (read.revision() == write.revision()) {
           KeyGroup.Entry.ofRange(read.body()).stream()
               .findFirst()

@@ -106,7 +106,9 @@ public final class Etcdctl {
       } catch (IOException endedEarly) {
         // The command did not read its input. Its outcome shows why.
       }
-      assertTrue(process.waitFor(ProcessCluster.PATIENCE), "etcdctl did not end: " + words);
+      assertTrue(
+          process.waitFor(ProcessCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS),
+          "etcdctl did not end: " + words);
       return new Outcome(process.exitValue(), out.get(), err.get());
     } finally {
       process.destroyForcibly();

@@ -45,10 +45,10 @@ final class JdkSearchTest {
 
   @Test
   void anOlderOneDoesNotSuitWhoeverNamesIt() throws Exception {
-    Path old = jdk("old", "24.0.2");
+    Path old = jdk("old", "20.0.2");
     assertEquals(ofBuild.toString(), found("jdk.properties", old));
     assertEquals("no", suits(old));
-    assertEquals("yes", suits(ofUser));
+    assertEquals("yes", suits(jdk("oldest", "21.0.10")));
   }
 
   @Test

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Damages the value files of real processes. */
+@SuppressWarnings("try") // some resources exist only to be closed
 class DamagedValuesTest {
   private static final int KEYS = 60;
   private static final String[] FLAGS = {"--snapshot-count", "20"};
@@ -133,7 +134,7 @@ class DamagedValuesTest {
   @Test
   @Tag("campaign")
   void aFollowerRepairsWhatWasDamagedWhileItWasDown() throws Exception {
-    try (var _ = form(3)) {
+    try (var unused = form(3)) {
       StoredTree written = fill();
       for (Harm harm : Harm.values()) {
         MemberProcess follower =
@@ -156,7 +157,7 @@ class DamagedValuesTest {
   @Test
   @Tag("campaign")
   void theLeaderRepairsWhatIsDamagedWhileItRuns() throws Exception {
-    try (var _ = form(3)) {
+    try (var unused = form(3)) {
       StoredTree written = fill();
       MemberProcess leader = cluster.awaitLeader();
       for (Harm harm : Harm.values()) {
@@ -180,7 +181,7 @@ class DamagedValuesTest {
   @Test
   @Tag("campaign")
   void aSingleMemberListsTheKeysOfATruncatedOrMissingFile() throws Exception {
-    try (var _ = form(1)) {
+    try (var unused = form(1)) {
       fill();
       MemberProcess member = cluster.member(1);
       for (Harm harm : List.of(Harm.TRUNCATED, Harm.MISSING)) {
@@ -202,7 +203,7 @@ class DamagedValuesTest {
   @Test
   @Tag("slow")
   void aSingleMemberNamesTheKeyAndRecoversAfterAWriteAndACompaction() throws Exception {
-    try (var _ = form(1)) {
+    try (var unused = form(1)) {
       fill();
       MemberProcess member = cluster.member(1);
       Harm.FLIPPED.doTo(member);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Gives a real member other data, with valid checksums, and watches the cluster correct it. */
 @Tag("campaign")
+@SuppressWarnings("try") // some resources exist only to be closed
 class DifferingMemberTest {
   private static final String KEY = "/v2/keys/balance";
   private static final String RIGHT = "amount-1000";
@@ -41,7 +42,7 @@ class DifferingMemberTest {
   void aMemberThatDiffersGetsTheMajoritysDataAsFollowerAndAsLeader() throws Exception {
     var command = LaunchCommand.member(List.of("-Dconclave.raft.snapshot.growth-max=0"));
     cluster = ProcessCluster.prepare(command, 3, home);
-    try (var _ = cluster) {
+    try (var unused = cluster) {
       cluster.form(SNAPSHOTS);
       MemberProcess member = cluster.others(cluster.awaitLeader()).getFirst();
       send(member, WireRequest.form("PUT", KEY, "value=" + RIGHT));

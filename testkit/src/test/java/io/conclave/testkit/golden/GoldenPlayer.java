@@ -145,7 +145,8 @@ final class GoldenPlayer implements AutoCloseable {
 
   private Played exchange(GoldenStep.Exchange step, boolean differs) throws IOException {
     Request request = step.request();
-    Optional<Duration> limit = request.timeout().filter(_ -> step.answer().isTimeout() != differs);
+    Optional<Duration> limit =
+        request.timeout().filter(unused -> step.answer().isTimeout() != differs);
     Instant sent = server.now();
     WireResponse response;
     try {

@@ -261,8 +261,8 @@ final class LinearizabilityCheckerTest {
   private static Result resultOf(Optional<String> state, Action action) {
     return switch (action) {
       case Action.Read() -> state.<Result>map(Result.Value::new).orElse(ABSENT);
-      case Action.Set _ -> DONE;
-      case Action.CompareAndSet(String expected, String _) ->
+      case Action.Set unused -> DONE;
+      case Action.CompareAndSet(String expected, String unused) ->
           state.isEmpty() ? ABSENT : state.get().equals(expected) ? DONE : MISMATCH;
       case Action.Delete() -> state.isEmpty() ? ABSENT : DONE;
     };
@@ -272,8 +272,9 @@ final class LinearizabilityCheckerTest {
     Result result =
         switch (operation.action()) {
           case Action.Read() -> random.nextBoolean() ? ABSENT : value("v" + random.nextInt(3));
-          case Action.Set _ -> operation.result();
-          case Action.CompareAndSet _ -> List.of(DONE, ABSENT, MISMATCH).get(random.nextInt(3));
+          case Action.Set unused -> operation.result();
+          case Action.CompareAndSet unused ->
+              List.of(DONE, ABSENT, MISMATCH).get(random.nextInt(3));
           case Action.Delete() -> random.nextBoolean() ? ABSENT : DONE;
         };
     long returned = operation.isUnknown() ? 1_000_000 : operation.returned();

@@ -100,10 +100,10 @@ final class LossyRegister {
   private Result result(Action action) {
     return switch (action) {
       case Action.Read() -> state.<Result>map(Result.Value::new).orElse(new Result.Absent());
-      case Action.Set _ -> new Result.Done();
-      case Action.CompareAndSet(String expected, String _) when state.isPresent() ->
+      case Action.Set unused -> new Result.Done();
+      case Action.CompareAndSet(String expected, String unused) when state.isPresent() ->
           state.get().equals(expected) ? new Result.Done() : new Result.Mismatch();
-      case Action.CompareAndSet _ -> new Result.Absent();
+      case Action.CompareAndSet unused -> new Result.Absent();
       case Action.Delete() -> state.isPresent() ? new Result.Done() : new Result.Absent();
     };
   }

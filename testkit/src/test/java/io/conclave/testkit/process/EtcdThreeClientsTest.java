@@ -55,6 +55,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests real etcd 3 clients against three members that serve both APIs. */
 @Tag("slow")
+@SuppressWarnings("try") // some resources exist only to be closed
 class EtcdThreeClientsTest {
   private static final Path SCRIPT = Path.of("src/test/resources/scripts/both-apis");
 
@@ -120,7 +121,7 @@ class EtcdThreeClientsTest {
       long lease = leases.grant(5).get(1, TimeUnit.MINUTES).getID();
       long other = leases.grant(600).get(1, TimeUnit.MINUTES).getID();
       CountDownLatch renewals = new CountDownLatch(3);
-      try (var _ = leases.keepAlive(lease, Observers.observer(one -> renewals.countDown()))) {
+      try (var unused = leases.keepAlive(lease, Observers.observer(one -> renewals.countDown()))) {
         Lock locks = client.getLockClient();
         ByteSequence key = locks.lock(bytes("jetcd"), lease).get(1, TimeUnit.MINUTES).getKey();
         CompletableFuture<LockResponse> waiting = locks.lock(bytes("jetcd"), other);

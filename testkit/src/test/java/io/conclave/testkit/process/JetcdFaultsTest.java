@@ -34,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests what a jetcd client sees while the leader is killed or isolated. */
 @Tag("slow")
 @Timeout(180)
+@SuppressWarnings("try") // some resources exist only to be closed
 final class JetcdFaultsTest {
   private static final ByteSequence KEY = bytes("/key");
 
@@ -76,7 +77,8 @@ final class JetcdFaultsTest {
     awaitEvents(seen, 0, put(writer, "first"));
 
     long compacted;
-    try (var _ = leader.cutClients()) { // the watch must not resume before the compaction arrives
+    try (var unused =
+        leader.cutClients()) { // the watch must not resume before the compaction arrives
       leader.kill();
       etcd.awaitLeader();
       put(writer, "missed");
@@ -95,7 +97,7 @@ final class JetcdFaultsTest {
     KV majority = clientOf(etcd.followers().getFirst()).getKVClient();
     put(isolated, "old");
 
-    try (var _ = etcd.isolate(leader)) {
+    try (var unused = etcd.isolate(leader)) {
       var write = isolated.put(bytes("/unacknowledged"), bytes("1"));
       etcd.awaitLeader();
       put(majority, "new");
@@ -116,7 +118,7 @@ final class JetcdFaultsTest {
     long lease = send(() -> client.getLeaseClient().grant(1000)).getID();
     send(() -> keys.put(KEY, bytes("held"), PutOption.builder().withLeaseId(lease).build()));
 
-    try (var _ = etcd.isolate(leader)) {
+    try (var unused = etcd.isolate(leader)) {
       for (int i = 0; i < 3; i++) {
         etcd.advanceTime(Duration.ofSeconds(600));
         assertEquals(1000, send(() -> client.getLeaseClient().keepAliveOnce(lease)).getTTL());

@@ -166,7 +166,7 @@ class KilledEtcdTest {
     KeySpace tree =
         EtcdDirectory.at(etcd.dataDirectory(), Optional.empty())
             .orElseThrow()
-            .read(new ImportOptions(false, Optional.empty(), home, _ -> {}))
+            .read(new ImportOptions(false, Optional.empty(), home, unused -> {}))
             .tree();
     List<String> lines = new ArrayList<>();
     long compacted = tree.changes().compacted();

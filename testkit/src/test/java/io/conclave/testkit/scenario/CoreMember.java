@@ -142,12 +142,12 @@ final class CoreMember {
       case Effect.RoleChanged change -> say(TraceText.of(change));
       case Effect.MembershipChanged(var membership) ->
           say("configured " + TraceText.of(membership));
-      case Effect.ReadConfirmed(long _, var index) -> say("may serve reads at " + index);
+      case Effect.ReadConfirmed(long unused, var index) -> say("may serve reads at " + index);
       case Effect.ProposalRefused(var request, var term, var why) ->
           say("refused request %d of term %d: %s".formatted(request.counter(), term, why));
       case Effect.TakeSnapshot() -> takeSnapshot();
       case Effect.InstallSnapshot(var meta) -> say("installed snapshot " + meta.position());
-      case Effect.OnBacklog _ -> throw new AssertionError("scenarios have no backlog");
+      case Effect.OnBacklog unused -> throw new AssertionError("scenarios have no backlog");
       case Effect.DropSnapshot(var meta) -> say("dropped snapshot " + meta.position());
       case Effect.OfferSnapshot(var peer, var meta) -> cluster.offer(id, peer, meta);
     }

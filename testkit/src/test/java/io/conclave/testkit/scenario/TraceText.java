@@ -51,7 +51,7 @@ final class TraceText {
       case TimeoutNow ignored -> "";
       case ForwardedProposals forwarded ->
           forwarded.proposals().getFirst().content()
-                  instanceof Proposal.Change(var change, boolean _)
+                  instanceof Proposal.Change(var change, boolean unused)
               ? " " + of(change)
               : " count=" + forwarded.proposals().size();
       case ForwardRefused refused ->

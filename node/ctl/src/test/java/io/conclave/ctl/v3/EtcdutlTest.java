@@ -124,7 +124,7 @@ final class EtcdutlTest {
   }
 
   private ImportOptions options() {
-    return EtcdImport.options(false, Optional.empty(), home, _ -> {});
+    return EtcdImport.options(false, Optional.empty(), home, unused -> {});
   }
 
   private void restore(String flags) throws Failure {
