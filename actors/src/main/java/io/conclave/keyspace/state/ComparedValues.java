@@ -31,11 +31,12 @@ public final class ComparedValues {
   ComparedValues() {}
 
   /** Whether a v3 operation may read the disk to compare or to sort, in either branch. */
-  public static boolean mayRead(KeySpace tree, KeyOperation operation) {
+  public static boolean mayRead(ReadView tree, KeyOperation operation) {
     return switch (operation) {
-      case Range range -> sortsLargeValues(tree.root(), range);
+      case Range range -> sortsLargeValues(KeySpace.behind(tree).root(), range);
       case Txn txn ->
-          txn.compares().stream().anyMatch(each -> comparesLargeValues(tree.root(), each))
+          txn.compares().stream()
+                  .anyMatch(each -> comparesLargeValues(KeySpace.behind(tree).root(), each))
               || txn.success().stream().anyMatch(each -> mayRead(tree, each))
               || txn.failure().stream().anyMatch(each -> mayRead(tree, each));
       default -> false;
@@ -43,9 +44,9 @@ public final class ComparedValues {
   }
 
   /** Whether a v3 operation may read the disk to sort, in either branch. */
-  public static boolean maySort(KeySpace tree, KeyOperation operation) {
+  public static boolean maySort(ReadView tree, KeyOperation operation) {
     return switch (operation) {
-      case Range range -> sortsLargeValues(tree.root(), range);
+      case Range range -> sortsLargeValues(KeySpace.behind(tree).root(), range);
       case Txn txn ->
           txn.success().stream().anyMatch(each -> maySort(tree, each))
               || txn.failure().stream().anyMatch(each -> maySort(tree, each));
@@ -57,9 +58,10 @@ public final class ComparedValues {
    * Whether a command compares the order of large values. Only such a command can fail because a
    * value is damaged: for equality, the length and the checksum are enough.
    */
-  public static boolean ordersLargeValues(KeySpace tree, Command command) {
+  public static boolean ordersLargeValues(ReadView tree, Command command) {
     return !allValueComparisons(
-        command, each -> isEquality(each) || !comparesLargeValues(tree.root(), each));
+        command,
+        each -> isEquality(each) || !comparesLargeValues(KeySpace.behind(tree).root(), each));
   }
 
   /**
@@ -67,11 +69,11 @@ public final class ComparedValues {
    *
    * @throws UnreadableValue with the key, if one of them can't be read
    */
-  public static void readOrdered(KeySpace tree, Command command) {
+  public static void readOrdered(ReadView tree, Command command) {
     allValueComparisons(
         command,
         compare -> {
-          FlatWalk walk = new FlatWalk(tree.root(), compare.keys());
+          FlatWalk walk = new FlatWalk(KeySpace.behind(tree).root(), compare.keys());
           while (!isEquality(compare) && walk.next()) {
             try {
               Value value = walk.file().content();

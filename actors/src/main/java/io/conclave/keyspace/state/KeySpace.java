@@ -54,11 +54,12 @@ import java.util.zip.CRC32C;
  * stamps produce equal key spaces on every member.
  *
  * <p>Any thread may read any version. {@link #apply} applies one command and returns the next
- * version; a {@link #batch} applies several at less cost.
+ * version; a {@link #batch} applies several at less cost. The v3 services get only a {@link
+ * ReadView} or a {@link ClientView}.
  *
  * @see "spec v2-keys §5 to §14"
  */
-public final class KeySpace {
+public final class KeySpace implements ClientView {
   /** Maximum number of nodes that one {@link Command.Sync} expires. */
   public static final int EXPIRE_MAX = 1000;
 
@@ -260,11 +261,7 @@ public final class KeySpace {
     return new Lookup.Found(new KeyEvent(KeyEvent.Action.GET, view, null, index, false, false));
   }
 
-  /**
-   * Carries out a v3 range, or a transaction without changes. The result has no deferred parts.
-   *
-   * @param operation one that {@link KeyOperation#isRead}
-   */
+  @Override
   public Outcome read(KeyOperation operation) {
     require(operation.isRead(), "the operation is not read-only");
     long revision = revision();
@@ -295,15 +292,12 @@ public final class KeySpace {
     return (int) hash.getValue();
   }
 
-  /** Returns the store index, which rises by one for each change of a key or of the cluster. */
+  @Override
   public long index() {
     return index;
   }
 
-  /**
-   * The current revision of v3. It equals the {@link #index}, except after a write of several keys:
-   * that write takes one index for each key, and its revision is the first of them.
-   */
+  @Override
   public long revision() {
     return commandVersion() >= KeySpaceBatch.REVISION_VERSION ? changes.revisionAt(index) : index;
   }
@@ -376,6 +370,7 @@ public final class KeySpace {
     return treeBytes() - largeValueBytes();
   }
 
+  @Override
   public StorageState storage() {
     return cluster.storage();
   }
@@ -387,6 +382,7 @@ public final class KeySpace {
         : storage().times().revisionAt(clusterTime);
   }
 
+  @Override
   public Optional<Lease> lease(long id) {
     return Optional.ofNullable(leases.findOrNull(id));
   }
@@ -396,6 +392,7 @@ public final class KeySpace {
     return root.keys();
   }
 
+  @Override
   public KeyBrowser browser() {
     return new TreeBrowser(root, leases);
   }
@@ -404,7 +401,7 @@ public final class KeySpace {
     return leases.size();
   }
 
-  /** Returns all leases, ordered by id. */
+  @Override
   public Iterable<Lease> allLeases() {
     return leases;
   }
@@ -414,17 +411,12 @@ public final class KeySpace {
     return history;
   }
 
-  /** Returns the v3 change history, for watches and for reads at older revisions. */
+  @Override
   public ChangeHistory changes() {
     return changes;
   }
 
-  /**
-   * Reconstructs the v3 keys in {@code ranges} at a revision that {@link #canReadAt} allows. It may
-   * block on the disk.
-   *
-   * @return empty if the work needs more heap than {@code heapBytesMax}
-   */
+  @Override
   public Optional<OldKeys> keysAt(long revision, List<KeyRange> ranges, long heapBytesMax) {
     require(revision <= index && canReadAt(revision), "revision %d can't be read", revision);
     return changes.keysAt(revision, ranges, root, heapBytesMax);
@@ -440,17 +432,17 @@ public final class KeySpace {
         : Optional.empty();
   }
 
-  /** Searches the history, which must be a {@link PagedHistory}. It may block on the disk. */
+  @Override
   public ChangeSearch.Result searchChanges(ChangeSearch.Query query) {
     return ChangeSearch.run((PagedHistory) changes, root, query);
   }
 
-  /** Sums the sizes of keys and of their history by prefix. It may block on the disk. */
+  @Override
   public UsageSearch.Result searchUsage(UsageSearch.Query query) {
     return UsageSearch.run(changes, root, query);
   }
 
-  /** Whether the keys at {@code revision} can still be read. */
+  @Override
   public boolean canReadAt(long revision) {
     return revision == revision() || changes.reaches(revision);
   }
@@ -478,7 +470,7 @@ public final class KeySpace {
     return earliest == Deadline.NEVER ? OptionalLong.empty() : OptionalLong.of(earliest);
   }
 
-  /** Returns the clock from which the deadlines of leases are computed. */
+  @Override
   public LeaseClock leaseClock() {
     return leases.clock();
   }
@@ -522,7 +514,7 @@ public final class KeySpace {
     return cluster.isFounding(wanted) && cluster.hasQuorumPublished();
   }
 
-  /** Explains to a client which members keep {@link #commandVersion} below {@code wanted}. */
+  @Override
   public String unsupportedVersionMessage(int wanted) {
     return "not possible yet: every member has to run a version of Conclave that supports this"
         + " request, but "
@@ -530,15 +522,12 @@ public final class KeySpace {
         + "; start, upgrade or remove these members";
   }
 
-  /** Returns the users, the roles and whether auth is enabled. They are not stored as keys. */
+  @Override
   public AuthState auth() {
     return auth;
   }
 
-  /**
-   * Whether {@code caller} may execute a v3 command. To check a read, wrap it in a {@link
-   * Command.Operate}.
-   */
+  @Override
   public boolean allows(Caller caller, Command command) {
     return rights().allow(new Command.WithCaller(caller, false, false, command));
   }
@@ -552,7 +541,7 @@ public final class KeySpace {
     return node == null || (node.isDirectory() ? rights.readsBelow() : rights.readsKey());
   }
 
-  /** Whether {@code caller} may read all keys of a lease; true if there is no such lease. */
+  @Override
   public boolean allowsKeysOf(Caller caller, long lease) {
     return !auth.isEnabled() || rights().allowKeysOfLease(caller, lease, false);
   }
@@ -600,6 +589,11 @@ public final class KeySpace {
   @Override
   public int hashCode() {
     return storedHeader().hashCode();
+  }
+
+  /** Gives the estimates in this package the tree behind a view. */
+  static KeySpace behind(ReadView view) {
+    return (KeySpace) view;
   }
 
   Directory root() {

@@ -59,9 +59,9 @@ public final class PastReads {
   }
 
   /** Like {@link ResultSize#sortBytes}, for an operation that also reads older revisions. */
-  public static long sortBytes(KeySpace tree, KeyOperation operation, Map<Long, OldKeys> trees) {
+  public static long sortBytes(ReadView tree, KeyOperation operation, Map<Long, OldKeys> trees) {
     return trees.values().stream()
-        .mapToLong(old -> ResultSize.sortBytes(tree.withKeys(old), operation))
+        .mapToLong(old -> ResultSize.sortBytes(KeySpace.behind(tree).withKeys(old), operation))
         .reduce(ResultSize.sortBytes(tree, without(operation)), Math::max);
   }
 

@@ -23,13 +23,13 @@ public final class ResultSize {
    *
    * @param bytesMax counting stops above this size
    */
-  public static long scannedBytes(KeySpace tree, KeyOperation operation, long bytesMax) {
+  public static long scannedBytes(ReadView tree, KeyOperation operation, long bytesMax) {
     long bytes = 0;
     if (operation instanceof Range range) {
-      bytes = RangeReader.scannedBytes(tree.root(), range, bytesMax);
+      bytes = RangeReader.scannedBytes(KeySpace.behind(tree).root(), range, bytesMax);
     } else if (operation instanceof Txn txn) {
       for (Compare compare : txn.compares()) {
-        bytes += RangeReader.bytes(tree.root(), compare.keys(), bytesMax - bytes);
+        bytes += RangeReader.bytes(KeySpace.behind(tree).root(), compare.keys(), bytesMax - bytes);
       }
       for (List<KeyOperation> branch : List.of(txn.success(), txn.failure())) {
         for (KeyOperation each : branch) {
@@ -41,15 +41,15 @@ public final class ResultSize {
   }
 
   /** Returns the heap needed to sort the ranges of an operation, which happens one at a time. */
-  public static long sortBytes(KeySpace tree, KeyOperation operation) {
+  public static long sortBytes(ReadView tree, KeyOperation operation) {
     return switch (operation) {
-      case Range range -> RangeReader.sortBytes(tree.root(), range);
+      case Range range -> RangeReader.sortBytes(KeySpace.behind(tree).root(), range);
       case Txn txn -> Math.max(sortBytes(tree, txn.success()), sortBytes(tree, txn.failure()));
       default -> 0;
     };
   }
 
-  private static long sortBytes(KeySpace tree, List<KeyOperation> branch) {
+  private static long sortBytes(ReadView tree, List<KeyOperation> branch) {
     return branch.stream().mapToLong(each -> sortBytes(tree, each)).max().orElse(0);
   }
 

@@ -10,6 +10,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.log.Causes;
@@ -240,7 +241,7 @@ public final class AccessControl {
   }
 
   /** Whether the permissions in {@code tree} count, but this member has been cut off too long. */
-  public boolean isCutOff(KeySpace tree) {
+  public boolean isCutOff(ClientView tree) {
     return applies && tree.auth().isEnabled() && isCutOff();
   }
 

@@ -11,7 +11,7 @@ import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.lease.Lease;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.net.grpc.BrowseKeysRequest;
 import io.conclave.net.grpc.BrowseKeysResponse;
 import io.conclave.net.grpc.BrowseLeasesRequest;
@@ -83,14 +83,14 @@ public final class BrowseCalls {
 
   /** Builds one response. */
   private final class Listing {
-    private final KeySpace tree;
+    private final ClientView tree;
     private final Caller caller;
     private final KeyBrowser browser;
     private final KeyRanges readable;
     private final long now = keys.clusterTime();
     private long bytes;
 
-    Listing(KeySpace tree, Caller caller, KeyRanges readable) {
+    Listing(ClientView tree, Caller caller, KeyRanges readable) {
       this.tree = tree;
       this.caller = caller;
       this.browser = tree.browser();

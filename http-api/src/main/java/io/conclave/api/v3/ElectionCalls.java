@@ -7,7 +7,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ReadView;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.CampaignRequest;
 import io.conclave.net.grpc.CampaignResponse;
@@ -112,7 +112,7 @@ public final class ElectionCalls implements Calls {
                         .orElseThrow(() -> new Refused(EtcdError.ELECTION_NO_LEADER.status()))));
   }
 
-  static Optional<Message> leader(KeySpace tree, Bytes name, ReplyHeader header) {
+  static Optional<Message> leader(ReadView tree, Bytes name, ReplyHeader header) {
     Optional<KeyValue> first = LockQueue.first(tree, name);
     return first.map(
         one -> new LeaderResponse().header(header.at(tree.revision())).kv(KeyMessages.of(one)));

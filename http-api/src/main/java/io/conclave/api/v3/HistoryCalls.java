@@ -9,7 +9,7 @@ import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
@@ -119,7 +119,7 @@ public final class HistoryCalls {
         request.values());
   }
 
-  private Reply changes(KeySpace tree, ChangeSearch.Query query) {
+  private Reply changes(ClientView tree, ChangeSearch.Query query) {
     if (!(tree.changes() instanceof PagedHistory history)) {
       return EtcdError.REFUSED_PLAIN.reply(
           tree.unsupportedVersionMessage(KeySpaceBatch.VALUE_FILES_VERSION));
@@ -202,7 +202,7 @@ public final class HistoryCalls {
     };
   }
 
-  private Reply revisionAt(KeySpace tree, long time) {
+  private Reply revisionAt(ClientView tree, long time) {
     OptionalLong revision = ChangeSearch.revisionAt(tree.changes(), time, tree.revision());
     if (revision.isEmpty()) {
       return EtcdError.UNKNOWN_TIME.reply(Instant.ofEpochMilli(time));

@@ -9,8 +9,8 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.PastReads;
+import io.conclave.keyspace.state.ReadView;
 import io.conclave.keyspace.state.ResultSize;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.CompactionRequest;
@@ -88,7 +88,7 @@ public final class KeyCalls implements Calls {
    * newer tree.
    */
   private CompletionStage<Reply> run(
-      Credentials from, KeySpace tree, Message request, KeyOperation operation, boolean confirmed) {
+      Credentials from, ReadView tree, Message request, KeyOperation operation, boolean confirmed) {
     CompletionStage<Reply> first = run(from, tree, operation, confirmed);
     if (!operation.isRead() || request.encodedBytes() > ResponseBudget.SMALL_BYTES) {
       return first;
@@ -139,7 +139,7 @@ public final class KeyCalls implements Calls {
 
   /** Carries out a read, or a write that also reads older revisions. */
   private CompletionStage<Reply> run(
-      Credentials from, KeySpace tree, KeyOperation operation, boolean confirmed) {
+      Credentials from, ReadView tree, KeyOperation operation, boolean confirmed) {
     NavigableMap<Long, List<KeyRange>> past = PastReads.ranges(operation);
     if (past.isEmpty()) {
       return scheduler.current(
@@ -159,7 +159,7 @@ public final class KeyCalls implements Calls {
   }
 
   private CompletionStage<Reply> runWithPast(
-      Credentials from, KeySpace tree, KeyOperation operation, Map<Long, OldKeys> trees) {
+      Credentials from, ReadView tree, KeyOperation operation, Map<Long, OldKeys> trees) {
     long oldTreeBytes = trees.values().stream().mapToLong(OldKeys::heapBytes).sum();
     KeyOperation present = PastReads.without(operation);
     UnaryOperator<KeyResult> withPast = PastReads.read(operation, trees);

@@ -9,7 +9,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.lease.Lease;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
@@ -131,7 +131,7 @@ public final class LeaseCalls implements Calls {
             : TO_LIST.isGranted(tree, caller);
   }
 
-  private Message timeToLive(KeySpace tree, LeaseTimeToLiveRequest request) {
+  private Message timeToLive(ClientView tree, LeaseTimeToLiveRequest request) {
     long id = request.id();
     var message = new LeaseTimeToLiveResponse().header(header.at(tree.revision())).id(id);
     Optional<Lease> found = tree.lease(id);
@@ -171,7 +171,7 @@ public final class LeaseCalls implements Calls {
   }
 
   /** Returns the leases that have no key that is hidden from {@code caller}. */
-  static Stream<Lease> visible(KeySpace tree, Caller caller) {
+  static Stream<Lease> visible(ClientView tree, Caller caller) {
     Stream<Lease> all = StreamSupport.stream(tree.allLeases().spliterator(), false);
     return Permission.toRead(KeyRange.ALL).isGranted(tree, caller)
         ? all
@@ -179,7 +179,7 @@ public final class LeaseCalls implements Calls {
   }
 
   /** Lists the visible leases. As in etcd, the one that expires next comes first. */
-  private Message list(KeySpace tree, Caller caller) {
+  private Message list(ClientView tree, Caller caller) {
     List<Lease> all =
         visible(tree, caller)
             .sorted(Comparator.comparingLong(tree.leaseClock()::deadline))

@@ -19,7 +19,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ReadView;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply.Refused;
@@ -184,7 +184,7 @@ final class LockQueue {
     Caller caller = reads.caller(from); // the token may expire during the wait
     while (true) {
       // The newest tree holds all keys that were created before this client's.
-      KeySpace tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
+      ReadView tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
       if (find(tree, get(entry.key), entry.revision).isEmpty()) {
         throw refused(EtcdError.LEASE_NOT_FOUND.message());
       }
@@ -212,7 +212,7 @@ final class LockQueue {
   }
 
   /** Returns the key of the current lock holder or leader, if there is one. */
-  static Optional<KeyValue> first(KeySpace tree, Bytes name) {
+  static Optional<KeyValue> first(ReadView tree, Bytes name) {
     return find(tree, one(name, Order.ASCEND, Bounds.NONE), 0);
   }
 
@@ -231,7 +231,7 @@ final class LockQueue {
   /**
    * @param created the required create revision, or 0 for any
    */
-  private static Optional<KeyValue> find(KeySpace tree, Range range, long created) {
+  private static Optional<KeyValue> find(ReadView tree, Range range, long created) {
     KeyResult found = ((Outcome.Operated) tree.read(range)).result();
     return ((KeyResult.Found) found)
         .keys().stream()

@@ -3,7 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.api.v3.Reads.Permission;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ReadView;
 import io.conclave.net.grpc.LeaderRequest;
 import io.conclave.net.grpc.LeaderResponse;
 import io.conclave.net.grpc.LongReply.Refused;
@@ -70,7 +70,7 @@ final class Observation implements StreamedCall {
 
   private Optional<Message> changedLeader(Bytes election) {
     try {
-      KeySpace tree = reads.newest(caller, Permission.toRead(LockQueue.all(election)));
+      ReadView tree = reads.newest(caller, Permission.toRead(LockQueue.all(election)));
       Optional<Message> leader =
           ElectionCalls.leader(tree, election, header)
               .filter(found -> revision(found) != sentRevision);

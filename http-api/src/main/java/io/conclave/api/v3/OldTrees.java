@@ -2,7 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ReadView;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Reply;
 import java.util.ArrayList;
@@ -69,7 +69,7 @@ public final class OldTrees {
     }
 
     /** The entry also keeps the nodes of its tree alive that have been replaced since. */
-    private long heapBytes(KeySpace newest) {
+    private long heapBytes(ReadView newest) {
       long released = Math.abs(newest.changes().releasedBytes() - releasedBytes);
       return Math.min(keys.heapBytes() + released, keys.wholeHeapBytes());
     }
@@ -89,14 +89,14 @@ public final class OldTrees {
    * Returns the keys of the given ranges at each revision, or empty if they need more than a few
    * megabytes.
    *
-   * @param wanted revisions that {@code newest} {@linkplain KeySpace#canReadAt can read}
+   * @param wanted revisions that {@code newest} {@linkplain ReadView#canReadAt can read}
    */
-  Optional<Map<Long, OldKeys>> light(KeySpace newest, Map<Long, List<KeyRange>> wanted) {
+  Optional<Map<Long, OldKeys>> light(ReadView newest, Map<Long, List<KeyRange>> wanted) {
     return at(newest, wanted, requestBytesMax / LIGHT_DIVISOR);
   }
 
   /** Like {@link #light}, but empty only if the keys are {@link #TOO_LARGE}. Waits for its turn. */
-  Optional<Map<Long, OldKeys>> heavy(KeySpace newest, Map<Long, List<KeyRange>> wanted) {
+  Optional<Map<Long, OldKeys>> heavy(ReadView newest, Map<Long, List<KeyRange>> wanted) {
     heavyTurn.acquireUninterruptibly();
     try {
       return at(newest, wanted, requestBytesMax);
@@ -106,7 +106,7 @@ public final class OldTrees {
   }
 
   private Optional<Map<Long, OldKeys>> at(
-      KeySpace newest, Map<Long, List<KeyRange>> wanted, long bytesMax) {
+      ReadView newest, Map<Long, List<KeyRange>> wanted, long bytesMax) {
     Map<Long, OldKeys> trees = new HashMap<>();
     long bytesLeft = bytesMax;
     for (Map.Entry<Long, List<KeyRange>> each : wanted.entrySet()) {
@@ -126,7 +126,7 @@ public final class OldTrees {
   }
 
   /** Returns the keys of the ranges at a revision if they are cached. Never blocks. */
-  Optional<OldKeys> cached(KeySpace newest, long revision, List<KeyRange> ranges) {
+  Optional<OldKeys> cached(ReadView newest, long revision, List<KeyRange> ranges) {
     for (Cached entry : cache.get()) {
       if (entry.revision == revision && ranges.stream().allMatch(entry.range::encloses)) {
         putFirst(newest, entry.usedAt(nanoTime.getAsLong()));
@@ -136,7 +136,7 @@ public final class OldTrees {
     return Optional.empty();
   }
 
-  private void cacheIfUseful(KeySpace newest, long revision, KeyRange range, OldKeys keys) {
+  private void cacheIfUseful(ReadView newest, long revision, KeyRange range, OldKeys keys) {
     if (!range.isOneKey() && revision < newest.revision()) {
       long releasedBytes = newest.changes().releasedBytes();
       long now = nanoTime.getAsLong();
@@ -145,7 +145,7 @@ public final class OldTrees {
   }
 
   /** The entry stays however large it is. Others are evicted to make room for it. */
-  private void putFirst(KeySpace newest, Cached used) {
+  private void putFirst(ReadView newest, Cached used) {
     cache.updateAndGet(
         entries -> {
           List<Cached> kept = new ArrayList<>(List.of(used));

@@ -6,7 +6,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.ComparedValues;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ReadView;
 import io.conclave.keyspace.state.ResultSize;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Reply;
@@ -34,7 +34,7 @@ final class ReadScheduler {
    * @param confirmed whether the cluster has confirmed {@code tree}
    */
   CompletionStage<Reply> current(
-      KeySpace tree, KeyOperation operation, boolean confirmed, Supplier<Reply> read) {
+      ReadView tree, KeyOperation operation, boolean confirmed, Supplier<Reply> read) {
     long quick = KeyGateway.quickBytesMax(confirmed);
     boolean mayBlock = ComparedValues.mayRead(tree, operation);
     return !mayBlock && ResultSize.scannedBytes(tree, operation, quick) <= quick
@@ -47,7 +47,7 @@ final class ReadScheduler {
    * not wait for trees that are being built, and a light tree does not wait for heavy ones.
    */
   CompletionStage<Reply> past(
-      KeySpace tree,
+      ReadView tree,
       KeyOperation operation,
       Map<Long, List<KeyRange>> past,
       Function<Map<Long, OldKeys>, CompletionStage<Reply>> read) {

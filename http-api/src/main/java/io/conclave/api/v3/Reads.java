@@ -8,6 +8,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Credentials;
@@ -35,7 +36,7 @@ final class Reads {
   interface Permission {
     Permission ANY_USER = V3Access::isUser;
 
-    boolean isGranted(KeySpace tree, Caller caller);
+    boolean isGranted(ClientView tree, Caller caller);
 
     static Permission toRun(KeyOperation operation) {
       return (tree, caller) -> tree.allows(caller, new Command.Operate(operation));
@@ -49,7 +50,7 @@ final class Reads {
   /** A read whose response leaves out the keys that are not {@code readable} for its client. */
   @FunctionalInterface
   interface FilteredRead {
-    CompletionStage<Reply> apply(KeySpace tree, Caller caller, KeyRanges readable);
+    CompletionStage<Reply> apply(ClientView tree, Caller caller, KeyRanges readable);
   }
 
   /** Starts a read of the whole store. */
@@ -70,7 +71,7 @@ final class Reads {
 
   /** Reads from a tree that holds every write acknowledged before now. */
   CompletionStage<Reply> linearizable(
-      Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
+      Credentials from, Permission needed, Function<ClientView, CompletionStage<Reply>> read) {
     return withLinearizableTree(tree -> checked(from, tree, needed, caller -> read.apply(tree)));
   }
 
@@ -132,7 +133,7 @@ final class Reads {
 
   /** Reads from the newest tree of this member, which may be stale. */
   CompletionStage<Reply> serializable(
-      Credentials from, Permission needed, Function<KeySpace, CompletionStage<Reply>> read) {
+      Credentials from, Permission needed, Function<ClientView, CompletionStage<Reply>> read) {
     KeySpace tree = keys.newest();
     return checked(from, tree, needed, caller -> read.apply(tree));
   }
@@ -148,7 +149,7 @@ final class Reads {
   }
 
   /** Returns the newest tree of this member to a call that reads repeatedly. */
-  KeySpace newest(Caller caller, Permission needed) throws Refused {
+  ClientView newest(Caller caller, Permission needed) throws Refused {
     KeySpace tree = keys.newest();
     Optional<Status> refusal = keysRefusal(caller, tree, needed);
     if (refusal.isPresent()) {

@@ -5,7 +5,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.history.UsageSearch.Usage;
 import io.conclave.keyspace.key.KeyRanges;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
@@ -85,7 +85,7 @@ final class UsageCalls {
         SKETCH_BYTES_MAX);
   }
 
-  private Reply usage(KeySpace tree, UsageSearch.Query query) {
+  private Reply usage(ClientView tree, UsageSearch.Query query) {
     UsageSearch.Result found = tree.searchUsage(query);
     var response =
         new UsageGetResponse()

@@ -9,7 +9,7 @@ import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.log.LogInterval;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
@@ -51,7 +51,7 @@ public final class V3Access {
    * even if it is invalid. A certificate that names no user is a guest, as in v2; if guests have no
    * role, the call fails with etcd's "permission denied".
    */
-  Caller caller(Credentials from, KeySpace tree) {
+  Caller caller(Credentials from, ClientView tree) {
     if (!control.applies()) {
       return new Caller.Owner();
     }
@@ -89,16 +89,16 @@ public final class V3Access {
    * Issues the token that a v3 client sends from now on instead of its password. Empty if this
    * member has no key to sign it.
    */
-  public CompletionStage<Optional<String>> token(Caller.Known user, KeySpace tree) {
+  public CompletionStage<Optional<String>> token(Caller.Known user, ClientView tree) {
     return tokens.issue(user, tree.auth(), tree.revision(), clusterTime());
   }
 
   /**
    * Returns why a v3 call is refused, in etcd's words, or empty if it is allowed.
    *
-   * @param command the call's read or write, in the form that {@link KeySpace#allows} expects
+   * @param command the call's read or write, in the form that {@link ClientView#allows} expects
    */
-  Optional<Status> refusal(Caller caller, KeySpace tree, Command command) {
+  Optional<Status> refusal(Caller caller, ClientView tree, Command command) {
     return refusal(caller, tree, tree.allows(caller, command));
   }
 
@@ -106,7 +106,7 @@ public final class V3Access {
    * Returns why a v3 call is refused, given the verdict of the rules in {@code tree}. Empty if the
    * rules allow it, the token is valid, and this member knows the current rules.
    */
-  Optional<Status> refusal(Caller caller, KeySpace tree, boolean allowedByRules) {
+  Optional<Status> refusal(Caller caller, ClientView tree, boolean allowedByRules) {
     if (!(caller instanceof Caller.InvalidCredentials) && allowedByRules) {
       return cutOffRefusal(tree);
     }
@@ -117,11 +117,11 @@ public final class V3Access {
    * Returns why a v3 call that needs root (for members, users or roles) is refused, or empty if it
    * is allowed.
    */
-  Optional<Status> rootRefusal(Credentials from, KeySpace tree) {
+  Optional<Status> rootRefusal(Credentials from, ClientView tree) {
     return rootRefusal(caller(from, tree), tree);
   }
 
-  Optional<Status> rootRefusal(Caller caller, KeySpace tree) {
+  Optional<Status> rootRefusal(Caller caller, ClientView tree) {
     return refusal(caller, tree, ANY_AUTH_CHANGE);
   }
 
@@ -129,13 +129,13 @@ public final class V3Access {
    * Returns why a call for the status, the members or the alarms is refused, or empty if it is
    * allowed. A member that is cut off still responds, because these calls show what is wrong.
    */
-  Optional<Status> userRefusal(Credentials from, KeySpace tree) {
+  Optional<Status> userRefusal(Credentials from, ClientView tree) {
     Caller caller = caller(from, tree);
     return isUser(tree, caller) ? Optional.empty() : Optional.of(refusal(caller));
   }
 
   /** Whether {@code caller} may make the calls that need a user, but no permission. */
-  static boolean isUser(KeySpace tree, Caller caller) {
+  static boolean isUser(ClientView tree, Caller caller) {
     return !tree.auth().isEnabled() || AccessRule.hasRoles(tree.auth(), caller);
   }
 
@@ -149,7 +149,7 @@ public final class V3Access {
   }
 
   /** Refuses a v3 call if this member has been cut off for too long to know the current rights. */
-  Optional<Status> cutOffRefusal(KeySpace tree) {
+  Optional<Status> cutOffRefusal(ClientView tree) {
     return control.isCutOff(tree)
         ? Optional.of(EtcdError.UNAVAILABLE_PLAIN.status(AccessControl.CUT_OFF_TEXT))
         : Optional.empty();

@@ -5,8 +5,8 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.ComparedValues;
-import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.ResultSize;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Credentials;
@@ -81,7 +81,7 @@ final class Writes {
     }
 
     /** Proposes the command if the users and roles in {@code tree} allow it. */
-    private CompletionStage<MemberReply<Outcome>> attempt(KeySpace tree) {
+    private CompletionStage<MemberReply<Outcome>> attempt(ClientView tree) {
       Caller caller = access.caller(from, tree);
       Optional<Status> refusal = access.refusal(caller, tree, command);
       denial = refusal.orElse(V3Access.refusal(caller));

@@ -1,0 +1,50 @@
+package io.conclave.keyspace.state;
+
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthState;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyBrowser;
+import io.conclave.keyspace.history.ChangeSearch;
+import io.conclave.keyspace.history.PagedHistory;
+import io.conclave.keyspace.history.UsageSearch;
+import io.conclave.keyspace.lease.Lease;
+import io.conclave.keyspace.lease.LeaseClock;
+import java.util.Optional;
+
+/**
+ * Adds to a {@link ReadView} what else a client may ask about: permissions, leases and searches.
+ */
+public sealed interface ClientView extends ReadView permits KeySpace {
+  /** Returns the users, the roles and whether auth is enabled. They are not stored as keys. */
+  AuthState auth();
+
+  /**
+   * Whether {@code caller} may execute a v3 command. To check a read, wrap it in a {@link
+   * Command.Operate}.
+   */
+  boolean allows(Caller caller, Command command);
+
+  /** Whether {@code caller} may read all keys of a lease; true if there is no such lease. */
+  boolean allowsKeysOf(Caller caller, long lease);
+
+  Optional<Lease> lease(long id);
+
+  /** Returns all leases, ordered by id. */
+  Iterable<Lease> allLeases();
+
+  /** Returns the clock from which the deadlines of leases are computed. */
+  LeaseClock leaseClock();
+
+  KeyBrowser browser();
+
+  /** Searches the history, which must be a {@link PagedHistory}. It may block on the disk. */
+  ChangeSearch.Result searchChanges(ChangeSearch.Query query);
+
+  /** Sums the sizes of keys and of their history by prefix. It may block on the disk. */
+  UsageSearch.Result searchUsage(UsageSearch.Query query);
+
+  StorageState storage();
+
+  /** Explains to a client which members keep the command version below {@code wanted}. */
+  String unsupportedVersionMessage(int wanted);
+}
