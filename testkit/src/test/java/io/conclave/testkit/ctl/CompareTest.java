@@ -3,8 +3,9 @@ package io.conclave.testkit.ctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.junit.ConclaveCluster;
+import io.conclave.junit.Member;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
-import io.conclave.testkit.golden.InProcessServer;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -16,19 +17,22 @@ class CompareTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void everyDifferenceIsListedOnce(boolean secondHasV2) throws Exception {
-    try (var first = new InProcessServer("a");
-        var second = new InProcessServer("b")) {
-      first.start(List.of());
-      second.start(List.of("--enable-v2=" + secondHasV2));
-      for (InProcessServer member : List.of(first, second)) {
-        run(member, "get ready", "");
+    try (var a = ConclaveCluster.builder().withPrefix("a").start();
+        var b =
+            ConclaveCluster.builder()
+                .withPrefix("b")
+                .withAdditionalArgs("--enable-v2=" + secondHasV2)
+                .start()) {
+      Member first = a.member(0);
+      Member second = b.member(0);
+      for (Member member : List.of(first, second)) {
         for (int i = 0; i < 20; i++) {
           run(member, "put key" + i, "same");
         }
       }
-      String compare = "compare " + first.clientUrl() + " " + second.clientUrl();
+      String compare = "compare " + first.clientEndpoint() + " " + second.clientEndpoint();
       assertEquals(new Outcome(0, "the same: 21 entries\n", ""), run(first, compare, ""));
-      for (InProcessServer member : List.of(first, second)) {
+      for (Member member : List.of(first, second)) {
         for (String key : List.of("/listed", "/_hidden", "key9", "only-" + member.name())) {
           run(member, "put " + key, member.name());
         }
@@ -51,8 +55,8 @@ class CompareTest {
               "/listed",
               "key1",
               "key9",
-              "only-a",
-              "only-b",
+              "only-a0",
+              "only-b0",
               "role app",
               "role one"),
           different
@@ -65,10 +69,9 @@ class CompareTest {
     }
   }
 
-  private static Outcome run(InProcessServer member, String command, String input)
-      throws Exception {
+  private static Outcome run(Member member, String command, String input) throws Exception {
     return Etcdctl.ours(
-        Map.of("ETCDCTL_API", "3", "ETCDCTL_ENDPOINTS", member.clientUrl().toString()),
+        Map.of("ETCDCTL_API", "3", "ETCDCTL_ENDPOINTS", member.clientEndpoint().toString()),
         input,
         SideBySide.words("--total-timeout 60s --timeout 60s " + command));
   }

@@ -3,9 +3,8 @@ package io.conclave.testkit.ctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
-import io.conclave.testkit.golden.InProcessServer;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,19 +25,13 @@ public final class SideBySide implements AutoCloseable {
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
   private static final Pattern GRANTED = Pattern.compile("lease (\\w{16}) granted");
 
-  private final Side real = new Side(true);
-  private final Side ours = new Side(false);
+  private final Side real;
+  private final Side ours;
 
   /** Starts the members with these further flags. */
-  public SideBySide(String... flags) throws Exception {
-    for (Side side : List.of(real, ours)) {
-      side.member.start(List.of(flags));
-    }
-    for (Side side : List.of(real, ours)) {
-      // A linearizable read waits for the leader, and also works without the v2 API.
-      assertEquals(
-          new Outcome(0, "", ""), Etcdctl.ours(side.variables(), "", List.of("get", "none")));
-    }
+  public SideBySide(String... flags) {
+    real = new Side(true, flags);
+    ours = new Side(false, flags);
   }
 
   public void assertSame(String script) throws Exception {
@@ -70,27 +63,28 @@ public final class SideBySide implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     try {
-      real.member.close();
+      real.cluster.close();
     } finally {
-      ours.member.close();
+      ours.cluster.close();
     }
   }
 
   private static final class Side {
-    private final InProcessServer member = new InProcessServer("m1");
+    private final ConclaveCluster cluster;
     private final boolean isReal;
     private String lease = "$LEASE";
 
-    Side(boolean isReal) throws IOException {
+    Side(boolean isReal, String... flags) {
+      this.cluster = ConclaveCluster.builder().withAdditionalArgs(flags).start();
       this.isReal = isReal;
     }
 
     Map<String, String> variables() {
       Map<String, String> variables = new HashMap<>();
       variables.put("ETCDCTL_API", "3");
-      variables.put("ETCDCTL_ENDPOINTS", member.clientUrl().getAuthority());
+      variables.put("ETCDCTL_ENDPOINTS", cluster.member(0).clientEndpoint().getAuthority());
       variables.put("ETCDCTL_COMMAND_TIMEOUT", "60s");
       variables.put("ETCDCTL_DIAL_TIMEOUT", "60s");
       return variables;
@@ -120,8 +114,8 @@ public final class SideBySide implements AutoCloseable {
           .replaceAll(
               "(\"(cluster_id|member_id|raft_term)\":|\"(ClusterID|MemberID|RaftTerm)\" : )\\d+",
               "$1N")
-          .replace(member.clientUrl().getAuthority(), "CLIENT")
-          .replace(member.peerUrl().getAuthority(), "PEER")
+          .replace(cluster.member(0).clientEndpoint().getAuthority(), "CLIENT")
+          .replace(cluster.member(0).peerEndpoint().getAuthority(), "PEER")
           .replace(lease, "$LEASE")
           .replace(id, "$LEASE_IN_DECIMAL");
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.junit.ConclaveCluster;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
@@ -109,14 +110,16 @@ class V3CommandLineTest {
 
   @Test
   void sharedCommandsUseV3IfTheServerHasV2Off() throws Exception {
-    try (var modern = new InProcessServer("m3")) {
-      modern.start(List.of("--enable-v2=false", "--enable-grpc-gateway=false", "--bcrypt-cost=4"));
-      String at = "ETCDCTL_ENDPOINTS=" + modern.clientUrl();
-      run("get /a --prefix", at); // waits for the leader
+    try (var modern =
+        ConclaveCluster.builder()
+            .withAdditionalArgs(
+                "--enable-v2=false", "--enable-grpc-gateway=false", "--bcrypt-cost=4")
+            .start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + modern.member(0).clientEndpoint();
       run("put /a 1", at);
       assertEquals(printed("/a\n1\n"), run("get /a", at));
       assertTrue(run("get /a", at, "ETCDCTL_API=2").err().contains("ETCDCTL_API=3"));
-      assertTrue(run("member list", at).out().contains(", started, m3, "));
+      assertTrue(run("member list", at).out().contains(", started, etcd0, "));
       assertEquals(7, run("lock job sh -c 'exit 7'", at).status());
       assertEquals(7, run("lock job -- sh -c 'exit 7'", at).status());
       run("user add root:pw", at);
@@ -129,10 +132,8 @@ class V3CommandLineTest {
 
   @Test
   void theStepsOfEtcd3CloseTheStoreAndARunningCommandLogsIn() throws Exception {
-    try (var closed = new InProcessServer("m5")) {
-      closed.start(List.of("--bcrypt-cost=4"));
-      closed.awaitReady();
-      String at = "ETCDCTL_ENDPOINTS=" + closed.clientUrl();
+    try (var closed = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + closed.member(0).clientEndpoint();
       Duration wait = ProcessCluster.PATIENCE;
       var settings =
           new Client.Settings(
@@ -144,7 +145,8 @@ class V3CommandLineTest {
               wait,
               wait,
               Optional.empty());
-      try (var early = new Client(List.of(closed.clientUrl().toString()), settings)) {
+      try (var early =
+          new Client(List.of(closed.member(0).clientEndpoint().toString()), settings)) {
         MemberListRequest list = new MemberListRequest();
         early.call(ClusterService.MEMBER_LIST, list);
         assertEquals(printed("Role root created\n"), run("role add root", at));
@@ -160,10 +162,8 @@ class V3CommandLineTest {
 
   @Test
   void sharedCommandsKnowThePermissionForARange() throws Exception {
-    try (var closed = new InProcessServer("m6")) {
-      closed.start(List.of("--bcrypt-cost=4"));
-      closed.awaitReady();
-      String at = "ETCDCTL_ENDPOINTS=" + closed.clientUrl();
+    try (var closed = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + closed.member(0).clientEndpoint();
       for (String step :
           List.of(
               "user add root:r",
@@ -193,10 +193,8 @@ class V3CommandLineTest {
 
   @Test
   void anonymousAccessIsReportedUntilItEnds() throws Exception {
-    try (var open = new InProcessServer("m4")) {
-      open.start(List.of("--bcrypt-cost=4"));
-      open.awaitReady();
-      String at = "ETCDCTL_ENDPOINTS=" + open.clientUrl();
+    try (var open = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + open.member(0).clientEndpoint();
       run("user add root:pw", at);
       Outcome enabled = run("auth enable", at);
       assertEquals(new Outcome(0, "Authentication Enabled\n", enabled.err()), enabled);

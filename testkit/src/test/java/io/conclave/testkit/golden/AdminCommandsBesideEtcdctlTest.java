@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.junit.ConclaveExtension;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.ProcessCluster;
@@ -26,10 +27,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -142,7 +143,10 @@ class AdminCommandsBesideEtcdctlTest {
       """;
 
   @TempDir private static Path home;
-  private static InProcessServer member;
+
+  @RegisterExtension
+  static final ConclaveExtension SERVER =
+      ConclaveExtension.builder().withAdditionalArgs("--bcrypt-cost=4").build();
 
   private record Outcome(int status, String out, String err) {}
 
@@ -151,16 +155,8 @@ class AdminCommandsBesideEtcdctlTest {
   }
 
   @BeforeAll
-  static void startMember() throws Exception {
-    member = new InProcessServer("m1");
-    member.start(List.of("--bcrypt-cost", "4"));
-    Readiness.await(member.clientUrl(), Duration.ZERO, ProcessCluster.PATIENCE, () -> {});
+  static void putLargeValue() throws Exception {
     assertEquals(0, ours("put", "large", "v".repeat(100_000)).status());
-  }
-
-  @AfterAll
-  static void stopMember() throws IOException {
-    member.close();
   }
 
   @Test
@@ -318,7 +314,7 @@ class AdminCommandsBesideEtcdctlTest {
             .out()
             .replaceAll("[\\d.]+[µm]?s\\b", "TIME")
             .replaceAll("^Member +\\p{XDigit}+", "Member ID")
-            .replaceAll("(?<=CLUSTER=\")(m1=[^,]+),(.*)(?=\")", "$2,$1") // ordered by random ids
+            .replaceAll("(?<=CLUSTER=\")(etcd0=[^,]+),(.*)(?=\")", "$2,$1") // ordered by random ids
             .replaceAll("((?:Index|[Rr]evision)\" ?: ?)\\d+", "$1N")
             .replaceAll("(false, \\d+), \\d+, \\d+", "$1, N, N")
             .replaceAll("\\|[ \\d]{12}\\|[ \\d]{20}\\|", "| N | N |");
@@ -336,7 +332,7 @@ class AdminCommandsBesideEtcdctlTest {
     Path out = home.resolve("out");
     Path err = home.resolve("err");
     var builder = new ProcessBuilder(concat(List.of("etcdctl"), words));
-    builder.environment().putAll(variables(member.clientUrl(), words));
+    builder.environment().putAll(variables(SERVER.member(0).clientEndpoint(), words));
     builder.redirectInput(Files.writeString(home.resolve("in"), input).toFile());
     int status = builder.redirectOutput(out.toFile()).redirectError(err.toFile()).start().waitFor();
     return new Outcome(status, Files.readString(out), Files.readString(err));
@@ -347,7 +343,7 @@ class AdminCommandsBesideEtcdctlTest {
   }
 
   private static Outcome ours(List<String> words, String input) {
-    return ours(member.clientUrl(), words, input);
+    return ours(SERVER.member(0).clientEndpoint(), words, input);
   }
 
   private static Outcome ours(URI endpoint, List<String> words, String input) {

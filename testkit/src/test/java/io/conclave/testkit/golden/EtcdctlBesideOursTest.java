@@ -6,8 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
-import io.conclave.testkit.process.ProcessCluster;
-import io.conclave.testkit.wire.Readiness;
+import io.conclave.junit.ConclaveExtension;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,14 +14,12 @@ import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -85,21 +82,9 @@ class EtcdctlBesideOursTest {
       """;
 
   @TempDir private static Path home;
-  private static InProcessServer member;
+  @RegisterExtension static final ConclaveExtension CLUSTER = ConclaveExtension.builder().build();
 
   private record Outcome(int status, String out, String err) {}
-
-  @BeforeAll
-  static void startMember() throws Exception {
-    member = new InProcessServer("m1");
-    member.start(List.of());
-    Readiness.await(member.clientUrl(), Duration.ZERO, ProcessCluster.PATIENCE, () -> {});
-  }
-
-  @AfterAll
-  static void stopMember() throws IOException {
-    member.close();
-  }
 
   @Test
   void bothSayTheSame() throws Exception {
@@ -146,7 +131,7 @@ class EtcdctlBesideOursTest {
             new ByteArrayInputStream(new byte[0]),
             new PrintStream(out, false, UTF_8),
             new PrintStream(err, true, UTF_8),
-            Map.of("ETCDCTL_ENDPOINTS", member.clientUrl().toString()));
+            Map.of("ETCDCTL_ENDPOINTS", CLUSTER.member(0).clientEndpoint().toString()));
     int status = Conclavectl.run(words, console);
     return outcome(status, out.toString(UTF_8), err.toString(UTF_8));
   }
@@ -159,7 +144,7 @@ class EtcdctlBesideOursTest {
     Path err = home.resolve("err");
     var builder = new ProcessBuilder(command);
     builder.environment().put("ETCDCTL_API", "2");
-    builder.environment().put("ETCDCTL_ENDPOINTS", member.clientUrl().toString());
+    builder.environment().put("ETCDCTL_ENDPOINTS", CLUSTER.member(0).clientEndpoint().toString());
     builder.redirectInput(Redirect.from(Path.of("/dev/null").toFile()));
     builder.redirectOutput(out.toFile()).redirectError(err.toFile());
     int status = builder.start().waitFor();

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
-/** A member of this JVM, for recordings to be replayed against, and for other tests. */
+/**
+ * An embedded member, for the tests that the kit cannot serve: those that need a manual clock,
+ * their own listeners, a joining member, the mounted route, or the check for leaked buffers.
+ */
 public final class InProcessServer implements ServerUnderTest {
   private final Path data = Files.createTempDirectory("in-process-member");
   private final FreePorts ports = FreePorts.take();

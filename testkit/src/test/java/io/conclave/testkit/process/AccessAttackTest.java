@@ -5,9 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
-import io.conclave.node.RunningMember;
+import io.conclave.testkit.golden.InProcessServer;
 import io.conclave.testkit.wire.ConnectionDropped;
-import io.conclave.testkit.wire.Readiness;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -15,7 +14,6 @@ import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -31,7 +29,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A user who may access only {@code /pub/} tries to bypass that, at a leader and a follower. No
@@ -124,32 +121,21 @@ final class AccessAttackTest {
           "{\"role\":\"some\",\"grant\":{\"kv\":{\"read\":[\"*\"],\"write\":[\"*\"]}}}",
           "{\"peerURLs\":[\"http://127.0.0.1:1\"]}");
 
-  @TempDir private static Path home;
-  private static final List<RunningMember> MEMBERS = new ArrayList<>();
+  private static final List<InProcessServer> MEMBERS = new ArrayList<>();
   private static final List<URI> URLS = new ArrayList<>();
   private static final List<URI> PEER_URLS = new ArrayList<>();
 
   @BeforeAll
   static void formACluster() throws Exception {
-    List<FreePorts> ports = List.of(FreePorts.take(), FreePorts.take());
-    String cluster = "m0=" + ports.get(0).peerUrl() + ",m1=" + ports.get(1).peerUrl();
-    for (int i = 0; i < ports.size(); i++) {
-      FreePorts own = ports.get(i);
-      URLS.add(own.clientUrl());
-      PEER_URLS.add(own.peerUrl());
-      MEMBERS.add(
-          RunningMember.start(
-              List.of(
-                  "--name=m" + i,
-                  "--data-dir=" + home.resolve("m" + i),
-                  "--listen-client-urls=" + own.clientUrl(),
-                  "--advertise-client-urls=" + own.clientUrl(),
-                  "--listen-peer-urls=" + own.peerUrl(),
-                  "--initial-advertise-peer-urls=" + own.peerUrl(),
-                  "--initial-cluster=" + cluster)));
+    MEMBERS.addAll(List.of(new InProcessServer("m0"), new InProcessServer("m1")));
+    String cluster = "m0=" + MEMBERS.get(0).peerUrl() + ",m1=" + MEMBERS.get(1).peerUrl();
+    for (InProcessServer member : MEMBERS) {
+      URLS.add(member.clientUrl());
+      PEER_URLS.add(member.peerUrl());
+      member.start(List.of("--initial-cluster=" + cluster));
     }
-    for (URI url : URLS) {
-      Readiness.await(url, Duration.ZERO, PATIENCE, () -> {});
+    for (InProcessServer member : MEMBERS) {
+      member.awaitReady();
     }
     root("PUT", "/v2/auth/users/root", "{\"user\":\"root\",\"password\":\"pw\"}");
     String pub = "{\"kv\":{\"read\":[\"/pub/*\"],\"write\":[\"/pub/*\"]}}";
@@ -164,9 +150,10 @@ final class AccessAttackTest {
   }
 
   @AfterAll
-  static void stop() {
-    MEMBERS.forEach(RunningMember::close);
-    MEMBERS.forEach(member -> member.ended().toCompletableFuture().join()); // they may still write
+  static void stop() throws IOException {
+    for (InProcessServer member : MEMBERS) {
+      member.close();
+    }
   }
 
   @Test

@@ -7,8 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import io.conclave.testkit.golden.InProcessServer;
-import io.conclave.testkit.wire.Readiness;
+import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -50,7 +49,7 @@ final class BrowserTest {
       "{\"user\":\"app\",\"password\":\"secret\",\"roles\":[\"app\"]}";
 
   @TempDir private static Path home;
-  private static InProcessServer member;
+  private static ConclaveCluster cluster;
   private static Browser browser;
 
   @BeforeAll
@@ -59,9 +58,7 @@ final class BrowserTest {
     boolean required = "required".equals(System.getenv("CONCLAVE_CLIENT_TESTS"));
     assumeTrue(required || program.isPresent(), "no Chromium on PATH");
     Files.createDirectories(PICTURES);
-    member = new InProcessServer("one");
-    member.start(List.of());
-    Readiness.await(member.clientUrl(), Duration.ZERO, PATIENCE, () -> {});
+    cluster = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start();
     browser = new Browser(program.orElseThrow(), Files.createDirectory(home.resolve("profile")));
   }
 
@@ -70,8 +67,8 @@ final class BrowserTest {
     if (browser != null) {
       browser.close();
     }
-    if (member != null) {
-      member.close();
+    if (cluster != null) {
+      cluster.close();
     }
   }
 
@@ -86,7 +83,7 @@ final class BrowserTest {
     for (int i = 100; i < 205; i++) {
       put("list/many/" + i, "");
     }
-    browser.ask("location.href = '" + member.clientUrl().resolve("/") + "'");
+    browser.ask("location.href = '" + cluster.member(0).clientEndpoint().resolve("/") + "'");
     browser.await("location.pathname === '/ui'");
     awaitText("keys", "no slash");
     awaitText("headline", "Healthy: a single member, which may not fail.");
@@ -224,7 +221,7 @@ final class BrowserTest {
   }
 
   private static void open(String fragment) throws Exception {
-    browser.open(member.clientUrl().resolve("/ui#" + fragment));
+    browser.open(cluster.member(0).clientEndpoint().resolve("/ui#" + fragment));
   }
 
   private static void awaitText(String id, String... parts) throws Exception {
@@ -265,7 +262,9 @@ final class BrowserTest {
   @Test
   void aPageWhoseNameWasReboundCanNotWrite() throws Exception {
     put("mine", "untouched");
-    browser.open(URI.create("http://page.example:" + member.clientUrl().getPort() + "/version"));
+    browser.open(
+        URI.create(
+            "http://page.example:" + cluster.member(0).clientEndpoint().getPort() + "/version"));
     for (String method : List.of("POST", "PUT", "DELETE")) {
       String request =
           "fetch('/v2/keys/mine', {method: '%s', body: new URLSearchParams('value=stolen')})"
@@ -281,7 +280,7 @@ final class BrowserTest {
     put("mine", "untouched");
     HttpServer elsewhere =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    String key = member.clientUrl() + "/v2/keys/mine";
+    String key = cluster.member(0).clientEndpoint() + "/v2/keys/mine";
     byte[] page =
         ("<form method=post action='" + key + "'><input name=value value=stolen></form>")
             .getBytes(UTF_8);
@@ -330,6 +329,8 @@ final class BrowserTest {
     WireRequest form = WireRequest.form(method, path, body);
     List<WireHeader> headers = Stream.concat(form.headers().stream(), Stream.of(more)).toList();
     WireRequest request = new WireRequest(method, path, headers, form.body());
-    return WireConnection.exchange(member.clientUrl(), request, PATIENCE).body().utf8();
+    return WireConnection.exchange(cluster.member(0).clientEndpoint(), request, PATIENCE)
+        .body()
+        .utf8();
   }
 }

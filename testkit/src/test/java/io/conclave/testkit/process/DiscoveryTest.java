@@ -8,14 +8,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.client.ClusterClient;
+import io.conclave.junit.ConclaveExtension;
 import io.conclave.loopback.FreePort;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.node.RunningMember;
 import io.conclave.node.bootstrap.Discovery;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.raft.core.MemberId;
-import io.conclave.testkit.wire.Readiness;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -26,53 +25,36 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Founders find each other through a member that runs in this JVM. */
 @Tag("slow")
 final class DiscoveryTest {
-  private static final FreePorts PORTS = FreePorts.take();
+  @RegisterExtension static final ConclaveExtension SERVICE = ConclaveExtension.builder().build();
 
   @TempDir private static Path home;
-  private static RunningMember service;
+  private static URI serviceUrl;
   private static ClusterClient client;
 
   private final ConcurrentLinkedQueue<String> told = new ConcurrentLinkedQueue<>();
 
   @BeforeAll
   static void start() throws Exception {
-    service =
-        RunningMember.start(
-            List.of(
-                "--name=service",
-                "--data-dir=" + home.resolve("service"),
-                "--listen-client-urls=" + PORTS.clientUrl(),
-                "--advertise-client-urls=" + PORTS.clientUrl(),
-                "--listen-peer-urls=" + PORTS.peerUrl(),
-                "--initial-advertise-peer-urls=" + PORTS.peerUrl(),
-                "--initial-cluster=service=" + PORTS.peerUrl()));
-    Readiness.await(PORTS.clientUrl(), Duration.ZERO, ProcessCluster.PATIENCE, () -> {});
+    serviceUrl = SERVICE.member(0).clientEndpoint();
     client =
         new ClusterClient(
-            MemberUrl.parseList(PORTS.clientUrl().toString()),
+            MemberUrl.parseList(serviceUrl.toString()),
             ClusterClient.Settings.plain(ProcessCluster.PATIENCE, 1 << 20));
-  }
-
-  @AfterAll
-  static void stop() {
-    service.close();
-    service.ended().toCompletableFuture().join(); // it may still write
   }
 
   @Test
@@ -107,7 +89,7 @@ final class DiscoveryTest {
     moved.createContext(
         "/",
         request -> {
-          String place = PORTS.clientUrl() + request.getRequestURI().toString();
+          String place = serviceUrl + request.getRequestURI().toString();
           request.getResponseHeaders().set("Location", place);
           request.sendResponseHeaders(301, -1);
           request.close();
@@ -135,7 +117,7 @@ final class DiscoveryTest {
       }
       String withdrawn = URI.create(token + "/0f").getPath();
       WireConnection.exchange(
-          PORTS.clientUrl(),
+          serviceUrl,
           new WireRequest("DELETE", withdrawn, List.of(), Optional.empty()),
           ProcessCluster.PATIENCE);
       lists.add(founders.submit(() -> found(token, 2, "m2")));
@@ -158,13 +140,13 @@ final class DiscoveryTest {
         "member \"m2\" has previously registered with discovery service token (%s), as %s"
             .formatted(token, "m1=http://127.0.0.1:1"),
         refused(token, "m2"));
-    String missing = PORTS.clientUrl() + "/v2/keys/nothing";
+    String missing = serviceUrl + "/v2/keys/nothing";
     assertTrue(
         refused(missing, "m1").startsWith("failed to join discovery cluster (100: Key not found ("),
         refused(missing, "m1"));
     set(missing + "-good/_config/size", "many");
     assertEquals("discovery: size key is bad", refused(missing + "-good", "m1"));
-    assertEquals("discovery: bad discovery endpoint", refused(PORTS.clientUrl() + "/x", "m1"));
+    assertEquals("discovery: bad discovery endpoint", refused(serviceUrl + "/x", "m1"));
     assertEquals("--discovery: there is no token in http://h", refused("http://h", "m1"));
     assertEquals("--discovery: h:1/x is not an http or https URL", refused("h:1/x", "m1"));
   }
@@ -264,6 +246,6 @@ final class DiscoveryTest {
 
   private static void set(String url, String value) throws IOException {
     WireRequest put = WireRequest.form("PUT", URI.create(url).getPath(), "value=" + value);
-    WireConnection.exchange(PORTS.clientUrl(), put, ProcessCluster.PATIENCE);
+    WireConnection.exchange(serviceUrl, put, ProcessCluster.PATIENCE);
   }
 }

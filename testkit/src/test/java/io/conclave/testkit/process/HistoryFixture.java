@@ -31,8 +31,7 @@ import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.grpc.TxnResponse;
-import io.conclave.node.RunningMember;
-import io.conclave.testkit.wire.Readiness;
+import io.conclave.testkit.golden.InProcessServer;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -50,7 +49,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
@@ -65,11 +63,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 abstract class HistoryFixture {
   static final Duration PATIENCE = Duration.ofMinutes(1);
-  private static final FreePorts PORTS = FreePorts.take();
   static final String SECURED = "https://127.0.0.1:" + FreePort.take();
 
   @TempDir static Path home;
-  private static RunningMember member;
+  private static InProcessServer member;
   private static HttpClient http;
   static Client client;
 
@@ -79,23 +76,18 @@ abstract class HistoryFixture {
   @BeforeAll
   static void start() throws Exception {
     Certificates.generate(home.resolve("tls"));
-    member =
-        RunningMember.start(
-            List.of(
-                "--data-dir=" + home.resolve("data"),
-                "--listen-client-urls=" + PORTS.clientUrl() + "," + SECURED,
-                "--advertise-client-urls=" + PORTS.clientUrl(),
-                "--listen-peer-urls=" + PORTS.peerUrl(),
-                "--initial-advertise-peer-urls=" + PORTS.peerUrl(),
-                "--initial-cluster=default=" + PORTS.peerUrl(),
-                "--cert-file=" + home.resolve("tls/member.crt"),
-                "--key-file=" + home.resolve("tls/member.key"),
-                "--trusted-ca-file=" + home.resolve("tls/ca.crt"),
-                "--client-cert-auth",
-                "--bcrypt-cost=4",
-                "--max-txn-ops=4",
-                "--max-request-bytes=20000"));
-    Readiness.await(PORTS.clientUrl(), Duration.ZERO, PATIENCE, () -> {});
+    member = new InProcessServer("default");
+    member.start(
+        List.of(
+            "--listen-client-urls=" + member.clientUrl() + "," + SECURED,
+            "--cert-file=" + home.resolve("tls/member.crt"),
+            "--key-file=" + home.resolve("tls/member.key"),
+            "--trusted-ca-file=" + home.resolve("tls/ca.crt"),
+            "--client-cert-auth",
+            "--bcrypt-cost=4",
+            "--max-txn-ops=4",
+            "--max-request-bytes=20000"));
+    member.awaitReady();
     http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     send("PUT", "/v2/auth/users/root", "{'user':'root','password':'r'}");
     send("PUT", "/v2/auth/roles/guest", role("guest", "'/open/*'", "'/open/*'"));
@@ -104,7 +96,7 @@ abstract class HistoryFixture {
     send("PUT", "/v2/auth/enable", "");
     client =
         new Client(
-            List.of(PORTS.clientUrl().toString()),
+            List.of(member.clientUrl().toString()),
             new Client.Settings(
                 Optional.empty(),
                 false,
@@ -121,7 +113,6 @@ abstract class HistoryFixture {
     client.close();
     http.close();
     member.close();
-    member.ended().toCompletableFuture().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
   }
 
   @BeforeEach
@@ -141,7 +132,7 @@ abstract class HistoryFixture {
   static String send(String method, String path, String body) throws Exception {
     String type = body.startsWith("{") ? "json" : "x-www-form-urlencoded";
     HttpRequest request =
-        HttpRequest.newBuilder(PORTS.clientUrl().resolve(path))
+        HttpRequest.newBuilder(member.clientUrl().resolve(path))
             .header("Content-Type", "application/" + type)
             .header(
                 "Authorization",
@@ -308,7 +299,7 @@ abstract class HistoryFixture {
   }
 
   private static String asRoot(String command) {
-    return "--endpoint=" + PORTS.clientUrl() + " --user=root:r " + command;
+    return "--endpoint=" + member.clientUrl() + " --user=root:r " + command;
   }
 
   int run(String command, InputStream in) {

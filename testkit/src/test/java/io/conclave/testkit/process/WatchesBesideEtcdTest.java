@@ -3,7 +3,7 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.conclave.testkit.golden.InProcessServer;
+import io.conclave.junit.ConclaveCluster;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -159,13 +159,11 @@ class WatchesBesideEtcdTest {
   void bothTellTheSame() throws Exception {
     assumeTrue(Files.isExecutable(ETCD), "etcd is missing");
     LaunchCommand theirs = LaunchCommand.installed(ETCD);
-    try (var ours = new InProcessServer("ours");
+    try (var ours = ConclaveCluster.builder().withAdditionalArgs("--v3=on").start();
         MemberProcess etcd = MemberProcess.prepare(theirs, "etcd", home)) {
-      ours.start(List.of("--v3", "on"));
       etcd.start(List.of("--enable-v2")); // by which it tells that it is ready
-      ours.awaitReady();
       etcd.awaitReady();
-      Told byOurs = new Told(ours.clientUrl());
+      Told byOurs = new Told(ours.member(0).clientEndpoint());
       Told byEtcd = new Told(etcd.clientUrl());
       tell(byOurs);
       tell(byEtcd);

@@ -4,9 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.conclave.testkit.golden.InProcessServer;
+import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.torture.KeyGroup.Entry;
-import io.conclave.testkit.wire.Readiness;
 import io.conclave.testkit.wire.WireRequest;
 import java.time.Duration;
 import java.util.List;
@@ -21,10 +20,8 @@ final class GrpcChannelTest {
 
   @Test
   void responsesErrorsAndEventsArriveInTheFormOfTheGateway() throws Exception {
-    try (InProcessServer server = new InProcessServer("one")) {
-      server.start(List.of());
-      Readiness.await(server.clientUrl(), Duration.ZERO, PATIENCE, () -> {});
-      try (GrpcChannel channel = new GrpcChannel(server.clientUrl(), PATIENCE)) {
+    try (var cluster = ConclaveCluster.start(1)) {
+      try (GrpcChannel channel = new GrpcChannel(cluster.member(0).clientEndpoint(), PATIENCE)) {
         long revision = V3Response.of(channel.exchange(GROUP.put("x", 0))).revision();
         List<Entry> written = GROUP.entries("x", revision);
         assertEquals(written, Entry.ofRange(channel.exchange(GROUP.range("")).body()));
