@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -42,6 +43,9 @@ public final class Passwords {
    * The cost of the warm-up hash. With a lower one, the JVM does not compile all the hashing code.
    */
   private static final int WARMING_COST = 9;
+
+  /** All members of a JVM share the compiled code, so only the first one warms it up. */
+  private static final AtomicBoolean WARMED = new AtomicBoolean();
 
   /**
    * Maximum number of cache entries in each of the two generations. A login adds two entries, of a
@@ -226,7 +230,10 @@ public final class Passwords {
    * later ones, and {@code etcdctl} waits only one second for the first user to be created.
    */
   void warm() {
-    queue.add(InetAddress.getLoopbackAddress(), () -> HASHER.hash(WARMING_COST, new byte[] {1, 0}));
+    if (!WARMED.getAndSet(true)) {
+      queue.add(
+          InetAddress.getLoopbackAddress(), () -> HASHER.hash(WARMING_COST, new byte[] {1, 0}));
+    }
   }
 
   /** Computes the bcrypt hash that is stored for a new password. */
