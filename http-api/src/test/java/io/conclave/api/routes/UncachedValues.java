@@ -46,7 +46,7 @@ final class UncachedValues implements ValueKeeper {
     @Override
     public Bytes read() {
       Thread thread = Thread.currentThread();
-      if (!thread.getName().startsWith("value-")) {
+      if (!thread.getName().matches("read-(?!keys).*")) {
         forbiddenReads.add(new AssertionError("a value was read on " + thread));
       }
       reads.incrementAndGet();
