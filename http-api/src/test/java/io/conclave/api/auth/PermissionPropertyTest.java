@@ -52,7 +52,7 @@ final class PermissionPropertyTest {
   private final Random random = new Random(Long.getLong("conclave.seed", 1));
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private final TestServer server = TestServer.start("conclave.http { v3 = on, bcrypt-cost = 4 }");
+  private final TestServer server = TestServer.start("conclave.http.v3 = on");
 
   /** The key of each value that root has written. */
   private final Map<String, String> keysByValue = new HashMap<>();

@@ -64,6 +64,7 @@ public final class InProcessServer implements ServerUnderTest {
     flags.addAll(List.of("--listen-peer-urls", peerUrl().toString()));
     flags.addAll(List.of("--initial-advertise-peer-urls", peerUrl().toString()));
     flags.addAll(List.of("--initial-cluster", name + "=" + peerUrl()));
+    flags.add("--bcrypt-cost=4");
     certificates.map(Certificates::flags).ifPresent(flags::addAll);
     flags.addAll(arguments);
     try {

@@ -132,7 +132,8 @@ final class AccessAttackTest {
     for (InProcessServer member : MEMBERS) {
       URLS.add(member.clientUrl());
       PEER_URLS.add(member.peerUrl());
-      member.start(List.of("--initial-cluster=" + cluster));
+      // The comparison of response times needs the default cost.
+      member.start(List.of("--initial-cluster=" + cluster, "--bcrypt-cost=10"));
     }
     for (InProcessServer member : MEMBERS) {
       member.awaitReady();

@@ -66,8 +66,7 @@ final class CertificateUsersTest {
             "--trusted-ca-file=" + file("ca.crt"),
             "--client-cert-auth",
             "--client-cert-users",
-            "--cors=*",
-            "--bcrypt-cost=4"));
+            "--cors=*"));
     member.awaitReady();
     proxy =
         MemberProcess.prepare(

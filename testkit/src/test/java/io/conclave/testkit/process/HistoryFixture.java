@@ -84,7 +84,6 @@ abstract class HistoryFixture {
             "--key-file=" + home.resolve("tls/member.key"),
             "--trusted-ca-file=" + home.resolve("tls/ca.crt"),
             "--client-cert-auth",
-            "--bcrypt-cost=4",
             "--max-txn-ops=4",
             "--max-request-bytes=20000"));
     member.awaitReady();
