@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.testkit.golden.InProcessServer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -49,12 +50,15 @@ final class MetricsUrlsTest {
     String https = ports.peerUrl().toString().replace("http:", "https:");
     List<String> flags = new ArrayList<>(Certificates.generate(home).flags());
     flags.add("--listen-metrics-urls=" + http + "," + https);
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home);
+    try (var member = new InProcessServer("one");
         HttpClient anonymous = client("", "");
         HttpClient certified =
             client(home.resolve("me.crt").toString(), home.resolve("me.key").toString())) {
-      cluster.start(cluster.member(1), flags.toArray(String[]::new));
-      cluster.awaitFact("a response to the probe", () -> status(certified, https + "/livez") != 0);
+      flags.add(
+          "--initial-cluster=one=" + member.peerUrl() + ",absent=" + FreePorts.take().peerUrl());
+      member.start(flags);
+      Polling.await(
+          () -> "a response to the probe", () -> status(certified, https + "/livez") != 0);
 
       assertEquals(200, get(certified, https + "/livez"));
       assertThrows(IOException.class, () -> get(anonymous, https + "/livez"));
