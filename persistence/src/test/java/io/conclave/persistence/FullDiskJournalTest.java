@@ -13,12 +13,14 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The plugin on a disk that is full for a while: it waits, and only the write does. */
 @Tag("slow")
+@Order(1)
 final class FullDiskJournalTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Duration LONGER_THAN_A_RETRY = Duration.ofMillis(2500);

@@ -29,12 +29,14 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The choice between v2 and v3, connections, and the v3 commands that keep running. */
 @Tag("slow")
+@Order(3)
 class V3CommandLineTest {
   private static final String PATIENT = "--total-timeout 60s --timeout 60s ";
 

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three real processes are one store. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
+@Order(3)
 class ClusterProcessTest {
   private static final int STOPPED = 143;
   private static final String SHOW_ROLES = "--log-package-levels=raft=DEBUG";
