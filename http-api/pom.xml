@@ -107,6 +107,22 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.testSourceDirectory}</root>
+                <!-- The clients need this module's messages, so a dependency on them would be a cycle. -->
+                <root>${project.basedir}/../testkit/src/main/java/io/conclave/testkit/wire</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- Generates the classes of the v3 messages and services from the .proto files. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>

@@ -6,10 +6,26 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.CampaignRequest;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.ElectionService;
+import io.conclave.net.grpc.HashKVRequest;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaderRequest;
+import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcResponse;
+import io.conclave.testkit.wire.GrpcStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -17,6 +33,7 @@ import java.net.http.WebSocket;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -30,10 +47,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Every API serves values that are on disk without blocking, and never serves a damaged one. */
 @Execution(ExecutionMode.SAME_THREAD)
 final class ValuesOnDiskTest {
-  private static final String KV = "/etcdserverpb.KV/";
   private static final String DATA_LOSS = "15";
-  private static final int VALUE_TARGET = 3;
-  private static final int SORT_BY_VALUE = 4;
   private static final UncachedValues VALUES = new UncachedValues();
 
   private static TestServer server;
@@ -67,32 +81,42 @@ final class ValuesOnDiskTest {
   void v3ReadsAndWritesReturnTheValues() throws Exception {
     put("/a/1", value("b"));
     put("/a/2", "a".repeat(1_100));
-    assertEquals(List.of(value("b")), values(call("Range", key("RangeRequest", "/a/1")), "kvs"));
     assertEquals(
-        List.of("a".repeat(1_100)), values(call("Range", key("RangeRequest", "/a/2")), "kvs"));
-    Message sorted =
-        prefix("RangeRequest", "/a").set("sort_target", SORT_BY_VALUE).set("sort_order", 1);
-    assertEquals(List.of("a".repeat(1_100), value("b")), values(call("Range", sorted), "kvs"));
+        List.of(value("b")),
+        values(client.call(KvService.RANGE, new RangeRequest().key("/a/1")).kvs()));
+    assertEquals(
+        List.of("a".repeat(1_100)),
+        values(client.call(KvService.RANGE, new RangeRequest().key("/a/2")).kvs()));
+    var sorted =
+        prefix("/a")
+            .sortTarget(RangeRequest.SortTarget.VALUE)
+            .sortOrder(RangeRequest.SortOrder.ASCEND);
+    assertEquals(
+        List.of("a".repeat(1_100), value("b")), values(client.call(KvService.RANGE, sorted).kvs()));
 
-    Message replace = key("PutRequest", "/a/2").set("value", value("c")).set("prev_kv", true);
-    List<Message> parts =
-        call(
-                "Txn",
+    var replace = new PutRequest().key("/a/2").value(value("c")).prevKv(true);
+    var parts =
+        client
+            .call(
+                KvService.TXN,
                 txn(
-                    compare("/a/1", 0, value("b")),
-                    op("request_put", replace),
-                    op("request_range", sorted)))
-            .messages("responses");
+                    compare("/a/1", Compare.CompareResult.EQUAL, value("b")),
+                    new RequestOp().requestPut(replace),
+                    new RequestOp().requestRange(sorted)))
+            .responses();
+    assertEquals("a".repeat(1_100), text(parts.get(0).responsePut().orElseThrow().prevKv()));
     assertEquals(
-        "a".repeat(1_100), text(parts.get(0).message("response_put").orElseThrow(), "prev_kv"));
-    assertEquals(
-        List.of(value("b"), value("c")),
-        values(parts.get(1).message("response_range").orElseThrow(), "kvs"));
-    assertTrue(call("Txn", txn(compare("/a/1", 1, value("a")))).flag("succeeded"));
+        List.of(value("b"), value("c")), values(parts.get(1).responseRange().orElseThrow().kvs()));
+    assertTrue(
+        client
+            .call(KvService.TXN, txn(compare("/a/1", Compare.CompareResult.GREATER, value("a"))))
+            .succeeded());
     assertTrue(gateway("kv/range", "/a/1").body().contains(base64(value("b"))));
     assertEquals("0", hash().status());
-    Message delete = prefix("DeleteRangeRequest", "/a").set("prev_kv", true);
-    assertEquals(List.of(value("b"), value("c")), values(call("DeleteRange", delete), "prev_kvs"));
+    var delete = new DeleteRangeRequest().key("/a/").rangeEnd("/a0").prevKv(true);
+    assertEquals(
+        List.of(value("b"), value("c")),
+        values(client.call(KvService.DELETE_RANGE, delete).prevKvs()));
   }
 
   @Test
@@ -106,7 +130,7 @@ final class ValuesOnDiskTest {
     }
     int large = (int) all.stream().filter(value -> !value.equals("small")).count();
     VALUES.reads.set(0);
-    assertEquals(all, values(call("Range", prefix("RangeRequest", "/long")), "kvs"));
+    assertEquals(all, values(client.call(KvService.RANGE, prefix("/long")).kvs()));
     assertEquals(large, VALUES.reads.getAndSet(0));
     for (String target : List.of("/v2/keys/long?recursive=true", "/v1/keys/long")) {
       String[] parts = get(target).body().split("\"value\":\"");
@@ -120,13 +144,13 @@ final class ValuesOnDiskTest {
     assertEquals(200, Wire.ask(server.clientPort(), "HEAD", "/v2/keys/long").status());
 
     VALUES.damaged.add(Bytes.utf8(all.getFirst()));
-    assertDamaged("/long/100", client.call(KV + "Range", prefix("RangeRequest", "/long")));
+    assertDamaged("/long/100", client.exchange(KvService.RANGE, prefix("/long")));
     VALUES.damaged.clear();
     VALUES.damaged.add(Bytes.utf8(all.remove(200)));
     assertThrows(Exception.class, () -> get("/v2/keys/long"));
-    assertDamaged("/long/300", client.call(KV + "Range", prefix("RangeRequest", "/long")));
-    Message delete = prefix("DeleteRangeRequest", "/long").set("prev_kv", true);
-    assertEquals(all, values(call("DeleteRange", delete), "prev_kvs"));
+    assertDamaged("/long/300", client.exchange(KvService.RANGE, prefix("/long")));
+    var delete = new DeleteRangeRequest().key("/long/").rangeEnd("/long0").prevKv(true);
+    assertEquals(all, values(client.call(KvService.DELETE_RANGE, delete).prevKvs()));
   }
 
   @Test
@@ -137,9 +161,12 @@ final class ValuesOnDiskTest {
       put("/sorted/" + "k".repeat(500) + i, all.getLast());
     }
     VALUES.reads.set(0);
-    Message sorted =
-        prefix("RangeRequest", "/sorted").set("sort_target", SORT_BY_VALUE).set("sort_order", 1);
-    assertEquals(all.stream().sorted().toList(), values(call("Range", sorted), "kvs"));
+    var sorted =
+        prefix("/sorted")
+            .sortTarget(RangeRequest.SortTarget.VALUE)
+            .sortOrder(RangeRequest.SortOrder.ASCEND);
+    assertEquals(
+        all.stream().sorted().toList(), values(client.call(KvService.RANGE, sorted).kvs()));
     assertTrue(VALUES.reads.get() < 5 * all.size(), VALUES.reads + " reads");
   }
 
@@ -147,22 +174,31 @@ final class ValuesOnDiskTest {
   void v3NamesADamagedKeyAndLetsItBeOverwritten() throws Exception {
     putDamaged("/d/1", "d1");
     put("/d/2", value("d2"));
-    assertDamaged("/d/1", client.call(KV + "Range", key("RangeRequest", "/d/1")));
-    assertDamaged("/d/1", client.call(KV + "Range", prefix("RangeRequest", "/d")));
+    assertDamaged("/d/1", client.exchange(KvService.RANGE, new RangeRequest().key("/d/1")));
+    assertDamaged("/d/1", client.exchange(KvService.RANGE, prefix("/d")));
     assertEquals(DATA_LOSS, hash().status());
     assertTrue(gateway("kv/range", "/d/1").body().endsWith("\"code\":15}"));
-    Message write = op("request_put", key("PutRequest", "/d/3"));
-    assertDamaged("/d/1", client.call(KV + "Txn", txn(compare("/d/1", 1, "a"), write)));
-    assertEquals(
-        2, call("Range", prefix("RangeRequest", "/d").set("keys_only", true)).number("count"));
+    var write = new RequestOp().requestPut(new PutRequest().key("/d/3"));
+    assertDamaged(
+        "/d/1",
+        client.exchange(
+            KvService.TXN, txn(compare("/d/1", Compare.CompareResult.GREATER, "a"), write)));
+    assertEquals(2, client.call(KvService.RANGE, prefix("/d").keysOnly(true)).count());
 
-    Message replace = key("PutRequest", "/d/1").set("value", value("new")).set("prev_kv", true);
-    Message part =
-        call("Txn", txn(compare("/d/1", 3, "other"), op("request_put", replace)))
-            .messages("responses")
+    var replace = new PutRequest().key("/d/1").value(value("new")).prevKv(true);
+    var part =
+        client
+            .call(
+                KvService.TXN,
+                txn(
+                    compare("/d/1", Compare.CompareResult.NOT_EQUAL, "other"),
+                    new RequestOp().requestPut(replace)))
+            .responses()
             .getFirst();
-    assertTrue(part.message("response_put").orElseThrow().message("prev_kv").isEmpty());
-    assertEquals(List.of(value("new")), values(call("Range", key("RangeRequest", "/d/1")), "kvs"));
+    assertTrue(part.responsePut().orElseThrow().prevKv().isEmpty());
+    assertEquals(
+        List.of(value("new")),
+        values(client.call(KvService.RANGE, new RangeRequest().key("/d/1")).kvs()));
   }
 
   @Test
@@ -170,22 +206,25 @@ final class ValuesOnDiskTest {
     put("/r", value("r"));
     VALUES.released = true;
     assertTrue(
-        client.call(KV + "Range", key("RangeRequest", "/r")).text().endsWith("has been compacted"));
+        client
+            .exchange(KvService.RANGE, new RangeRequest().key("/r"))
+            .text()
+            .endsWith("has been compacted"));
   }
 
   @Test
   void aV3WatchKeepsItsOrderAndEndsAtADamagedValue() throws Exception {
     long first = put("/w/k", value("0"));
-    GrpcStream live = watch("/w", first + 1);
+    var live = watch("/w", first + 1);
     for (int i = 1; i <= 40; i++) {
       put("/w/k", i % 3 == 0 ? "small" : value("" + i));
     }
-    for (GrpcStream stream : List.of(live, watch("/w", first + 1))) {
+    for (var stream : List.of(live, watch("/w", first + 1))) {
       String before = value("0");
       for (int i = 1; i <= 40; ) {
-        for (Message event : stream.next().messages("events")) {
-          assertEquals(before, text(event, "prev_kv"));
-          before = text(event, "kv");
+        for (var event : stream.next().events()) {
+          assertEquals(before, text(event.prevKv()));
+          before = text(event.kv());
           assertEquals(i % 3 == 0 ? "small" : value("" + i), before);
           i++;
         }
@@ -205,18 +244,18 @@ final class ValuesOnDiskTest {
         || count < 400) {
       put("/p/" + count, (count++ + " ").repeat(200) + "x".repeat(count % 2 * 30_000));
     }
-    GrpcStream stream = watch("/p", first);
+    var stream = watch("/p", first);
     for (int i = 0; i < count; ) {
-      for (Message event : stream.next().messages("events")) {
-        assertEquals("" + i++, text(event, "kv").split(" ")[0]);
+      for (var event : stream.next().events()) {
+        assertEquals("" + i++, text(event.kv()).split(" ")[0]);
       }
     }
     stream.close();
     assertWatchesAtDifferentRevisionsCatchUp(first, count);
 
-    Message old = prefix("RangeRequest", "/p").set("revision", first);
-    assertEquals(List.of("0"), values(call("Range", old), "kvs"));
-    assertEquals(List.of("0"), values(call("Range", old), "kvs"));
+    var old = prefix("/p").revision(first);
+    assertEquals(List.of("0"), values(client.call(KvService.RANGE, old).kvs()));
+    assertEquals(List.of("0"), values(client.call(KvService.RANGE, old).kvs()));
 
     VALUES.released = true;
     assertOnlyTheWatchIsCanceled(watch("/p", first));
@@ -224,17 +263,16 @@ final class ValuesOnDiskTest {
 
   private static void assertWatchesAtDifferentRevisionsCatchUp(long first, int count)
       throws Exception {
-    GrpcStream stream = client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow());
+    var stream = client.open(WatchService.WATCH);
     int watches = 100;
     for (int i = 0; i < watches; i++) {
-      Message create =
-          key("WatchCreateRequest", "/p/" + (count - 2)).set("start_revision", first + 3 * i);
-      stream.send(Message.of("WatchRequest").set("create_request", create));
+      var create = new WatchCreateRequest().key("/p/" + (count - 2)).startRevision(first + 3 * i);
+      stream.send(new WatchRequest().createRequest(create));
     }
     for (int events = 0; events < watches; ) {
-      Message response = stream.next();
-      assertFalse(response.flag("canceled"));
-      events += response.messages("events").size();
+      var response = stream.next();
+      assertFalse(response.canceled());
+      events += response.events().size();
     }
     stream.close();
   }
@@ -246,11 +284,12 @@ final class ValuesOnDiskTest {
     assertOnlyTheWatchIsCanceled(watch("/released", revision));
   }
 
-  private static void assertOnlyTheWatchIsCanceled(GrpcStream stream) throws Exception {
-    Message canceled = stream.next();
-    assertTrue(canceled.flag("canceled") && canceled.number("compact_revision") > 0);
-    stream.send(Message.of("WatchRequest").set("create_request", key("WatchCreateRequest", "/z")));
-    assertTrue(stream.next().flag("created"));
+  private static void assertOnlyTheWatchIsCanceled(GrpcStream<WatchResponse> stream)
+      throws Exception {
+    var canceled = stream.next();
+    assertTrue(canceled.canceled() && canceled.compactRevision() > 0);
+    stream.send(new WatchRequest().createRequest(new WatchCreateRequest().key("/z")));
+    assertTrue(stream.next().created());
     stream.close();
   }
 
@@ -284,20 +323,16 @@ final class ValuesOnDiskTest {
 
   @Test
   void electionsReportTheValueOfTheLeader() throws Exception {
-    String election = "/v3electionpb.Election/";
-    Message campaign = Message.of("CampaignRequest").set("name", "e").set("value", value("e"));
-    Message won = client.call(election + "Campaign", campaign).as("CampaignResponse");
-    long lease = won.message("leader").orElseThrow().number("lease");
-    Message again =
-        Message.of("CampaignRequest").set("name", "e").set("value", value("e")).set("lease", lease);
-    assertEquals("0", client.call(election + "Campaign", again).status());
-    Message name = Message.of("LeaderRequest").set("name", "e");
-    assertEquals(
-        value("e"), text(client.call(election + "Leader", name).as("LeaderResponse"), "kv"));
-    GrpcStream observed =
-        client.open(EtcdApi.ofGrpc(election.substring(1) + "Observe").orElseThrow());
+    var campaign = new CampaignRequest().name("e").value(value("e"));
+    var won = client.call(ElectionService.CAMPAIGN, campaign);
+    long lease = won.leader().orElseThrow().lease();
+    var again = new CampaignRequest().name("e").value(value("e")).lease(lease);
+    assertEquals("0", client.exchange(ElectionService.CAMPAIGN, again).status());
+    var name = new LeaderRequest().name("e");
+    assertEquals(value("e"), text(client.call(ElectionService.LEADER, name).kv()));
+    var observed = client.open(ElectionService.OBSERVE);
     observed.send(name);
-    assertEquals(value("e"), text(observed.next(), "kv"));
+    assertEquals(value("e"), text(observed.next().kv()));
     observed.close();
   }
 
@@ -354,7 +389,7 @@ final class ValuesOnDiskTest {
         body);
   }
 
-  private static void assertDamaged(String key, GrpcClient.ReceivedResponse response) {
+  private static void assertDamaged(String key, GrpcResponse<?> response) {
     assertEquals(DATA_LOSS, response.status());
     assertEquals(
         "etcdserver: the value of the key \"" + key + "\" can't be read: file 7 is damaged",
@@ -366,10 +401,11 @@ final class ValuesOnDiskTest {
   }
 
   private static long put(String key, String value) throws Exception {
-    return call("Put", key("PutRequest", key).set("value", value))
-        .message("header")
+    return client
+        .call(KvService.PUT, new PutRequest().key(key).value(value))
+        .header()
         .orElseThrow()
-        .number("revision");
+        .revision();
   }
 
   private static long putDamaged(String key, String name) throws Exception {
@@ -377,56 +413,41 @@ final class ValuesOnDiskTest {
     return put(key, value(name));
   }
 
-  private static Message call(String method, Message request) throws Exception {
-    GrpcClient.ReceivedResponse response = client.call(KV + method, request);
-    assertEquals("0", response.status(), response.text());
-    return response.as(method + "Response");
+  private static GrpcResponse<?> hash() throws Exception {
+    return client.exchange(MaintenanceService.HASH_KV, new HashKVRequest());
   }
 
-  private static GrpcClient.ReceivedResponse hash() throws Exception {
-    return client.call("/etcdserverpb.Maintenance/HashKV", Message.of("HashKVRequest"));
-  }
-
-  private static GrpcStream watch(String directory, long from) throws Exception {
-    GrpcStream stream = client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow());
-    Message create =
-        prefix("WatchCreateRequest", directory).set("prev_kv", true).set("start_revision", from);
-    stream.send(Message.of("WatchRequest").set("create_request", create));
-    assertTrue(stream.next().flag("created"));
+  private static GrpcStream<WatchResponse> watch(String directory, long from) throws Exception {
+    var stream = client.open(WatchService.WATCH);
+    var create =
+        new WatchCreateRequest()
+            .key(directory + "/")
+            .rangeEnd(directory + "0")
+            .prevKv(true)
+            .startRevision(from);
+    stream.send(new WatchRequest().createRequest(create));
+    assertTrue(stream.next().created());
     return stream;
   }
 
-  private static Message key(String type, String key) {
-    return Message.of(type).set("key", key);
+  private static Compare compare(String key, Compare.CompareResult relation, String value) {
+    return new Compare().key(key).target(Compare.CompareTarget.VALUE).result(relation).value(value);
   }
 
-  private static Message prefix(String type, String directory) {
-    return key(type, directory + "/").set("range_end", directory + "0");
+  private static TxnRequest txn(Compare compare, RequestOp... success) {
+    return new TxnRequest().compare(List.of(compare)).success(List.of(success));
   }
 
-  private static Message compare(String key, int relation, String value) {
-    return key("Compare", key)
-        .set("target", VALUE_TARGET)
-        .set("result", relation)
-        .set("value", value);
+  private static RangeRequest prefix(String directory) {
+    return new RangeRequest().key(directory + "/").rangeEnd(directory + "0");
   }
 
-  private static Message op(String name, Message request) {
-    return Message.of("RequestOp").set(name, request);
+  private static List<String> values(List<KeyValue> keys) {
+    return keys.stream().map(key -> key.value().utf8()).toList();
   }
 
-  private static Message txn(Message compare, Message... success) {
-    return Message.of("TxnRequest")
-        .setAll("compare", List.of(compare))
-        .setAll("success", List.of(success));
-  }
-
-  private static List<String> values(Message response, String field) {
-    return response.messages(field).stream().map(key -> key.bytes("value").utf8()).toList();
-  }
-
-  private static String text(Message message, String field) {
-    return message.message(field).orElseThrow().bytes("value").utf8();
+  private static String text(Optional<KeyValue> key) {
+    return key.orElseThrow().value().utf8();
   }
 
   private static String base64(String text) {

@@ -8,10 +8,13 @@ import io.conclave.member.agreement.Agreement;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.LockRequest;
+import io.conclave.net.grpc.LockService;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.StreamedCall;
+import io.conclave.net.grpc.WatchService;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -44,10 +47,8 @@ final class AgreementGateTest {
   void waitingCallsAndIdleStreamsEndWhenTheMemberDiffers() throws InterruptedException {
     try (TestServer server = TestServer.start()) {
       var gate = new AgreementGate(server.gateways(), new OldTrees(), new Endless());
-      var lock =
-          gate.handle(
-              EtcdApi.ofGateway("lock/lock").orElseThrow(), Message.of("LockRequest"), null);
-      var watch = gate.open(EtcdApi.ofGateway("watch").orElseThrow(), null, ended::countDown);
+      var lock = gate.handle(LockService.LOCK, new LockRequest(), null);
+      var watch = gate.open(WatchService.WATCH, null, ended::countDown);
 
       server.gateways().published().agreement().set(new Agreement(Agreement.Verdict.DIFFERS, 5));
 

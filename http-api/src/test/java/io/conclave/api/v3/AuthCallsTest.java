@@ -12,10 +12,10 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.member.ApplyingMember;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -190,30 +190,29 @@ final class AuthCallsTest {
     expect(400, "invalid auth management", root, "user/delete", "{'name':'root'}");
   }
 
-  private static Message create(String key) {
-    return Message.of("WatchRequest")
-        .set("create_request", Message.of("WatchCreateRequest").set("key", key));
+  private static WatchRequest create(String key) {
+    return new WatchRequest().createRequest(new WatchCreateRequest().key(key));
   }
 
   @Test
   void aWatchEndsWhenItsUserLosesTheRight() throws Exception {
     user("bob", "pw");
     try (var client = new GrpcClient(server.clientPort())) {
-      client.showToken(token("bob", "pw"));
-      GrpcStream stream = client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").get());
+      client.setHeader("token", token("bob", "pw"));
+      var stream = client.open(WatchService.WATCH);
       stream.send(create("/b"));
-      Message refused = stream.next();
-      assertTrue(refused.flag("created") && refused.flag("canceled"));
+      var refused = stream.next();
+      assertTrue(refused.created() && refused.canceled());
       String reason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-      assertEquals(reason, refused.bytes("cancel_reason").utf8());
+      assertEquals(reason, refused.cancelReason());
       stream.send(create("/a/b"));
-      assertTrue(stream.next().flag("created"));
+      assertTrue(stream.next().created());
       v2("PUT", "users/bob", "{'user':'bob','revoke':['some']}");
       String root = token("root", "pw");
       assertEquals(200, v3("kv/put", root, "{" + key("/a/b") + "}").statusCode());
-      Message ended = stream.next();
-      assertTrue(ended.flag("canceled"));
-      assertEquals(reason, ended.bytes("cancel_reason").utf8());
+      var ended = stream.next();
+      assertTrue(ended.canceled());
+      assertEquals(reason, ended.cancelReason());
       stream.close();
     }
   }

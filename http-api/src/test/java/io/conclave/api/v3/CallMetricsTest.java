@@ -7,10 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
 import io.conclave.metrics.Metrics;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -22,8 +28,6 @@ import org.junit.jupiter.api.Test;
 
 /** The metrics of v3 calls and watches. Each test has a member whose counters begin at zero. */
 final class CallMetricsTest {
-  private static final String KV = "/etcdserverpb.KV/";
-  private static final EtcdApi.Call WATCH = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").get();
   private static final String WATCH_LABELS =
       "grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"}";
 
@@ -32,7 +36,7 @@ final class CallMetricsTest {
   private GrpcClient client;
 
   @BeforeEach
-  void connect() throws InterruptedException {
+  void connect() throws IOException {
     client = new GrpcClient(server.clientPort());
   }
 
@@ -63,23 +67,23 @@ final class CallMetricsTest {
                 .anyMatch(line -> Double.parseDouble(line.substring(series.length())) == value));
   }
 
-  private static Message put(String key, int valueBytes) {
-    return Message.of("PutRequest").set("key", key).set("value", Bytes.adopt(new byte[valueBytes]));
+  private static PutRequest put(String key, int valueBytes) {
+    return new PutRequest().key(key).value(Bytes.adopt(new byte[valueBytes]));
   }
 
-  private GrpcStream watch(String key) throws Exception {
-    GrpcStream stream = client.open(WATCH);
-    Message create = Message.of("WatchCreateRequest").set("key", key);
-    stream.send(Message.of("WatchRequest").set("create_request", create));
-    assertTrue(stream.next().flag("created"));
+  private GrpcStream<WatchResponse> watch(String key) throws Exception {
+    var stream = client.open(WatchService.WATCH);
+    var create = new WatchCreateRequest().key(key);
+    stream.send(new WatchRequest().createRequest(create));
+    assertTrue(stream.next().created());
     return stream;
   }
 
   @Test
   void aUnaryCallIsCountedWithItsMessagesAndBytes() throws Exception {
     awaitSample(0, handled("Unavailable", unary("Put")));
-    Message put = put("/a", 3);
-    Bytes response = client.call(KV + "Put", put).message();
+    var put = put("/a", 3);
+    Bytes response = client.exchange(KvService.PUT, put).encoded();
 
     awaitSample(1, "grpc_server_started_total{" + unary("Put"));
     awaitSample(1, "grpc_server_msg_received_total{" + unary("Put"));
@@ -94,8 +98,8 @@ final class CallMetricsTest {
 
   @Test
   void aResponseThatIsSentInPiecesIsOneMessage() throws Exception {
-    client.call(KV + "Put", put("/large", 2 << 20));
-    client.call(KV + "Range", Message.of("RangeRequest").set("key", "/large"));
+    client.exchange(KvService.PUT, put("/large", 2 << 20));
+    client.exchange(KvService.RANGE, new RangeRequest().key("/large"));
 
     awaitSample(1, handled("OK", unary("Range")));
     awaitSample(1, "grpc_server_msg_sent_total{" + unary("Range"));
@@ -104,11 +108,13 @@ final class CallMetricsTest {
 
   @Test
   void failuresAreCountedByCodeAndUnknownMethodsAddNoSeries() throws Exception {
-    client.call(KV + "Put", Message.of("PutRequest"));
-    client.call(KV + "Invented", put("/a", 1));
+    client.exchange(KvService.PUT, new PutRequest());
+    client.setHeader(":path", "/etcdserverpb.KV/Invented");
+    client.exchange(KvService.PUT, put("/a", 1));
+    client.setHeader(":path", "");
     server.loseLeader();
-    client.addHeader("hasleader", "true");
-    client.call(KV + "Put", put("/a", 1));
+    client.setHeader("hasleader", "true");
+    client.exchange(KvService.PUT, put("/a", 1));
 
     awaitSample(1, handled("InvalidArgument", unary("Put")));
     awaitSample(1, handled("Unavailable", unary("Put")));
@@ -118,9 +124,9 @@ final class CallMetricsTest {
 
   @Test
   void aWatchIsCountedUntilItsClientCancelsIt() throws Exception {
-    GrpcStream stream = watch("/a");
-    client.call(KV + "Put", put("/a", 1));
-    assertEquals(1, stream.next().messages("events").size());
+    var stream = watch("/a");
+    client.exchange(KvService.PUT, put("/a", 1));
+    assertEquals(1, stream.next().events().size());
     awaitSample(1, "etcd_debugging_mvcc_watch_stream_total");
     awaitSample(1, "etcd_debugging_mvcc_watcher_total");
     awaitSample(1, "etcd_debugging_mvcc_events_total");
@@ -133,12 +139,12 @@ final class CallMetricsTest {
 
   @Test
   void aWatchWhoseClientDoesNotReadIsSlow() throws Exception {
-    GrpcStream stream = watch("/a");
+    var stream = watch("/a");
     stream.read(false);
     // The unread events fill the flow control window of the watch's whole connection.
     try (GrpcClient writer = new GrpcClient(server.clientPort())) {
       for (int i = 0; i < 8; i++) {
-        writer.call(KV + "Put", put("/a", 1 << 20));
+        writer.exchange(KvService.PUT, put("/a", 1 << 20));
       }
     }
     awaitSample(1, "etcd_debugging_mvcc_slow_watcher_total");

@@ -3,8 +3,10 @@ package io.conclave.api.v3;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.api.routes.TestServer;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.ElectionService;
+import io.conclave.net.grpc.LeaderKey;
+import io.conclave.net.grpc.ResignRequest;
+import io.conclave.testkit.wire.GrpcClient;
 import org.junit.jupiter.api.Test;
 
 /** Tests the service {@code Election} with invalid requests. */
@@ -21,8 +23,8 @@ final class ElectionCallsTest {
   }
 
   private static String resign(GrpcClient client, String key) throws Exception {
-    Message leader = Message.of("LeaderKey").set("key", key);
-    Message request = Message.of("ResignRequest").set("leader", leader);
-    return client.call("/v3electionpb.Election/Resign", request).text();
+    var leader = new LeaderKey().key(key);
+    var request = new ResignRequest().leader(leader);
+    return client.exchange(ElectionService.RESIGN, request).text();
   }
 }

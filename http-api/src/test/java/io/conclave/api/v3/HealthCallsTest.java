@@ -2,9 +2,8 @@ package io.conclave.api.v3;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.HealthCheckRequest;
+import io.conclave.net.grpc.HealthService;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,25 +13,23 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class HealthCallsTest {
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static final String CHECK = "/grpc.health.v1.Health/Check";
-
-  private static Message request(String service) {
-    return Message.of("HealthCheckRequest").set("service", service);
+  private static HealthCheckRequest request(String service) {
+    return new HealthCheckRequest().service(service);
   }
 
   @Test
   void theServerAsAWholeIsServing() throws Exception {
-    assertEquals(1, V3.call(CHECK, request("")).number("status"));
-    assertEquals("5", V3.client().call(CHECK, request("other")).status());
+    assertEquals(1, V3.client().call(HealthService.CHECK, request("")).statusNumber());
+    assertEquals("5", V3.client().exchange(HealthService.CHECK, request("other")).status());
   }
 
   @ParameterizedTest
   @CsvSource({"'', 1", "other, 3"})
   void aWatchSendsTheStatus(String service, long status) throws Exception {
-    GrpcStream watch = V3.client().open(EtcdApi.ofGrpc("grpc.health.v1.Health/Watch").get());
+    var watch = V3.client().open(HealthService.WATCH);
     watch.send(request(service));
     watch.end();
-    assertEquals(status, watch.next().number("status"));
+    assertEquals(status, watch.next().statusNumber());
     watch.close();
   }
 }

@@ -5,10 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseKeepAliveRequest;
+import io.conclave.net.grpc.LeaseLeasesRequest;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.LeaseTimeToLiveRequest;
+import io.conclave.net.grpc.LeaseTimeToLiveResponse;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,30 +27,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the calls of the service {@code Lease} that depend on time or are streamed. */
 final class LeaseCallsTest {
-  private static final EtcdApi.Call KEEP_ALIVE =
-      EtcdApi.ofGrpc("etcdserverpb.Lease/LeaseKeepAlive").orElseThrow();
 
   private static final long SECONDS = 1_000;
 
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static Message call(String name, Message request) throws Exception {
-    return V3.call("/etcdserverpb." + name, request);
-  }
-
   private static long grant(long seconds) throws Exception {
-    return call("Lease/LeaseGrant", Message.of("LeaseGrantRequest").set("TTL", seconds))
-        .number("ID");
+    return V3.client().call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().ttl(seconds)).id();
   }
 
   private static void put(String key, long lease) throws Exception {
-    call("KV/Put", Message.of("PutRequest").set("key", key).set("lease", lease));
+    V3.client().call(KvService.PUT, new PutRequest().key(key).lease(lease));
   }
 
-  private static Message timeToLive(long lease) throws Exception {
-    return call(
-        "Lease/LeaseTimeToLive",
-        Message.of("LeaseTimeToLiveRequest").set("ID", lease).set("keys", true));
+  private static LeaseTimeToLiveResponse timeToLive(long lease) throws Exception {
+    return V3.client()
+        .call(LeaseService.LEASE_TIME_TO_LIVE, new LeaseTimeToLiveRequest().id(lease).keys(true));
   }
 
   private static String post(String path, String body) throws IOException, InterruptedException {
@@ -60,37 +58,37 @@ final class LeaseCallsTest {
     long lease = grant(SECONDS);
     put("/lease/a", lease);
     put("lease/b", lease);
-    Message answer = timeToLive(lease);
-    assertEquals(SECONDS, answer.number("grantedTTL"));
-    long left = answer.number("TTL");
+    var answer = timeToLive(lease);
+    assertEquals(SECONDS, answer.grantedTtl());
+    long left = answer.ttl();
     assertTrue(left < SECONDS && left > SECONDS / 2, left + " s are left");
-    assertEquals(List.of("/lease/a", "lease/b"), answer.texts("keys"));
+    assertEquals(List.of("/lease/a", "lease/b"), answer.keys().stream().map(Bytes::utf8).toList());
   }
 
   @Test
   void theShortestLeaseLastsOneAndAHalfElectionTimeouts() throws Exception {
-    Message request = Message.of("LeaseGrantRequest").set("TTL", 1);
-    assertEquals(2, call("Lease/LeaseGrant", request).number("TTL"));
+    var request = new LeaseGrantRequest().ttl(1);
+    assertEquals(2, V3.client().call(LeaseService.LEASE_GRANT, request).ttl());
     try (var slow = TestServer.start("conclave.http.v3 = on, conclave.raft.election-timeout = 3s");
         var client = new GrpcClient(slow.clientPort())) {
-      GrpcClient.ReceivedResponse answer = client.call("/etcdserverpb.Lease/LeaseGrant", request);
-      assertEquals(5, answer.as("LeaseGrantResponse").number("TTL"));
+      var answer = client.exchange(LeaseService.LEASE_GRANT, request);
+      assertEquals(5, answer.message().ttl());
     }
   }
 
   /** The Go client renews all its leases in one stream. */
   @Test
   void manyAreKeptAliveInOneStream() throws Exception {
-    GrpcStream stream = V3.client().open(KEEP_ALIVE);
+    var stream = V3.client().open(LeaseService.LEASE_KEEP_ALIVE);
     List<Long> leases = List.of(grant(SECONDS), grant(SECONDS + 1), 4L);
     for (int round = 0; round < 100; round++) {
-      leases.forEach(id -> stream.send(Message.of("LeaseKeepAliveRequest").set("ID", id)));
+      leases.forEach(id -> stream.send(new LeaseKeepAliveRequest().id(id)));
     }
     for (int round = 0; round < 100; round++) {
       for (int i = 0; i < leases.size(); i++) {
-        Message answer = stream.next();
-        assertEquals(leases.get(i), answer.number("ID"));
-        assertEquals(i == 2 ? 0 : SECONDS + i, answer.number("TTL"));
+        var answer = stream.next();
+        assertEquals(leases.get(i), answer.id());
+        assertEquals(i == 2 ? 0 : SECONDS + i, answer.ttl());
       }
     }
     stream.end();
@@ -112,17 +110,17 @@ final class LeaseCallsTest {
   /** A client that reads no responses can't use up the memory that other clients need. */
   @Test
   void whoReadsNoAnswersIsRefusedInTheEnd() throws Exception {
-    GrpcStream greedy = V3.client().open(KEEP_ALIVE);
+    var greedy = V3.client().open(LeaseService.LEASE_KEEP_ALIVE);
     greedy.read(false);
     long lease = grant(SECONDS);
-    Message renewal = Message.of("LeaseKeepAliveRequest").set("ID", lease);
+    var renewal = new LeaseKeepAliveRequest().id(lease);
     for (int i = 0; i < 300_000; i++) {
       greedy.send(renewal);
     }
     try (var other = new GrpcClient(V3.server().clientPort())) {
-      GrpcStream stream = other.open(KEEP_ALIVE);
+      var stream = other.open(LeaseService.LEASE_KEEP_ALIVE);
       stream.send(renewal);
-      assertEquals(SECONDS, stream.next().number("TTL"));
+      assertEquals(SECONDS, stream.next().ttl());
     }
     greedy.close();
   }
@@ -136,21 +134,21 @@ final class LeaseCallsTest {
         .await(
             "the lease ends",
             () -> V3.server().gateways().published().tree().get().lease(lease).isEmpty());
-    assertEquals(-1, timeToLive(lease).number("TTL"));
+    assertEquals(-1, timeToLive(lease).ttl());
     assertFalse(post("/v3/kv/range", "{\"key\":\"L2xlYXNlL3Nob3J0\"}").contains("\"kvs\""));
   }
 
   @Test
   void aLongListOfLeasesIsComplete() throws Exception {
     for (int id = 1; id <= 1_001; id++) {
-      Message grant = Message.of("LeaseGrantRequest").set("ID", 9_000_000 + id).set("TTL", 3_600);
-      V3.call("/etcdserverpb.Lease/LeaseGrant", grant);
+      var grant = new LeaseGrantRequest().id(9_000_000 + id).ttl(3_600);
+      V3.client().call(LeaseService.LEASE_GRANT, grant);
     }
-    Message list = V3.call("/etcdserverpb.Lease/LeaseLeases", Message.of("LeaseLeasesRequest"));
+    var list = V3.client().call(LeaseService.LEASE_LEASES, new LeaseLeasesRequest());
     assertEquals(
         1_001,
-        list.messages("leases").stream()
-            .filter(lease -> lease.number("ID") > 9_000_000 && lease.number("ID") <= 9_001_001)
+        list.leases().stream()
+            .filter(lease -> lease.id() > 9_000_000 && lease.id() <= 9_001_001)
             .count());
   }
 }

@@ -7,13 +7,28 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.MalformedMessage;
+import io.conclave.net.grpc.CampaignRequest;
+import io.conclave.net.grpc.ElectionService;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaderRequest;
+import io.conclave.net.grpc.LeaderResponse;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.LockRequest;
+import io.conclave.net.grpc.LockResponse;
+import io.conclave.net.grpc.LockService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.ProclaimRequest;
 import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.ResignRequest;
+import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.UnlockRequest;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcResponse;
+import io.conclave.testkit.wire.GrpcStream;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.ArrayList;
@@ -27,35 +42,27 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests the services {@code Lock} and {@code Election}: one holder at a time, in order of arrival.
  */
 final class LockCallsTest {
-  private static final String LOCK = "/v3lockpb.Lock/Lock";
-  private static final String ELECTION = "/v3electionpb.Election/";
   private static final int CLIENTS = 20;
 
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static Message done(ReceivedResponse answer, String type) throws MalformedMessage {
-    assertEquals("0", answer.status(), answer.text());
-    return answer.as(type);
-  }
-
   private static long grant() throws Exception {
-    Message request = Message.of("LeaseGrantRequest").set("TTL", 600);
-    return done(V3.client().call("/etcdserverpb.Lease/LeaseGrant", request), "LeaseGrantResponse")
-        .number("ID");
+    var request = new LeaseGrantRequest().ttl(600);
+    return V3.client().call(LeaseService.LEASE_GRANT, request).id();
   }
 
   private static void revoke(long lease) throws Exception {
-    Message request = Message.of("LeaseRevokeRequest").set("ID", lease);
-    done(V3.client().call("/etcdserverpb.Lease/LeaseRevoke", request), "LeaseRevokeResponse");
+    var request = new LeaseRevokeRequest().id(lease);
+    V3.client().call(LeaseService.LEASE_REVOKE, request);
   }
 
-  private static CompletableFuture<ReceivedResponse> ask(
-      GrpcClient by, String path, Message request) throws Exception {
-    return by.send(path, List.of(GrpcClient.framed(Protobuf.encode(request))));
+  private static <Q extends Message, R extends Message> CompletableFuture<GrpcResponse<R>> ask(
+      GrpcClient by, Rpc<Q, R> method, Q request) throws Exception {
+    return by.send(method, List.of(GrpcClient.framed(Protobuf.encode(request))));
   }
 
-  private static Message lock(String name, long lease) {
-    return Message.of("LockRequest").set("name", name).set("lease", lease);
+  private static LockRequest lock(String name, long lease) {
+    return new LockRequest().name(name).lease(lease);
   }
 
   private static void awaitKeys(String name, int count) {
@@ -73,26 +80,26 @@ final class LockCallsTest {
 
   @Test
   void allHaveItOneAfterTheOther() throws Exception {
-    List<CompletableFuture<ReceivedResponse>> waiting = new ArrayList<>();
+    List<CompletableFuture<GrpcResponse<LockResponse>>> waiting = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
-      waiting.add(ask(V3.client(), LOCK, lock("turns", grant())));
+      waiting.add(ask(V3.client(), LockService.LOCK, lock("turns", grant())));
       awaitKeys("turns", i + 1);
     }
     for (int i = 0; i < CLIENTS; i++) {
-      ReceivedResponse answer = waiting.get(i).get(20, TimeUnit.SECONDS);
-      Bytes key = done(answer, "LockResponse").bytes("key");
+      var answer = waiting.get(i).get(20, TimeUnit.SECONDS);
+      Bytes key = answer.message().key();
       assertTrue(waiting.stream().skip(i + 1).noneMatch(CompletableFuture::isDone));
-      Message unlock = Message.of("UnlockRequest").set("key", key);
-      done(V3.client().call("/v3lockpb.Lock/Unlock", unlock), "UnlockResponse");
+      var unlock = new UnlockRequest().key(key);
+      V3.client().call(LockService.UNLOCK, unlock);
     }
   }
 
   @Test
   void whoeverGoesWhileHeWaitsLeavesTheLine() throws Exception {
     long first = grant();
-    ask(V3.client(), LOCK, lock("left", first)).get(20, TimeUnit.SECONDS);
+    ask(V3.client(), LockService.LOCK, lock("left", first)).get(20, TimeUnit.SECONDS);
     try (var other = new GrpcClient(V3.server().clientPort())) {
-      ask(other, LOCK, lock("left", grant()));
+      ask(other, LockService.LOCK, lock("left", grant()));
       awaitKeys("left", 2);
     }
     awaitKeys("left", 1);
@@ -102,7 +109,7 @@ final class LockCallsTest {
 
   @Test
   void soDoesWhoeverAskedInJson() throws Exception {
-    ask(V3.client(), LOCK, lock("json", grant())).get(20, TimeUnit.SECONDS);
+    ask(V3.client(), LockService.LOCK, lock("json", grant())).get(20, TimeUnit.SECONDS);
     String wish = "{\"name\":\"anNvbg==\",\"lease\":%d}".formatted(grant());
     String head = "POST /v3/lock/lock HTTP/1.1\r\nHost: a\r\nContent-Length: %d\r\n\r\n";
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), V3.server().clientPort())) {
@@ -114,9 +121,9 @@ final class LockCallsTest {
 
   @Test
   void whoLosesHisLeaseWhileHeWaitsIsToldSo() throws Exception {
-    ask(V3.client(), LOCK, lock("lost", grant())).get(20, TimeUnit.SECONDS);
+    ask(V3.client(), LockService.LOCK, lock("lost", grant())).get(20, TimeUnit.SECONDS);
     long lease = grant();
-    CompletableFuture<ReceivedResponse> waiting = ask(V3.client(), LOCK, lock("lost", lease));
+    var waiting = ask(V3.client(), LockService.LOCK, lock("lost", lease));
     awaitKeys("lost", 2);
     assertFalse(waiting.isDone());
     revoke(lease);
@@ -126,7 +133,7 @@ final class LockCallsTest {
   /** Deep names would make every reader of the tree run out of memory. */
   @Test
   void namesAreLimitedAsKeysAre() throws Exception {
-    ReceivedResponse answer = V3.client().call(LOCK, lock("a/".repeat(1_000), 0));
+    var answer = V3.client().exchange(LockService.LOCK, lock("a/".repeat(1_000), 0));
     assertEquals("the key has 1002 components, the limit is 1000", answer.text());
   }
 
@@ -134,48 +141,42 @@ final class LockCallsTest {
   void whoCanNotWatchTheLineLeavesIt() throws Exception {
     try (var small = TestServer.start("conclave.http { v3 = on, watch-bytes-max = 1 KiB }");
         var both = new GrpcClient(small.clientPort())) {
-      Message name = Message.of("LockRequest").set("name", "x".repeat(1_000));
-      done(both.call(LOCK, name), "LockResponse");
-      assertEquals("etcdserver: too many requests", both.call(LOCK, name).text());
-      Message all =
-          Message.of("RangeRequest").set("key", "x").set("range_end", "y").set("count_only", true);
-      assertEquals(
-          1, done(both.call("/etcdserverpb.KV/Range", all), "RangeResponse").number("count"));
+      var name = new LockRequest().name("x".repeat(1_000));
+      both.call(LockService.LOCK, name);
+      assertEquals("etcdserver: too many requests", both.exchange(LockService.LOCK, name).text());
+      var all = new RangeRequest().key("x").rangeEnd("y").countOnly(true);
+      assertEquals(1, both.call(KvService.RANGE, all).count());
     }
   }
 
-  private static Message candidate(long lease, String value) {
-    return Message.of("CampaignRequest")
-        .set("name", "seat")
-        .set("lease", lease)
-        .set("value", value);
+  private static CampaignRequest candidate(long lease, String value) {
+    return new CampaignRequest().name("seat").lease(lease).value(value);
   }
 
   @Test
   void observersHearWhoIsElectedAndWhatHeSays() throws Exception {
-    GrpcStream observer =
-        V3.client().open(EtcdApi.ofGrpc(ELECTION.substring(1) + "Observe").orElseThrow());
-    observer.send(Message.of("LeaderRequest").set("name", "seat"));
-    ReceivedResponse elected =
-        ask(V3.client(), ELECTION + "Campaign", candidate(grant(), "a")).get(20, TimeUnit.SECONDS);
-    Message leader = done(elected, "CampaignResponse").message("leader").orElseThrow();
+    var observer = V3.client().open(ElectionService.OBSERVE);
+    observer.send(new LeaderRequest().name("seat"));
+    var elected =
+        ask(V3.client(), ElectionService.CAMPAIGN, candidate(grant(), "a"))
+            .get(20, TimeUnit.SECONDS);
+    var leader = elected.message().leader().orElseThrow();
     assertEquals("a", said(observer));
-    CompletableFuture<ReceivedResponse> next =
-        ask(V3.client(), ELECTION + "Campaign", candidate(grant(), "c"));
-    Message speech =
-        Message.of("ProclaimRequest").set("leader", leader).set("value", Bytes.utf8("b"));
-    done(V3.client().call(ELECTION + "Proclaim", speech), "ProclaimResponse");
+    var next = ask(V3.client(), ElectionService.CAMPAIGN, candidate(grant(), "c"));
+    var speech = new ProclaimRequest().leader(leader).value(Bytes.utf8("b"));
+    V3.client().call(ElectionService.PROCLAIM, speech);
     assertEquals("b", said(observer));
     assertFalse(next.isDone());
-    Message resignation = Message.of("ResignRequest").set("leader", leader);
-    done(V3.client().call(ELECTION + "Resign", resignation), "ResignResponse");
-    done(next.get(20, TimeUnit.SECONDS), "CampaignResponse");
+    var resignation = new ResignRequest().leader(leader);
+    V3.client().call(ElectionService.RESIGN, resignation);
+    next.get(20, TimeUnit.SECONDS).message();
     assertEquals("c", said(observer));
-    assertEquals("election: not leader", V3.client().call(ELECTION + "Proclaim", speech).text());
+    assertEquals(
+        "election: not leader", V3.client().exchange(ElectionService.PROCLAIM, speech).text());
     observer.close();
   }
 
-  private static String said(GrpcStream observer) throws InterruptedException {
-    return observer.next().message("kv").orElseThrow().bytes("value").utf8();
+  private static String said(GrpcStream<LeaderResponse> observer) throws IOException {
+    return observer.next().kv().orElseThrow().value().utf8();
   }
 }

@@ -5,14 +5,24 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
-import io.conclave.net.grpc.GrpcStream;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.DeleteRangeResponse;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJson;
+import io.conclave.net.grpc.MessageType;
 import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcResponse;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -34,7 +44,6 @@ import org.junit.jupiter.api.Test;
 /** Responses that are many times larger than the budget for responses, over gRPC and JSON. */
 @Tag("slow")
 final class LongResponsesTest {
-  private static final String KV = "/etcdserverpb.KV/";
   private static final int KEYS = 4;
   private static final Bytes VALUE = randomValue();
   private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -69,18 +78,8 @@ final class LongResponsesTest {
 
   private void putAll() throws Exception {
     for (int i = 0; i < KEYS; i++) {
-      call("Put", Message.of("PutRequest").set("key", "/all/" + i).set("value", VALUE));
+      client.call(KvService.PUT, new PutRequest().key("/all/" + i).value(VALUE));
     }
-  }
-
-  private Message call(String method, Message request) throws Exception {
-    ReceivedResponse answer = client.call(KV + method, request);
-    assertEquals("0", answer.status(), answer.text());
-    return answer.as(method + "Response");
-  }
-
-  private static Message all(String type) {
-    return Message.of(type).set("key", "/all/").set("range_end", "/all0");
   }
 
   private static List<Bytes> framed(Message request) {
@@ -93,64 +92,68 @@ final class LongResponsesTest {
         .build();
   }
 
-  private static Message parse(String type, String json) throws MalformedMessage {
-    return MessageJson.read(EtcdApi.type(type), Bytes.utf8(json));
+  private static Message parse(MessageType type, String json) throws MalformedMessage {
+    return MessageJson.read(type, Bytes.utf8(json));
   }
 
-  private static void assertAllValues(List<Message> keys) {
+  private static void assertAllValues(List<KeyValue> keys) {
     assertEquals(KEYS, keys.size());
-    assertTrue(keys.stream().allMatch(key -> key.bytes("value").equals(VALUE)));
+    assertTrue(keys.stream().allMatch(key -> key.value().equals(VALUE)));
   }
 
   private long count() throws Exception {
-    return call("Range", all("RangeRequest").set("count_only", true)).number("count");
+    return client
+        .call(KvService.RANGE, new RangeRequest().key("/all/").rangeEnd("/all0").countOnly(true))
+        .count();
   }
 
   @Test
   void tenListsOfEverythingSucceedAtOnce() throws Exception {
-    List<CompletableFuture<ReceivedResponse>> byGrpc = new ArrayList<>();
+    List<CompletableFuture<GrpcResponse<RangeResponse>>> byGrpc = new ArrayList<>();
     List<CompletableFuture<HttpResponse<String>>> byJson = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
-      byGrpc.add(client.send(KV + "Range", framed(all("RangeRequest").set("sort_order", i % 3))));
+      byGrpc.add(
+          client.send(
+              KvService.RANGE,
+              framed(new RangeRequest().key("/all/").rangeEnd("/all0").sortOrderNumber(i % 3))));
       byJson.add(
           HTTP.sendAsync(post("kv/range", "{" + ALL_IN_JSON + "}"), BodyHandlers.ofString()));
     }
     for (int i = 0; i < 5; i++) {
-      assertAllValues(byGrpc.get(i).get(2, TimeUnit.MINUTES).as("RangeResponse").messages("kvs"));
+      assertAllValues(byGrpc.get(i).get(2, TimeUnit.MINUTES).message().kvs());
       String json = byJson.get(i).get(2, TimeUnit.MINUTES).body();
-      assertAllValues(parse("RangeResponse", json).messages("kvs"));
+      assertAllValues(((RangeResponse) parse(RangeResponse.TYPE, json)).kvs());
     }
   }
 
   @Test
   void aWatchGetsARevisionOfAnySize() throws Exception {
-    GrpcStream byGrpc = client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow());
-    Message create = all("WatchCreateRequest").set("prev_kv", true);
-    byGrpc.send(Message.of("WatchRequest").set("create_request", create));
+    var byGrpc = client.open(WatchService.WATCH);
+    var create = new WatchCreateRequest().key("/all/").rangeEnd("/all0").prevKv(true);
+    byGrpc.send(new WatchRequest().createRequest(create));
     byGrpc.next();
     String body = "{\"create_request\":{" + ALL_IN_JSON + ",\"prev_kv\":true}}";
     try (Stream<String> lines = HTTP.send(post("watch", body), BodyHandlers.ofLines()).body()) {
       Iterator<String> byJson = lines.iterator();
       byJson.next();
 
-      call("DeleteRange", all("DeleteRangeRequest"));
-      call("Put", Message.of("PutRequest").set("key", "/all/next"));
+      client.call(KvService.DELETE_RANGE, new DeleteRangeRequest().key("/all/").rangeEnd("/all0"));
+      client.call(KvService.PUT, new PutRequest().key("/all/next"));
 
       assertAllValues(previousValues(byGrpc.next()));
-      assertEquals(1, byGrpc.next().messages("events").size());
+      assertEquals(1, byGrpc.next().events().size());
       assertAllValues(previousValues(result(byJson.next())));
-      assertEquals(1, result(byJson.next()).messages("events").size());
+      assertEquals(1, result(byJson.next()).events().size());
     }
   }
 
-  private static Message result(String line) throws MalformedMessage {
-    return parse("WatchResponse", line.substring("{\"result\":".length(), line.length() - 1));
+  private static WatchResponse result(String line) throws MalformedMessage {
+    return (WatchResponse)
+        parse(WatchResponse.TYPE, line.substring("{\"result\":".length(), line.length() - 1));
   }
 
-  private static List<Message> previousValues(Message response) {
-    return response.messages("events").stream()
-        .map(event -> event.message("prev_kv").orElseThrow())
-        .toList();
+  private static List<KeyValue> previousValues(WatchResponse response) {
+    return response.events().stream().map(event -> event.prevKv().orElseThrow()).toList();
   }
 
   /** Each deleting request either returns the old values, or has deleted nothing. */
@@ -160,7 +163,8 @@ final class LongResponsesTest {
     try (var stalled = new GrpcClient(server.clientPort())) {
       for (int round = 0; round < 100 && !refused; round++) {
         for (int i = 0; i < 8; i++) {
-          stalled.send(KV + "Range", "application/grpc", framed(all("RangeRequest")), false);
+          stalled.send(
+              KvService.RANGE, framed(new RangeRequest().key("/all/").rangeEnd("/all0")), false);
         }
         refused = round % 2 == 0 ? deleteByGrpc() : deleteByJson();
         assertEquals(refused ? KEYS : 0, count());
@@ -175,10 +179,12 @@ final class LongResponsesTest {
 
   /** Returns whether the request was refused. */
   private boolean deleteByGrpc() throws Exception {
-    ReceivedResponse answer =
-        client.call(KV + "DeleteRange", all("DeleteRangeRequest").set("prev_kv", true));
+    var answer =
+        client.exchange(
+            KvService.DELETE_RANGE,
+            new DeleteRangeRequest().key("/all/").rangeEnd("/all0").prevKv(true));
     if (answer.status().equals("0")) {
-      assertAllValues(answer.as("DeleteRangeResponse").messages("prev_kvs"));
+      assertAllValues(answer.message().prevKvs());
     }
     return !answer.status().equals("0");
   }
@@ -188,7 +194,8 @@ final class LongResponsesTest {
     HttpResponse<String> response =
         HTTP.send(post("kv/deleterange", body), BodyHandlers.ofString());
     if (response.statusCode() == 200) {
-      assertAllValues(parse("DeleteRangeResponse", response.body()).messages("prev_kvs"));
+      assertAllValues(
+          ((DeleteRangeResponse) parse(DeleteRangeResponse.TYPE, response.body())).prevKvs());
     }
     return response.statusCode() != 200;
   }

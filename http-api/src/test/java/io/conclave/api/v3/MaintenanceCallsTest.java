@@ -9,9 +9,17 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.AlarmRequest;
+import io.conclave.net.grpc.AlarmType;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.DowngradeRequest;
+import io.conclave.net.grpc.HashKVRequest;
+import io.conclave.net.grpc.HashKVResponse;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -19,15 +27,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 final class MaintenanceCallsTest {
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static ReceivedResponse hash(GrpcClient client, long revision) throws Exception {
-    Message request = Message.of("HashKVRequest").set("revision", revision);
-    return client.call("/etcdserverpb.Maintenance/HashKV", request);
+  private static GrpcResponse<HashKVResponse> hash(GrpcClient client, long revision)
+      throws Exception {
+    var request = new HashKVRequest().revision(revision);
+    return client.exchange(MaintenanceService.HASH_KV, request);
   }
 
   private static long put(GrpcClient client, String value) throws Exception {
-    Message request = Message.of("PutRequest").set("key", "a").set("value", value);
-    Message done = client.call("/etcdserverpb.KV/Put", request).as("PutResponse");
-    return done.message("header").orElseThrow().number("revision");
+    var request = new PutRequest().key("a").value(value);
+    var done = client.call(KvService.PUT, request);
+    return done.header().orElseThrow().revision();
   }
 
   /** Operators compare members by this hash while clients keep writing. */
@@ -35,32 +44,27 @@ final class MaintenanceCallsTest {
   void theHashOfARevisionStaysTheSame() throws Exception {
     GrpcClient client = V3.client();
     long first = put(client, "1");
-    long hash = hash(client, 0).as("HashKVResponse").number("hash");
+    long hash = hash(client, 0).message().hash();
     long second = put(client, "2");
-    assertNotEquals(hash, hash(client, 0).as("HashKVResponse").number("hash"));
-    assertEquals(hash, hash(client, first).as("HashKVResponse").number("hash"));
+    assertNotEquals(hash, hash(client, 0).message().hash());
+    assertEquals(hash, hash(client, first).message().hash());
     assertEquals("11", hash(client, second + 1).status());
-  }
-
-  private static ReceivedResponse call(String name, Message request) throws Exception {
-    return V3.client().call("/etcdserverpb.Maintenance/" + name, request);
   }
 
   @Test
   void aHashIsNeverZeroAndNamesTheLastCompaction() throws Exception {
     try (var server = TestServer.start("conclave.http.v3 = on");
         var client = new GrpcClient(server.clientPort())) {
-      Message empty = hash(client, 0).as("HashKVResponse");
-      assertNotEquals(0, empty.number("hash"));
-      assertEquals(-1, empty.number("compact_revision"));
+      var empty = hash(client, 0).message();
+      assertNotEquals(0, empty.hash());
+      assertEquals(-1, empty.compactRevision());
       long compacted = put(client, "1");
       long old = put(client, "2");
       long newest = put(client, "3");
-      client.call(
-          "/etcdserverpb.KV/Compact", Message.of("CompactionRequest").set("revision", compacted));
-      Message hashed = hash(client, old).as("HashKVResponse");
-      assertEquals(compacted, hashed.number("compact_revision"));
-      assertEquals(newest, hashed.message("header").orElseThrow().number("revision"));
+      client.exchange(KvService.COMPACT, new CompactionRequest().revision(compacted));
+      var hashed = hash(client, old).message();
+      assertEquals(compacted, hashed.compactRevision());
+      assertEquals(newest, hashed.header().orElseThrow().revision());
     }
   }
 
@@ -79,17 +83,28 @@ final class MaintenanceCallsTest {
 
   @Test
   void activatingAnAlarmIsRefused() throws Exception {
-    ReceivedResponse activated =
-        call("Alarm", Message.of("AlarmRequest").set("action", 1).set("alarm", 1));
+    var activated =
+        V3.client()
+            .exchange(
+                MaintenanceService.ALARM,
+                new AlarmRequest()
+                    .action(AlarmRequest.AlarmAction.ACTIVATE)
+                    .alarm(AlarmType.NOSPACE));
     assertEquals("12", activated.status());
     assertTrue(activated.text().contains("cannot be activated"), activated.text());
-    assertEquals("0", call("Alarm", Message.of("AlarmRequest").set("action", 2)).status());
+    assertEquals(
+        "0",
+        V3.client()
+            .exchange(
+                MaintenanceService.ALARM,
+                new AlarmRequest().action(AlarmRequest.AlarmAction.DEACTIVATE))
+            .status());
   }
 
   @Test
   void aDowngradeIsRefused() throws Exception {
-    ReceivedResponse refused =
-        call("Downgrade", Message.of("DowngradeRequest").set("version", "3.4"));
+    var refused =
+        V3.client().exchange(MaintenanceService.DOWNGRADE, new DowngradeRequest().version("3.4"));
     assertEquals("12", refused.status());
     assertTrue(refused.text().contains("no downgrade"), refused.text());
   }

@@ -10,11 +10,14 @@ import io.conclave.api.routes.TestServer;
 import io.conclave.api.routes.Wire;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.MessageJson;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.SnapshotRequest;
+import io.conclave.net.grpc.SnapshotResponse;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,7 +41,6 @@ final class SnapshotCallsTest {
   @RegisterExtension private static final V3Server V3 = new V3Server();
 
   private static final String PATH = "/v3/maintenance/snapshot";
-  private static final EtcdApi.Call CALL = EtcdApi.ofGateway("maintenance/snapshot").orElseThrow();
 
   private final AtomicInteger openFiles = new AtomicInteger();
 
@@ -87,33 +89,35 @@ final class SnapshotCallsTest {
         });
   }
 
-  private static GrpcStream request(GrpcClient client, boolean reads) throws Exception {
-    GrpcStream stream = client.open(CALL);
+  private static GrpcStream<SnapshotResponse> request(GrpcClient client, boolean reads)
+      throws Exception {
+    var stream = client.open(MaintenanceService.SNAPSHOT);
     stream.read(reads);
-    stream.send(Message.of("SnapshotRequest"));
+    stream.send(new SnapshotRequest());
     stream.end();
     return stream;
   }
 
-  private static List<Message> received(GrpcStream stream) throws InterruptedException {
-    List<Message> messages = new ArrayList<>();
+  private static List<SnapshotResponse> received(GrpcStream<SnapshotResponse> stream)
+      throws IOException {
+    List<SnapshotResponse> messages = new ArrayList<>();
     while (stream.hasNext()) {
       messages.add(stream.next());
     }
     return messages;
   }
 
-  private static void assertIsFile(byte[] file, List<Message> messages) {
+  private static void assertIsFile(byte[] file, List<SnapshotResponse> messages) {
     var joined = new ByteArrayOutputStream();
-    for (Message message : messages) {
-      joined.writeBytes(message.bytes("blob").toArray());
+    for (var message : messages) {
+      joined.writeBytes(message.blob().toArray());
       assertEquals(
           Math.max(0, file.length - SnapshotFile.HASH_BYTES - joined.size()),
-          message.number("remaining_bytes"));
-      assertEquals("3.5.0", message.bytes("version").utf8());
+          message.remainingBytes());
+      assertEquals("3.5.0", message.version());
     }
     assertArrayEquals(file, joined.toByteArray());
-    assertEquals(SnapshotFile.HASH_BYTES, messages.getLast().bytes("blob").length());
+    assertEquals(SnapshotFile.HASH_BYTES, messages.getLast().blob().length());
   }
 
   @AfterEach
@@ -125,26 +129,26 @@ final class SnapshotCallsTest {
 
   @Test
   void grpcSendsTheDatabaseAndThenItsHash() throws Exception {
-    Message put = V3.call("etcdserverpb.KV/Put", Message.of("PutRequest").set("key", "/a"));
+    var put = V3.client().call(KvService.PUT, new PutRequest().key("/a"));
     for (int size : List.of(4096, 504 << 10, 5_000_000)) {
       byte[] file = serveRandom(size);
-      GrpcStream stream = request(V3.client(), true);
+      var stream = request(V3.client(), true);
       assertEquals("0", stream.status());
-      List<Message> messages = received(stream);
+      var messages = received(stream);
       assertIsFile(file, messages);
       assertEquals(
-          put.message("header").orElseThrow().number("revision"),
-          messages.getFirst().message("header").orElseThrow().number("revision"));
+          put.header().orElseThrow().revision(),
+          messages.getFirst().header().orElseThrow().revision());
     }
   }
 
   @Test
   void theGatewaySendsALineForEachMessage() throws Exception {
     byte[] file = serveRandom(2_000_000);
-    List<Message> messages = new ArrayList<>();
+    List<SnapshotResponse> messages = new ArrayList<>();
     for (String line : Wire.ask(V3.server().clientPort(), "POST", PATH).body().split("\n")) {
       String result = line.substring("{\"result\":".length(), line.length() - 1);
-      messages.add(MessageJson.read(CALL.response(), Bytes.utf8(result)));
+      messages.add((SnapshotResponse) MessageJson.read(SnapshotResponse.TYPE, Bytes.utf8(result)));
     }
     assertIsFile(file, messages);
   }
@@ -170,7 +174,7 @@ final class SnapshotCallsTest {
           out.write(new byte[4096 + SnapshotFile.HASH_BYTES]);
           throw new IOException("disk error");
         });
-    GrpcStream stream = request(V3.client(), true);
+    var stream = request(V3.client(), true);
     assertEquals("14 etcdserver: the snapshot failed: disk error", stream.status());
     assertEquals(1, received(stream).size());
   }
@@ -185,7 +189,7 @@ final class SnapshotCallsTest {
       V3.server().await("all have begun", () -> openFiles.get() == SnapshotCalls.CONCURRENT_MAX);
       assertTrue(request(V3.client(), true).status().startsWith("8 etcdserver: this member is"));
       assertEquals(429, Wire.ask(V3.server().clientPort(), "POST", PATH).status());
-      V3.call("etcdserverpb.KV/Put", Message.of("PutRequest").set("key", "/meanwhile"));
+      V3.client().call(KvService.PUT, new PutRequest().key("/meanwhile"));
     }
     everyFileIsClosed();
     serveRandom(4096);

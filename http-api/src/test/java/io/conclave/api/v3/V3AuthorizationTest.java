@@ -6,13 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseService;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJson;
+import io.conclave.net.grpc.MessageJsonWriter;
+import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,6 +29,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -147,7 +156,7 @@ final class V3AuthorizationTest {
       String ofNobody = protect(client);
       KeySpace before = server.gateways().published().tree().get();
       for (String token : new String[] {NO_TOKEN, ofNobody}) {
-        client.showToken(token);
+        client.setHeader("token", token);
         for (EtcdApi.Call call : EtcdApi.grpcCalls().values()) {
           check(call, token, byGrpc(client, call), !limits.isEmpty());
         }
@@ -180,37 +189,45 @@ final class V3AuthorizationTest {
 
   /** Stores a secret, switches authentication on, and returns the token of a user without roles. */
   private static String protect(GrpcClient client) throws Exception {
-    must(client, "Lease/LeaseGrant", "{'ID':7,'TTL':3600}");
-    must(client, "KV/Put", "{'key':'</secret/db>','value':'<hunter2>','lease':7}");
-    must(client, "Auth/UserAdd", "{'name':'root','password':'pw'}");
-    must(client, "Auth/UserGrantRole", "{'user':'root','role':'root'}");
-    must(client, "Auth/UserAdd", "{'name':'nobody','password':'pw'}");
-    must(client, "Auth/AuthEnable", "{}");
+    must(client, LeaseService.LEASE_GRANT, "{'ID':7,'TTL':3600}");
+    must(client, KvService.PUT, "{'key':'</secret/db>','value':'<hunter2>','lease':7}");
+    must(client, AuthService.USER_ADD, "{'name':'root','password':'pw'}");
+    must(client, AuthService.USER_GRANT_ROLE, "{'user':'root','role':'root'}");
+    must(client, AuthService.USER_ADD, "{'name':'nobody','password':'pw'}");
+    must(client, AuthService.AUTH_ENABLE, "{}");
     return logIn(client, "nobody");
   }
 
   private static String logIn(GrpcClient client, String user) throws Exception {
     String request = "{'name':'%s','password':'pw'}".formatted(user);
-    return must(client, "Auth/Authenticate", request).bytes("token").utf8();
+    return must(client, AuthService.AUTHENTICATE, request).token();
   }
 
-  private static Message must(GrpcClient client, String name, String request) throws Exception {
-    EtcdApi.Call call = EtcdApi.ofGrpc("etcdserverpb." + name).orElseThrow();
-    GrpcClient.ReceivedResponse answer = client.call("/" + call.path(), parse(call, json(request)));
-    assertEquals("0", answer.status(), answer.text());
-    return answer.as(call.response().name());
+  private static <R extends Message> R must(GrpcClient client, Rpc<?, R> call, String request)
+      throws Exception {
+    return client.start(call, List.of(parse(call, json(request))), true).next();
   }
 
   private static Message parse(EtcdApi.Call call, String request) throws MalformedMessage {
     return MessageJson.read(call.request(), Bytes.utf8(request));
   }
 
+  private static String firstInWords(GrpcStream<?> stream) throws IOException {
+    try {
+      JsonBytes json = new JsonBytes(256);
+      MessageJsonWriter.write(json, stream.next());
+      return json.drain().utf8();
+    } catch (IOException ended) {
+      return stream.status();
+    }
+  }
+
   /** Returns the first response in JSON, or the status if there is none. */
   private static String byGrpc(GrpcClient client, EtcdApi.Call call) throws Exception {
-    GrpcStream stream = client.open(call);
+    var stream = client.open((Rpc<?, ?>) call);
     stream.send(parse(call, ROWS.get(name(call)).request));
     stream.end();
-    String first = stream.firstInWords();
+    String first = firstInWords(stream);
     stream.close();
     return first;
   }
@@ -234,13 +251,19 @@ final class V3AuthorizationTest {
   void theCursorOfAListingNamesOnlyAKeyThatTheCallerMayRead() throws Exception {
     try (var server = TestServer.start("conclave.http.v3 = on");
         var client = new GrpcClient(server.clientPort())) {
-      must(client, "KV/Put", "{'key':'</secret/a>'}");
-      must(client, "KV/Put", "{'key':'</secret/z>'}");
-      must(client, "Auth/RoleAdd", "{'name':'some'}");
-      must(client, "Auth/RoleGrantPermission", "{'name':'some','perm':{'key':'</secret/a>'}}");
-      must(client, "Auth/RoleGrantPermission", "{'name':'some','perm':{'key':'</secret/z>'}}");
-      must(client, "Auth/UserAdd", "{'name':'ann','password':'pw'}");
-      must(client, "Auth/UserGrantRole", "{'user':'ann','role':'some'}");
+      must(client, KvService.PUT, "{'key':'</secret/a>'}");
+      must(client, KvService.PUT, "{'key':'</secret/z>'}");
+      must(client, AuthService.ROLE_ADD, "{'name':'some'}");
+      must(
+          client,
+          AuthService.ROLE_GRANT_PERMISSION,
+          "{'name':'some','perm':{'key':'</secret/a>'}}");
+      must(
+          client,
+          AuthService.ROLE_GRANT_PERMISSION,
+          "{'name':'some','perm':{'key':'</secret/z>'}}");
+      must(client, AuthService.USER_ADD, "{'name':'ann','password':'pw'}");
+      must(client, AuthService.USER_GRANT_ROLE, "{'user':'ann','role':'some'}");
       protect(client);
 
       String request = json("{'prefix':'</secret/>','limit':1}");
@@ -252,18 +275,18 @@ final class V3AuthorizationTest {
 
   /** Adds the user ann, who may write the key of lease 8, and only read that of lease 9. */
   private static String protectWithLeasesOfAnn(GrpcClient client) throws Exception {
-    must(client, "Lease/LeaseGrant", "{'ID':8,'TTL':3600}");
-    must(client, "Lease/LeaseGrant", "{'ID':9,'TTL':3600}");
-    must(client, "KV/Put", "{'key':'</own>','lease':8}");
-    must(client, "KV/Put", "{'key':'</shown>','lease':9}");
-    must(client, "Auth/RoleAdd", "{'name':'some'}");
+    must(client, LeaseService.LEASE_GRANT, "{'ID':8,'TTL':3600}");
+    must(client, LeaseService.LEASE_GRANT, "{'ID':9,'TTL':3600}");
+    must(client, KvService.PUT, "{'key':'</own>','lease':8}");
+    must(client, KvService.PUT, "{'key':'</shown>','lease':9}");
+    must(client, AuthService.ROLE_ADD, "{'name':'some'}");
     must(
         client,
-        "Auth/RoleGrantPermission",
+        AuthService.ROLE_GRANT_PERMISSION,
         "{'name':'some','perm':{'key':'</own>','permType':'READWRITE'}}");
-    must(client, "Auth/RoleGrantPermission", "{'name':'some','perm':{'key':'</shown>'}}");
-    must(client, "Auth/UserAdd", "{'name':'ann','password':'pw'}");
-    must(client, "Auth/UserGrantRole", "{'user':'ann','role':'some'}");
+    must(client, AuthService.ROLE_GRANT_PERMISSION, "{'name':'some','perm':{'key':'</shown>'}}");
+    must(client, AuthService.USER_ADD, "{'name':'ann','password':'pw'}");
+    must(client, AuthService.USER_GRANT_ROLE, "{'user':'ann','role':'some'}");
     protect(client);
     return logIn(client, "ann");
   }
@@ -279,19 +302,19 @@ final class V3AuthorizationTest {
         assertFalse(list.contains(json("'ID':'7'")) || list.contains(json("'count':'3'")), list);
       }
 
-      client.showToken(token);
-      EtcdApi.Call call = EtcdApi.ofGateway("lease/keepalive").orElseThrow();
-      GrpcStream renewals = client.open(call);
+      client.setHeader("token", token);
+      var call = LeaseService.LEASE_KEEP_ALIVE;
+      var renewals = client.open(call);
       renewals.send(parse(call, json("{'ID':8}")));
       renewals.send(parse(call, json("{'ID':9}")));
-      assertEquals(3600, renewals.next().number("TTL"));
+      assertEquals(3600, renewals.next().ttl());
       assertTrue(renewals.status().startsWith("7 "), renewals.status());
 
-      GrpcStream open = client.open(call);
+      var open = client.open(call);
       open.send(parse(call, json("{'ID':8}")));
-      assertEquals(3600, open.next().number("TTL"));
-      client.showToken(logIn(client, "root"));
-      must(client, "Auth/UserChangePassword", "{'name':'ann','password':'new'}");
+      assertEquals(3600, open.next().ttl());
+      client.setHeader("token", logIn(client, "root"));
+      must(client, AuthService.USER_CHANGE_PASSWORD, "{'name':'ann','password':'new'}");
       open.send(parse(call, json("{'ID':8}")));
       assertTrue(open.status().startsWith("16 "), open.status());
     }
@@ -338,11 +361,11 @@ final class V3AuthorizationTest {
     try (var server = TestServer.start("conclave.http.v3 = on", nanos::get);
         var client = new GrpcClient(server.clientPort())) {
       protect(client);
-      client.showToken(logIn(client, "root"));
-      EtcdApi.Call call = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow();
-      GrpcStream watch = client.open(call);
+      client.setHeader("token", logIn(client, "root"));
+      var call = WatchService.WATCH;
+      var watch = client.open(call);
       watch.send(parse(call, json("{'create_request':{'key':'</a>'}}")));
-      assertFalse(watch.next().flag("canceled"));
+      assertFalse(watch.next().canceled());
 
       server.loseLeader();
       nanos.addAndGet(Duration.ofDays(1).toNanos());

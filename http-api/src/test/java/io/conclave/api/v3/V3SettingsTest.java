@@ -4,10 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.conclave.api.routes.TestServer;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -27,7 +33,7 @@ final class V3SettingsTest {
   private static GrpcClient client;
 
   @BeforeAll
-  static void start() throws InterruptedException {
+  static void start() throws IOException {
     server =
         TestServer.start(
             """
@@ -48,74 +54,69 @@ final class V3SettingsTest {
     server.close();
   }
 
-  private static GrpcClient.ReceivedResponse call(String method, Message request) throws Exception {
-    return client.call("/etcdserverpb.KV/" + method, request);
+  private static PutRequest put(String key, int valueBytes) {
+    return new PutRequest().key(key).value("x".repeat(valueBytes));
   }
 
-  private static Message put(String key, int valueBytes) {
-    return Message.of("PutRequest").set("key", key).set("value", "x".repeat(valueBytes));
-  }
-
-  private static Message puts(int count, int valueBytes) {
-    return Message.of("TxnRequest")
-        .setAll(
-            "success",
+  private static TxnRequest puts(int count, int valueBytes) {
+    return new TxnRequest()
+        .success(
             IntStream.range(0, count)
-                .mapToObj(n -> Message.of("RequestOp").set("request_put", put("k" + n, valueBytes)))
+                .mapToObj(n -> new RequestOp().requestPut(put("k" + n, valueBytes)))
                 .toList());
   }
 
-  private static Message nested(int depth) {
-    Message txn = puts(1, 1);
+  private static TxnRequest nested(int depth) {
+    var txn = puts(1, 1);
     for (int level = 1; level < depth; level++) {
-      Message operation = Message.of("RequestOp").set("request_txn", txn);
-      txn = Message.of("TxnRequest").setAll("success", List.of(operation));
+      var operation = new RequestOp().requestTxn(txn);
+      txn = new TxnRequest().success(List.of(operation));
     }
     return txn;
   }
 
-  private static Message comparison(int valueBytes) {
-    Message compare =
-        Message.of("Compare").set("key", "k").set("target", 3).set("value", "x".repeat(valueBytes));
-    return Message.of("TxnRequest").setAll("compare", List.of(compare));
+  private static TxnRequest comparison(int valueBytes) {
+    var compare =
+        new Compare().key("k").target(Compare.CompareTarget.VALUE).value("x".repeat(valueBytes));
+    return new TxnRequest().compare(List.of(compare));
   }
 
   @Test
   void aTransactionMayHaveTheConfiguredNumberOfOperations() throws Exception {
-    assertEquals("0", call("Txn", puts(1024, 1)).status());
+    assertEquals("0", client.exchange(KvService.TXN, puts(1024, 1)).status());
     assertEquals(
-        "etcdserver: too many operations in txn request", call("Txn", puts(1025, 1)).text());
+        "etcdserver: too many operations in txn request",
+        client.exchange(KvService.TXN, puts(1025, 1)).text());
   }
 
   @Test
   void moreOperationsDoNotAllowDeeperNesting() throws Exception {
-    assertEquals("0", call("Txn", nested(128)).status());
-    assertEquals("3", call("Txn", nested(140)).status());
+    assertEquals("0", client.exchange(KvService.TXN, nested(128)).status());
+    assertEquals("3", client.exchange(KvService.TXN, nested(140)).status());
   }
 
   @Test
   void theSizeLimitAppliesToAWriteAsAWhole() throws Exception {
-    assertEquals("0", call("Put", put("k", 99_000)).status());
-    assertEquals(TOO_LARGE, call("Put", put("k", 100_000)).text());
-    assertEquals(TOO_LARGE, call("Txn", puts(2, 60_000)).text());
+    assertEquals("0", client.exchange(KvService.PUT, put("k", 99_000)).status());
+    assertEquals(TOO_LARGE, client.exchange(KvService.PUT, put("k", 100_000)).text());
+    assertEquals(TOO_LARGE, client.exchange(KvService.TXN, puts(2, 60_000)).text());
   }
 
   @Test
   void aReadMayExceedTheSizeLimitByHalfAMebibyte() throws Exception {
-    assertEquals("0", call("Txn", comparison(600_000)).status());
-    assertEquals(TOO_LARGE, call("Txn", comparison(700_000)).text());
+    assertEquals("0", client.exchange(KvService.TXN, comparison(600_000)).status());
+    assertEquals(TOO_LARGE, client.exchange(KvService.TXN, comparison(700_000)).text());
   }
 
   @Test
   void aQuietWatchReceivesProgressNotifications() throws Exception {
-    GrpcStream watch = client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow());
-    Message create =
-        Message.of("WatchCreateRequest").set("key", "quiet").set("progress_notify", true);
-    watch.send(Message.of("WatchRequest").set("create_request", create));
+    var watch = client.open(WatchService.WATCH);
+    var create = new WatchCreateRequest().key("quiet").progressNotify(true);
+    watch.send(new WatchRequest().createRequest(create));
     watch.next();
-    Message progress = watch.next();
-    assertFalse(progress.flag("canceled"));
-    assertEquals(List.of(), progress.messages("events"));
+    var progress = watch.next();
+    assertFalse(progress.canceled());
+    assertEquals(List.of(), progress.events());
     watch.close();
   }
 

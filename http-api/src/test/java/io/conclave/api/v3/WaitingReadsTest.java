@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.conclave.net.grpc.EtcdError;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.RangeResponse;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.http.ResponseBudget;
 import java.time.Duration;
@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class WaitingReadsTest {
-  private static final Reply FOUND = Reply.of(Message.of("RangeResponse"));
+  private static final Reply FOUND = Reply.of(new RangeResponse());
 
   private static final Reply OVER_BUDGET = new Reply.OverBudget(100);
 

@@ -5,10 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.Wire;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.GrpcClient;
-import io.conclave.net.grpc.GrpcStream;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.WatchCancelRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -23,84 +32,69 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Watches of v3 over gRPC and in JSON, and what they need of old revisions. */
 final class WatchCallsTest {
-  private static final EtcdApi.Call WATCH = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").get();
 
   @RegisterExtension static final V3Server V3 = new V3Server();
 
-  private static Message call(String name, Message request) throws Exception {
-    return V3.call("/etcdserverpb.KV/" + name, request);
-  }
-
   private static long put(String key, Bytes value) throws Exception {
-    Message put = Message.of("PutRequest").set("key", key).set("value", value);
-    return revision(call("Put", put));
+    var put = new PutRequest().key(key).value(value);
+    return V3.client().call(KvService.PUT, put).header().orElseThrow().revision();
   }
 
-  private static long revision(Message response) {
-    return response.message("header").orElseThrow().number("revision");
+  private static WatchRequest create(String key, String end, long from) {
+    return new WatchRequest()
+        .createRequest(new WatchCreateRequest().key(key).rangeEnd(end).startRevision(from));
   }
 
-  private static Message create(String key, String end, long from) {
-    return Message.of("WatchRequest")
-        .set(
-            "create_request",
-            Message.of("WatchCreateRequest")
-                .set("key", key)
-                .set("range_end", end)
-                .set("start_revision", from));
-  }
-
-  private static GrpcStream watch(String key, String end, long from) throws Exception {
-    GrpcStream stream = V3.client().open(WATCH);
+  private static GrpcStream<WatchResponse> watch(String key, String end, long from)
+      throws Exception {
+    var stream = V3.client().open(WatchService.WATCH);
     stream.send(create(key, end, from));
-    assertTrue(stream.next().flag("created"));
+    assertTrue(stream.next().created());
     return stream;
   }
 
-  private static List<String> keys(Message response) {
-    return response.messages("events").stream()
-        .map(event -> event.message("kv").orElseThrow().bytes("key").utf8())
-        .toList();
+  private static List<String> keys(WatchResponse response) {
+    return response.events().stream().map(event -> event.kv().orElseThrow().key().utf8()).toList();
   }
 
   @Test
   void oneStreamHasManyWatches() throws Exception {
-    GrpcStream stream = watch("/many/a", "", 0);
+    var stream = watch("/many/a", "", 0);
     stream.send(create("/many/", "/many0", 0));
-    assertEquals(1, stream.next().number("watch_id"));
+    assertEquals(1, stream.next().watchId());
     long revision = put("/many/a", Bytes.utf8("1"));
     List<Long> ids = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
-      Message told = stream.next();
-      ids.add(told.number("watch_id"));
+      var told = stream.next();
+      ids.add(told.watchId());
       assertEquals(List.of("/many/a"), keys(told));
-      assertEquals(revision, revision(told));
+      assertEquals(revision, told.header().orElseThrow().revision());
     }
     assertEquals(List.of(0L, 1L), ids.stream().sorted().toList());
-    stream.send(Message.of("WatchRequest").set("cancel_request", Message.of("WatchCancelRequest")));
-    assertTrue(stream.next().flag("canceled"));
+    stream.send(new WatchRequest().cancelRequest(new WatchCancelRequest()));
+    assertTrue(stream.next().canceled());
     put("/many/a", Bytes.utf8("2"));
-    assertEquals(1, stream.next().number("watch_id"));
+    assertEquals(1, stream.next().watchId());
     stream.close();
   }
 
   /** More than all that could wait for it. */
   @Test
   void aClientThatDoesNotReadGoesOnLater() throws Exception {
-    GrpcStream stream = watch("/slow", "", 0);
+    var stream = watch("/slow", "", 0);
     stream.read(false);
     Bytes value = Bytes.adopt(new byte[100 << 10]);
     try (var writer = new GrpcClient(V3.server().clientPort())) {
       for (int i = 0; i < 100; i++) {
-        Message put = Message.of("PutRequest").set("key", "/slow").set("value", value);
-        assertEquals("0", writer.call("/etcdserverpb.KV/Put", put).status());
+        var put = new PutRequest().key("/slow").value(value);
+        assertEquals("0", writer.exchange(KvService.PUT, put).status());
       }
     }
     stream.read(true);
     long version = 0;
     while (version < 100) {
-      for (Message event : stream.next().messages("events")) {
-        assertEquals(++version, event.message("kv").orElseThrow().number("version"));
+      for (var event : stream.next().events()) {
+        assertEquals(++version, event.kv().orElseThrow().version());
       }
     }
     stream.close();
@@ -148,31 +142,20 @@ final class WatchCallsTest {
     long first = put("/old", Bytes.utf8("1"));
     long second = put("/old", Bytes.utf8("2"));
     put("/old", Bytes.utf8("3"));
-    Message get = Message.of("RangeRequest").set("key", "/old").set("revision", first);
-    assertEquals("1", call("Range", get).messages("kvs").getFirst().bytes("value").utf8());
-    Message write = Message.of("PutRequest").set("key", "/old").set("value", "4");
-    Message txn =
-        Message.of("TxnRequest")
-            .setAll(
-                "success",
-                List.of(
-                    Message.of("RequestOp").set("request_range", get),
-                    Message.of("RequestOp").set("request_put", write)));
-    Message read = call("Txn", txn).messages("responses").getFirst();
-    assertEquals(
-        "1",
-        read.message("response_range")
-            .orElseThrow()
-            .messages("kvs")
-            .getFirst()
-            .bytes("value")
-            .utf8());
-    Message compact = Message.of("CompactionRequest").set("revision", second);
-    assertEquals("0", V3.client().call("/etcdserverpb.KV/Compact", compact).status());
-    GrpcClient.ReceivedResponse late = V3.client().call("/etcdserverpb.KV/Range", get);
+    var get = new RangeRequest().key("/old").revision(first);
+    assertEquals("1", V3.client().call(KvService.RANGE, get).kvs().getFirst().value().utf8());
+    var write = new PutRequest().key("/old").value("4");
+    var txn =
+        new TxnRequest()
+            .success(List.of(new RequestOp().requestRange(get), new RequestOp().requestPut(write)));
+    var read = V3.client().call(KvService.TXN, txn).responses().getFirst();
+    assertEquals("1", read.responseRange().orElseThrow().kvs().getFirst().value().utf8());
+    var compact = new CompactionRequest().revision(second);
+    assertEquals("0", V3.client().exchange(KvService.COMPACT, compact).status());
+    var late = V3.client().exchange(KvService.RANGE, get);
     assertEquals("etcdserver: mvcc: required revision has been compacted", late.text());
-    GrpcStream stream = watch("/old", "", first);
-    assertEquals(second, stream.next().number("compact_revision"));
+    var stream = watch("/old", "", first);
+    assertEquals(second, stream.next().compactRevision());
     stream.close();
   }
 }

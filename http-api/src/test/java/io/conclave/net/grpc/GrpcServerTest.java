@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.GrpcClient.ReceivedResponse;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcResponse;
+import io.conclave.testkit.wire.GrpcStream;
 import io.netty.handler.codec.http2.Http2Settings;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,8 +27,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests gRPC on the HTTP/1.1 port, including clients that misbehave. */
 final class GrpcServerTest {
-  private static final String PUT = "/etcdserverpb.KV/Put";
-  private static final String RANGE = "/etcdserverpb.KV/Range";
   private static final int LARGE = 300 << 10;
 
   private static TestServer server;
@@ -40,24 +41,23 @@ final class GrpcServerTest {
     server.close();
   }
 
-  private static Message put(String key, Bytes value) {
-    return Message.of("PutRequest").set("key", key).set("value", value);
+  private static PutRequest put(String key, Bytes value) {
+    return new PutRequest().key(key).value(value);
   }
 
-  private static Message get(String key) {
-    return Message.of("RangeRequest").set("key", key);
+  private static RangeRequest get(String key) {
+    return new RangeRequest().key(key);
   }
 
-  private static Bytes value(ReceivedResponse answer) throws MalformedMessage {
-    assertEquals("0", answer.status(), answer.text());
-    return answer.as("RangeResponse").messages("kvs").getFirst().bytes("value");
+  private static Bytes value(GrpcResponse<RangeResponse> answer) throws IOException {
+    return answer.message().kvs().getFirst().value();
   }
 
   @Test
   void bothProtocolsReachTheSameKeys() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      assertEquals("0", client.call(PUT, put("/both", Bytes.utf8("x"))).status());
-      assertEquals(Bytes.utf8("x"), value(client.call(RANGE, get("/both"))));
+      assertEquals("0", client.exchange(KvService.PUT, put("/both", Bytes.utf8("x"))).status());
+      assertEquals(Bytes.utf8("x"), value(client.exchange(KvService.RANGE, get("/both"))));
       var request = HttpRequest.newBuilder(URI.create(server.url() + "/v2/keys/both")).build();
       String v2 = HttpClient.newHttpClient().send(request, BodyHandlers.ofString()).body();
       assertTrue(v2.contains("\"value\":\"x\""), v2);
@@ -75,8 +75,8 @@ final class GrpcServerTest {
       at = to;
     }
     try (var client = new GrpcClient(server.clientPort())) {
-      assertEquals("0", client.send(PUT, parts).get(20, TimeUnit.SECONDS).status());
-      assertEquals(value, value(client.call(RANGE, get("/pieces"))));
+      assertEquals("0", client.send(KvService.PUT, parts).get(20, TimeUnit.SECONDS).status());
+      assertEquals(value, value(client.exchange(KvService.RANGE, get("/pieces"))));
     }
   }
 
@@ -88,18 +88,29 @@ final class GrpcServerTest {
       Bytes negative = Bytes.copyOf(new byte[] {0, -1, 0, 0, 0}).concat(message);
       Bytes compressed = Bytes.copyOf(new byte[] {1, 0, 0, 0, 4}).concat(message);
       Bytes malformed = GrpcClient.framed(Bytes.copyOf(new byte[] {10, 100}));
-      assertEquals("3", client.send(RANGE, List.of(tooLong)).get(20, TimeUnit.SECONDS).status());
-      assertEquals("3", client.send(RANGE, List.of(negative)).get(20, TimeUnit.SECONDS).status());
       assertEquals(
-          "12", client.send(RANGE, List.of(compressed)).get(20, TimeUnit.SECONDS).status());
-      assertEquals("13", client.send(RANGE, List.of(malformed)).get(20, TimeUnit.SECONDS).status());
-      assertEquals("13", client.send(RANGE, List.of()).get(20, TimeUnit.SECONDS).status());
-      ReceivedResponse unknown = client.call("/etcdserverpb.KV/Nothing", get("/a"));
+          "3", client.send(KvService.RANGE, List.of(tooLong)).get(20, TimeUnit.SECONDS).status());
+      assertEquals(
+          "3", client.send(KvService.RANGE, List.of(negative)).get(20, TimeUnit.SECONDS).status());
+      assertEquals(
+          "12",
+          client.send(KvService.RANGE, List.of(compressed)).get(20, TimeUnit.SECONDS).status());
+      assertEquals(
+          "13",
+          client.send(KvService.RANGE, List.of(malformed)).get(20, TimeUnit.SECONDS).status());
+      assertEquals(
+          "13", client.send(KvService.RANGE, List.of()).get(20, TimeUnit.SECONDS).status());
+      client.setHeader(":path", "/etcdserverpb.KV/Nothing");
+      var unknown = client.exchange(KvService.RANGE, get("/a"));
       assertEquals("unknown method Nothing for service etcdserverpb.KV", unknown.text());
-      assertEquals("12", client.call("/", get("/a")).status());
-      var page = client.send("/nothing", "text/plain", List.of(), true);
-      assertEquals("404", page.get(20, TimeUnit.SECONDS).http());
-      assertEquals("0", client.call(RANGE, get("/a")).status());
+      client.setHeader(":path", "/");
+      assertEquals("12", client.exchange(KvService.RANGE, get("/a")).status());
+      client.setHeader(":path", "/nothing");
+      client.setHeader("content-type", "text/plain");
+      assertEquals("404", client.send(KvService.RANGE, List.of()).get(20, TimeUnit.SECONDS).http());
+      client.setHeader(":path", "");
+      client.setHeader("content-type", "");
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
     }
   }
 
@@ -109,9 +120,9 @@ final class GrpcServerTest {
     try (var small = TestServer.start("conclave.http { v3 = on, " + room + " }");
         var client = new GrpcClient(small.clientPort())) {
       Bytes half = GrpcClient.framed(Bytes.adopt(new byte[1_000])).slice(0, 500);
-      GrpcStream last = null;
+      GrpcStream<RangeResponse> last = null;
       for (int i = 0; i < 100; i++) {
-        last = client.open(EtcdApi.ofGrpc("etcdserverpb.KV/Range").orElseThrow());
+        last = client.open(KvService.RANGE);
         last.sendPart(half);
       }
       assertEquals("8 etcdserver: too many requests", last.status());
@@ -122,12 +133,12 @@ final class GrpcServerTest {
   @Test
   void manyCallsMayBeResetAtOnce() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      List<GrpcStream> watches = new ArrayList<>();
+      List<GrpcStream<WatchResponse>> watches = new ArrayList<>();
       for (int i = 0; i < 1_000; i++) {
-        watches.add(client.open(EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow()));
+        watches.add(client.open(WatchService.WATCH));
       }
       watches.forEach(GrpcStream::close);
-      assertEquals("0", client.call(RANGE, get("/a")).status());
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
     }
   }
 
@@ -136,39 +147,38 @@ final class GrpcServerTest {
    */
   @Test
   void callsThatAreCanceledAfterTheirResponseAreNotLimited() throws Exception {
-    EtcdApi.Call watch = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").orElseThrow();
-    Message progress =
-        Message.of("WatchRequest").set("progress_request", Message.of("WatchProgressRequest"));
+    var watch = WatchService.WATCH;
+    var progress = new WatchRequest().progressRequest(new WatchProgressRequest());
     try (var client = new GrpcClient(server.clientPort())) {
       for (int round = 0; round < 21; round++) {
-        List<GrpcStream> calls = new ArrayList<>();
+        List<GrpcStream<WatchResponse>> calls = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
           calls.add(client.open(watch));
           calls.getLast().send(progress);
         }
-        for (GrpcStream call : calls) {
+        for (var call : calls) {
           call.next();
           call.close();
         }
       }
-      assertEquals("0", client.call(RANGE, get("/a")).status());
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
     }
   }
 
   @Test
   void aLockCallEndsAtItsDeadlineAndLeavesTheQueue() throws Exception {
-    String lock = "/v3lockpb.Lock/Lock";
-    Message request = Message.of("LockRequest").set("name", "/late");
-    Message queue = get("/late/").set("range_end", "/late0");
+    var lock = LockService.LOCK;
+    var request = new LockRequest().name("/late");
+    var queue = get("/late/").rangeEnd("/late0");
     try (var holder = new GrpcClient(server.clientPort());
         var hasty = new GrpcClient(server.clientPort())) {
-      assertEquals("0", holder.call(lock, request).status());
-      hasty.addHeader("grpc-timeout", "200m");
-      assertEquals("4", hasty.call(lock, request).status());
-      Message first = holder.call(RANGE, queue.set("sort_target", 2)).as("RangeResponse");
-      Bytes key = first.messages("kvs").getFirst().bytes("key");
-      holder.call("/v3lockpb.Lock/Unlock", Message.of("UnlockRequest").set("key", key));
-      assertEquals("0", holder.call(lock, request).status(), "nobody stands before the third");
+      assertEquals("0", holder.exchange(lock, request).status());
+      hasty.setHeader("grpc-timeout", "200m");
+      assertEquals("4", hasty.exchange(lock, request).status());
+      var first = holder.call(KvService.RANGE, queue.sortTarget(RangeRequest.SortTarget.CREATE));
+      Bytes key = first.kvs().getFirst().key();
+      holder.exchange(LockService.UNLOCK, new UnlockRequest().key(key));
+      assertEquals("0", holder.exchange(lock, request).status(), "nobody stands before the third");
     }
   }
 
@@ -176,28 +186,28 @@ final class GrpcServerTest {
   @CsvSource({"99999999H, 0", "1M, 0", "1, 13", "S, 13", "123456789S, 13", "-1S, 13", "1x, 13"})
   void theTimeoutHasUpToEightDigitsAndAUnit(String timeout, String status) throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      client.addHeader("grpc-timeout", timeout);
-      assertEquals(status, client.call(RANGE, get("/a")).status());
+      client.setHeader("grpc-timeout", timeout);
+      assertEquals(status, client.exchange(KvService.RANGE, get("/a")).status());
     }
   }
 
   @Test
   void longMetadataIsServedAndALongTokenFailsOnlyItsCall() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      assertEquals("0", client.call(RANGE, get("/a")).status());
-      client.addHeader("baggage", "x".repeat(200_000));
-      assertEquals("0", client.call(RANGE, get("/a")).status());
-      client.showToken("x".repeat(10_000));
-      assertEquals("3", client.call(RANGE, get("/a")).status());
-      client.showToken("");
-      assertEquals("0", client.call(RANGE, get("/a")).status());
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
+      client.setHeader("baggage", "x".repeat(200_000));
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
+      client.setHeader("token", "x".repeat(10_000));
+      assertEquals("3", client.exchange(KvService.RANGE, get("/a")).status());
+      client.setHeader("token", "");
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
     }
   }
 
   @Test
   void theWindowsTakeAMegabyteAtOnce() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      assertEquals("0", client.call(RANGE, get("/a")).status());
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
       assertTrue(client.sendWindowBytes() > 1 << 20);
     }
   }
@@ -207,7 +217,7 @@ final class GrpcServerTest {
   void aServerThatStopsClosesIdleConnections() throws Exception {
     try (var stopping = TestServer.start("conclave.http.v3 = on");
         var client = new GrpcClient(stopping.clientPort())) {
-      assertEquals("0", client.call(RANGE, get("/a")).status());
+      assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
       stopping.stop();
       assertTrue(client.closed().await(1, TimeUnit.MINUTES));
     }
@@ -216,16 +226,16 @@ final class GrpcServerTest {
   @Test
   void manyCallsShareAConnection() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      List<CompletableFuture<ReceivedResponse>> answers = new ArrayList<>();
+      List<CompletableFuture<GrpcResponse<PutResponse>>> answers = new ArrayList<>();
       for (int i = 0; i < 200; i++) {
         Bytes request = Protobuf.encode(put("/many/" + i, Bytes.utf8("" + i)));
-        answers.add(client.send(PUT, List.of(GrpcClient.framed(request))));
+        answers.add(client.send(KvService.PUT, List.of(GrpcClient.framed(request))));
       }
       for (var answer : answers) {
         assertEquals("0", answer.get(20, TimeUnit.SECONDS).status());
       }
-      Message all = get("/many/").set("range_end", "/many0").set("count_only", true);
-      assertEquals(200, client.call(RANGE, all).as("RangeResponse").number("count"));
+      var all = get("/many/").rangeEnd("/many0").countOnly(true);
+      assertEquals(200, client.call(KvService.RANGE, all).count());
     }
   }
 
@@ -238,12 +248,13 @@ final class GrpcServerTest {
         Stream.of(1, 900, 1_900, 5_000).map(bytes -> Bytes.utf8("v".repeat(bytes))).toList();
     try (var client = new GrpcClient(server.clientPort(), settings)) {
       for (int i = 0; i < values.size(); i++) {
-        assertEquals("0", client.call(PUT, put("/sizes/" + i, values.get(i))).status());
+        assertEquals(
+            "0", client.exchange(KvService.PUT, put("/sizes/" + i, values.get(i))).status());
       }
-      List<CompletableFuture<ReceivedResponse>> answers = new ArrayList<>();
+      List<CompletableFuture<GrpcResponse<RangeResponse>>> answers = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
         Bytes request = Protobuf.encode(get("/sizes/" + i % values.size()));
-        answers.add(client.send(RANGE, List.of(GrpcClient.framed(request))));
+        answers.add(client.send(KvService.RANGE, List.of(GrpcClient.framed(request))));
       }
       for (int i = 0; i < answers.size(); i++) {
         assertEquals(
@@ -256,11 +267,13 @@ final class GrpcServerTest {
   @Test
   void manyLargeReadsShareTheBudget() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
-      assertEquals("0", client.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
+      assertEquals(
+          "0",
+          client.exchange(KvService.PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
       Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
-      List<CompletableFuture<ReceivedResponse>> answers = new ArrayList<>();
+      List<CompletableFuture<GrpcResponse<RangeResponse>>> answers = new ArrayList<>();
       for (int i = 0; i < 30; i++) {
-        answers.add(client.send(RANGE, List.of(request)));
+        answers.add(client.send(KvService.RANGE, List.of(request)));
       }
       for (var answer : answers) {
         assertEquals("0", answer.get(20, TimeUnit.SECONDS).status());
@@ -272,7 +285,7 @@ final class GrpcServerTest {
   private static void awaitRoom(GrpcClient reader) throws Exception {
     String status = "8";
     for (int i = 0; i < 2_000 && !status.equals("0"); i++) {
-      status = reader.call(RANGE, get("/large")).status();
+      status = reader.exchange(KvService.RANGE, get("/large")).status();
       Thread.sleep(5);
     }
     assertEquals("0", status);
@@ -284,10 +297,12 @@ final class GrpcServerTest {
     try (var small = TestServer.start("conclave.http { v3 = on, " + limits + " }");
         var reader = new GrpcClient(small.clientPort());
         var deaf = new GrpcClient(small.clientPort())) {
-      assertEquals("0", reader.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
+      assertEquals(
+          "0",
+          reader.exchange(KvService.PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
       Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
       for (int i = 0; i < 100; i++) {
-        deaf.send(RANGE, "application/grpc", List.of(request), false);
+        deaf.send(KvService.RANGE, List.of(request), false);
       }
       awaitRoom(reader);
     }
@@ -301,16 +316,21 @@ final class GrpcServerTest {
     String limits = "answers-bytes-max = 1 MiB, idle-timeout = 10 h";
     try (var patient = TestServer.start("conclave.http { v3 = on, " + limits + " }");
         var reader = new GrpcClient(patient.clientPort())) {
-      assertEquals("0", reader.call(PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
+      assertEquals(
+          "0",
+          reader.exchange(KvService.PUT, put("/large", Bytes.adopt(new byte[LARGE]))).status());
       Bytes request = GrpcClient.framed(Protobuf.encode(get("/large")));
       try (var deaf = new GrpcClient(patient.clientPort())) {
         String status = "0";
         for (int i = 0; i < 200 && status.equals("0"); i++) {
-          deaf.send(RANGE, "application/grpc", List.of(request), false);
-          status = reader.call(RANGE, get("/large")).status();
+          deaf.send(KvService.RANGE, List.of(request), false);
+          status = reader.exchange(KvService.RANGE, get("/large")).status();
         }
         assertEquals("8", status);
-        assertEquals("0", reader.call(RANGE, get("/nothing")).status(), "small ones are answered");
+        assertEquals(
+            "0",
+            reader.exchange(KvService.RANGE, get("/nothing")).status(),
+            "small ones are answered");
       }
       awaitRoom(reader);
     }

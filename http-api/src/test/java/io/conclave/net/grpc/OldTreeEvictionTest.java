@@ -54,7 +54,7 @@ final class OldTreeEvictionTest {
   }
 
   private PiecewiseBody open() {
-    Message message = Message.of("RangeResponse");
+    var message = new RangeResponse();
     return responses.open(message, Optional.empty(), MessageJsonWriter.between("", "")).get();
   }
 

@@ -15,6 +15,8 @@ import io.conclave.net.wire.Http2Limits;
 import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
 import io.conclave.reading.ReadThreads;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Settings;
@@ -37,7 +39,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests bidirectional streams, with a service that counts down from the number in the request. */
 final class StreamedCallTest {
-  private static final EtcdApi.Call WATCH = EtcdApi.ofGrpc("etcdserverpb.Watch/Watch").get();
   private static final int LARGE = 20 << 10;
   private static final int ALL_ANSWERS = 1 << 20;
 
@@ -108,7 +109,7 @@ final class StreamedCallTest {
 
         @Override
         public void receive(Message request) {
-          left = request.message("cancel_request").orElseThrow().number("watch_id");
+          left = ((WatchRequest) request).cancelRequest().orElseThrow().watchId();
           over = left < 0;
         }
 
@@ -130,9 +131,7 @@ final class StreamedCallTest {
           whenAsked.run();
           int bytes = left == TOO_LARGE ? 2 * ALL_ANSWERS : answerBytes;
           return Optional.of(
-              Message.of("WatchResponse")
-                  .set("watch_id", left--)
-                  .set("cancel_reason", Bytes.adopt(new byte[bytes])));
+              new WatchResponse().watchId(left--).cancelReason(Bytes.adopt(new byte[bytes])));
         }
 
         @Override
@@ -153,18 +152,17 @@ final class StreamedCallTest {
     }
   }
 
-  private static Message count(long from) {
-    return Message.of("WatchRequest")
-        .set("cancel_request", Message.of("WatchCancelRequest").set("watch_id", from));
+  private static WatchRequest count(long from) {
+    return new WatchRequest().cancelRequest(new WatchCancelRequest().watchId(from));
   }
 
   @Test
   void bothSidesGoOnUntilTheClientIsDone() throws Exception {
-    GrpcStream stream = client.open(WATCH);
+    var stream = client.open(WatchService.WATCH);
     for (int from : new int[] {2, 1}) {
       stream.send(count(from));
       for (long each = from; each > 0; each--) {
-        assertEquals(each, stream.next().number("watch_id"));
+        assertEquals(each, stream.next().watchId());
       }
     }
     stream.end();
@@ -174,7 +172,7 @@ final class StreamedCallTest {
 
   @Test
   void theServiceMayEndIt() throws Exception {
-    GrpcStream stream = client.open(WATCH);
+    var stream = client.open(WatchService.WATCH);
     stream.send(count(-1));
     assertEquals("0", stream.status());
   }
@@ -183,14 +181,14 @@ final class StreamedCallTest {
   @Test
   void theServiceIsAskedOnlyWhileTheClientReads() throws Exception {
     int all = 1_000;
-    GrpcStream stream = client.open(WATCH);
+    var stream = client.open(WatchService.WATCH);
     stream.read(false);
     stream.send(count(all));
     try (var other = new GrpcClient(port)) {
-      GrpcStream reader = other.open(WATCH);
+      var reader = other.open(WatchService.WATCH);
       reader.send(count(all));
       for (long each = all; each > 0; each--) {
-        assertEquals(each, reader.next().number("watch_id"));
+        assertEquals(each, reader.next().watchId());
       }
     }
     int unread = asked.get() - all;
@@ -198,7 +196,7 @@ final class StreamedCallTest {
     assertFalse(stream.hasNext());
     stream.read(true);
     for (long each = all; each > 0; each--) {
-      assertEquals(each, stream.next().number("watch_id"));
+      assertEquals(each, stream.next().watchId());
     }
   }
 
@@ -208,8 +206,8 @@ final class StreamedCallTest {
     answerBytes = 1;
     var settings = Http2Settings.defaultSettings().initialWindowSize(0);
     try (var stalled = new GrpcClient(port, settings)) {
-      stalled.open(WATCH).send(count(10_000));
-      GrpcStream behind = stalled.open(WATCH);
+      stalled.open(WatchService.WATCH).send(count(10_000));
+      var behind = stalled.open(WatchService.WATCH);
       behind.send(count(TOO_LARGE));
       assertTrue(behind.status().startsWith("8 "));
       assertEquals(2, asked.get(), "one for each");
@@ -219,7 +217,7 @@ final class StreamedCallTest {
   /** Otherwise the response would wait for memory for ever. */
   @Test
   void anAnswerThatNeverHasRoomEndsIt() throws Exception {
-    GrpcStream stream = client.open(WATCH);
+    var stream = client.open(WatchService.WATCH);
     stream.send(count(TOO_LARGE));
     assertTrue(stream.status().startsWith("8 etcdserver: the response needs 2 MiB"));
   }
@@ -227,13 +225,13 @@ final class StreamedCallTest {
   /** Some clients open a stream for each watch. */
   @Test
   void oneConnectionHasThousands() throws Exception {
-    List<GrpcStream> streams = new ArrayList<>();
+    List<GrpcStream<WatchResponse>> streams = new ArrayList<>();
     for (int i = 0; i < 2_000; i++) {
-      streams.add(client.open(WATCH));
+      streams.add(client.open(WatchService.WATCH));
     }
-    for (GrpcStream stream : streams.reversed()) {
+    for (var stream : streams.reversed()) {
       stream.send(count(1));
-      assertEquals(1, stream.next().number("watch_id"));
+      assertEquals(1, stream.next().watchId());
     }
   }
 
@@ -244,9 +242,9 @@ final class StreamedCallTest {
     answerBytes = 1;
     var askedBeforeOthers = new CompletableFuture<Integer>();
     var allSent = new CompletableFuture<Void>();
-    List<GrpcStream> streams = new ArrayList<>();
+    List<GrpcStream<WatchResponse>> streams = new ArrayList<>();
     for (int i = 0; i < calls; i++) {
-      streams.add(client.open(WATCH));
+      streams.add(client.open(WatchService.WATCH));
     }
     streams.getFirst().send(count(1));
     streams.getFirst().next();
@@ -258,15 +256,15 @@ final class StreamedCallTest {
           LockSupport.parkNanos(2 * EventLoops.TASKS_NANOS_MAX);
         };
     try {
-      for (GrpcStream stream : streams) {
+      for (var stream : streams) {
         stream.send(count(1));
       }
-      client.open(WATCH); // waits for the client's thread
+      client.open(WatchService.WATCH); // waits for the client's thread
     } finally {
       allSent.complete(null);
     }
-    for (GrpcStream stream : streams) {
-      assertEquals(1, stream.next().number("watch_id"));
+    for (var stream : streams) {
+      assertEquals(1, stream.next().watchId());
     }
     assertTrue(askedBeforeOthers.get() < calls / 2, "in a row: " + askedBeforeOthers.get());
   }
@@ -277,14 +275,14 @@ final class StreamedCallTest {
         () -> {
           throw new IllegalStateException("planted");
         };
-    GrpcStream stream = client.open(WATCH);
+    var stream = client.open(WatchService.WATCH);
     stream.send(count(1));
     assertEquals("13 etcdserver: java.lang.IllegalStateException: planted", stream.status());
   }
 
   @Test
   void aClientThatGoesEndsIt() throws Exception {
-    GrpcStream stream = client.open(WATCH);
+    var stream = client.open(WatchService.WATCH);
     stream.send(count(1));
     stream.next();
     stream.close();
@@ -294,9 +292,9 @@ final class StreamedCallTest {
   /** A member that is cut off would send no more events, and its clients would not notice. */
   @Test
   void aStreamThatNeedsALeaderEndsWithoutOne() throws Exception {
-    GrpcStream other = client.open(WATCH);
-    client.needsLeader();
-    GrpcStream stream = client.open(WATCH);
+    var other = client.open(WatchService.WATCH);
+    client.setHeader("hasleader", "true");
+    var stream = client.open(WatchService.WATCH);
     stream.send(count(1));
     stream.next();
     hasLeader.set(false);
@@ -306,7 +304,7 @@ final class StreamedCallTest {
     stream.next();
     server.sweep();
     assertEquals("14 etcdserver: no leader", stream.status());
-    assertEquals("14 etcdserver: no leader", client.open(WATCH).status());
+    assertEquals("14 etcdserver: no leader", client.open(WatchService.WATCH).status());
     other.send(count(1));
     other.next();
   }
@@ -314,7 +312,7 @@ final class StreamedCallTest {
   /** A stream gets none of the minutes of grace that other calls have. */
   @Test
   void aServerThatStopsEndsIt() throws Exception {
-    GrpcStream stream = client.open(WATCH);
+    var stream = client.open(WatchService.WATCH);
     stream.send(count(1));
     stream.next();
     connections.drain();

@@ -1,10 +1,28 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
+import io.conclave.net.grpc.CompactionRequest;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.DefragmentRequest;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.StatusRequest;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.TxnResponse;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -30,7 +48,6 @@ final class KubernetesClient implements AutoCloseable {
   private static final int OBJECTS_PER_LOAD = 100;
   private static final Duration START_POLL = Duration.ofMillis(20);
   private static final int PAGE_KEYS = 500;
-  private static final int COMPARE_MOD = 2;
   private static final int OUT_OF_RANGE = 11;
 
   /**
@@ -40,8 +57,6 @@ final class KubernetesClient implements AutoCloseable {
   private static final List<Integer> TIMEOUT_CODES = List.of(2, 4, 14);
 
   private static final Duration RETRY_PAUSE = Duration.ofMillis(20);
-  private static final EtcdApi.Call RANGE = method("KV/Range");
-  private static final EtcdApi.Call TXN = method("KV/Txn");
 
   private final GrpcClient grpc;
   private final KubernetesObjects objects;
@@ -83,13 +98,9 @@ final class KubernetesClient implements AutoCloseable {
     }
   }
 
-  private static EtcdApi.Call method(String path) {
-    return EtcdApi.ofGrpc("etcdserverpb." + path).orElseThrow();
-  }
-
   /** Makes a linearizable read of the first object, and returns the revision of the store. */
   long revision() throws IOException {
-    return revisionOf(grpc.call(RANGE, get(0)));
+    return grpc.call(KvService.RANGE, get(0)).headerOrEmpty().revision();
   }
 
   /** Creates all objects, in several transactions at once. */
@@ -106,8 +117,9 @@ final class KubernetesClient implements AutoCloseable {
 
   /** Creates the objects from {@code first} to before {@code end} in one transaction. */
   private void create(int first, int end) throws IOException {
-    List<Message> puts = IntStream.range(first, end).mapToObj(object -> put(object, 1)).toList();
-    long revision = revisionOf(grpc.call(TXN, Message.of("TxnRequest").setAll("success", puts)));
+    var puts = IntStream.range(first, end).mapToObj(object -> put(object, 1)).toList();
+    long revision =
+        grpc.call(KvService.TXN, new TxnRequest().success(puts)).headerOrEmpty().revision();
     for (int object = first; object < end; object++) {
       objects.acknowledge(object, new KubernetesObjects.Written(1, revision));
     }
@@ -117,23 +129,23 @@ final class KubernetesClient implements AutoCloseable {
   void update(int object) throws IOException, InterruptedException {
     KubernetesObjects.Written before = objects.writtenOrNull(object);
     long version = before.version() + 1;
-    Message unchanged =
-        Message.of("Compare")
-            .set("key", KubernetesObjects.key(object))
-            .set("target", COMPARE_MOD)
-            .set("mod_revision", before.revision());
-    Message request =
-        Message.of("TxnRequest")
-            .setAll("compare", List.of(unchanged))
-            .setAll("success", List.of(put(object, version)))
-            .setAll("failure", List.of(Message.of("RequestOp").set("request_range", get(object))));
+    var unchanged =
+        new Compare()
+            .key(KubernetesObjects.key(object))
+            .target(Compare.CompareTarget.MOD)
+            .modRevision(before.revision());
+    var request =
+        new TxnRequest()
+            .compare(List.of(unchanged))
+            .success(List.of(put(object, version)))
+            .failure(List.of(new RequestOp().requestRange(get(object))));
     long begun = System.nanoTime();
     for (boolean first = true; ; first = false) {
       try {
-        Message response = grpc.call(TXN, request);
+        var response = grpc.call(KvService.TXN, request);
         long revision =
-            response.flag("succeeded")
-                ? revisionOf(response)
+            response.succeeded()
+                ? response.headerOrEmpty().revision()
                 : revisionOfEarlierAttempt(response, object, version, first);
         objects.acknowledge(object, new KubernetesObjects.Written(version, revision));
         return;
@@ -149,18 +161,14 @@ final class KubernetesClient implements AutoCloseable {
   }
 
   /** A comparison may fail only because an attempt that timed out was applied after all. */
-  private long revisionOfEarlierAttempt(Message response, int object, long version, boolean first)
-      throws IOException {
-    for (Message operation : response.messages("responses")) {
-      for (Message found :
-          operation
-              .message("response_range")
-              .map(range -> range.messages("kvs"))
-              .orElse(List.of())) {
+  private long revisionOfEarlierAttempt(
+      TxnResponse response, int object, long version, boolean first) throws IOException {
+    for (var operation : response.responses()) {
+      for (var found : operation.responseRange().map(range -> range.kvs()).orElse(List.of())) {
         if (!first
             && objects.check(found, KubernetesObjects.resource(object)) == object
-            && found.number("version") == version) {
-          return found.number("mod_revision");
+            && found.version() == version) {
+          return found.modRevision();
         }
       }
     }
@@ -184,34 +192,34 @@ final class KubernetesClient implements AutoCloseable {
     long remaining = objects.existing(resource).count();
     long revision = 0;
     do {
-      Message request =
-          below("RangeRequest", directory)
-              .set("key", from)
-              .set("limit", PAGE_KEYS)
-              .set("revision", revision);
+      var request =
+          new RangeRequest()
+              .rangeEnd(directory + "0")
+              .key(from)
+              .limit(PAGE_KEYS)
+              .revision(revision);
       long begun = System.nanoTime();
-      Optional<Message> response = callUnlessCompacted(RANGE, request);
+      Optional<RangeResponse> response = callUnlessCompacted(KvService.RANGE, request);
       if (response.isEmpty()) {
         return false;
       }
       pages.record(System.nanoTime() - begun);
-      Message page = response.get();
-      revision = revision == 0 ? revisionOf(page) : revision;
-      List<Message> keys = page.messages("kvs");
-      if (page.number("count") != remaining
+      var page = response.get();
+      revision = revision == 0 ? page.headerOrEmpty().revision() : revision;
+      var keys = page.kvs();
+      if (page.count() != remaining
           || keys.size() != Math.min(remaining, PAGE_KEYS)
-          || page.flag("more") != remaining > PAGE_KEYS) {
+          || page.more() != remaining > PAGE_KEYS) {
         throw new IOException(
             "a page of %s has %d keys, count %d and more=%b, but %d keys remain"
-                .formatted(
-                    directory, keys.size(), page.number("count"), page.flag("more"), remaining));
+                .formatted(directory, keys.size(), page.count(), page.more(), remaining));
       }
-      for (Message keyValue : keys) {
+      for (var keyValue : keys) {
         objects.checkAt(keyValue, resource, revision);
-        if (keyValue.bytes("key").compareTo(from) < 0) {
+        if (keyValue.key().compareTo(from) < 0) {
           throw new IOException("a list of " + directory + " is out of order");
         }
-        from = keyValue.bytes("key").concat(Bytes.adopt(new byte[1]));
+        from = keyValue.key().concat(Bytes.adopt(new byte[1]));
       }
       remaining -= keys.size();
     } while (remaining > 0);
@@ -228,15 +236,15 @@ final class KubernetesClient implements AutoCloseable {
   }
 
   /** Starts a watch of a resource with previous values, for the changes after {@code revision}. */
-  GrpcClient.Call watch(int resource, long revision) throws IOException {
-    Message create =
-        below("WatchCreateRequest", KubernetesObjects.directory(resource))
-            .set("start_revision", revision + 1)
-            .set("prev_kv", true);
-    return grpc.start(
-        method("Watch/Watch"),
-        List.of(Message.of("WatchRequest").set("create_request", create)),
-        false);
+  GrpcStream<WatchResponse> watch(int resource, long revision) throws IOException {
+    String directory = KubernetesObjects.directory(resource);
+    var create =
+        new WatchCreateRequest()
+            .key(directory + "/")
+            .rangeEnd(directory + "0")
+            .startRevision(revision + 1)
+            .prevKv(true);
+    return grpc.start(WatchService.WATCH, List.of(new WatchRequest().createRequest(create)), false);
   }
 
   void deleteNamespace(int resource, int namespace) throws IOException {
@@ -247,8 +255,10 @@ final class KubernetesClient implements AutoCloseable {
             .filter(object -> KubernetesObjects.namespace(object) == namespace)
             .toArray();
     long deleted =
-        grpc.call(method("KV/DeleteRange"), below("DeleteRangeRequest", directory))
-            .number("deleted");
+        grpc.call(
+                KvService.DELETE_RANGE,
+                new DeleteRangeRequest().key(directory + "/").rangeEnd(directory + "0"))
+            .deleted();
     if (deleted != gone.length) {
       throw new IOException(
           "%d keys of %s were deleted instead of %d".formatted(deleted, directory, gone.length));
@@ -261,16 +271,15 @@ final class KubernetesClient implements AutoCloseable {
    */
   void compact(long revision, boolean physical) throws IOException {
     callUnlessCompacted(
-        method("KV/Compact"),
-        Message.of("CompactionRequest").set("revision", revision).set("physical", physical));
+        KvService.COMPACT, new CompactionRequest().revision(revision).physical(physical));
   }
 
   void defragment() throws IOException {
-    grpc.call(method("Maintenance/Defragment"), Message.of("DefragmentRequest"));
+    grpc.call(MaintenanceService.DEFRAGMENT, new DefragmentRequest());
   }
 
   long dbSize() throws IOException {
-    return grpc.call(method("Maintenance/Status"), Message.of("StatusRequest")).number("dbSize");
+    return grpc.call(MaintenanceService.STATUS, new StatusRequest()).dbSize();
   }
 
   @Override
@@ -278,8 +287,8 @@ final class KubernetesClient implements AutoCloseable {
     grpc.close();
   }
 
-  private Optional<Message> callUnlessCompacted(EtcdApi.Call method, Message request)
-      throws IOException {
+  private <Q extends Message, R extends Message> Optional<R> callUnlessCompacted(
+      Rpc<Q, R> method, Q request) throws IOException {
     try {
       return Optional.of(grpc.call(method, request));
     } catch (GrpcClient.ErrorStatus status) {
@@ -290,23 +299,15 @@ final class KubernetesClient implements AutoCloseable {
     }
   }
 
-  private static Message below(String type, String directory) {
-    return Message.of(type).set("key", directory + "/").set("range_end", directory + "0");
+  private static RangeRequest get(int object) {
+    return new RangeRequest().key(KubernetesObjects.key(object));
   }
 
-  private static Message get(int object) {
-    return Message.of("RangeRequest").set("key", KubernetesObjects.key(object));
-  }
-
-  private static Message put(int object, long version) {
-    Message put =
-        Message.of("PutRequest")
-            .set("key", KubernetesObjects.key(object))
-            .set("value", KubernetesObjects.value(object, version));
-    return Message.of("RequestOp").set("request_put", put);
-  }
-
-  private static long revisionOf(Message response) {
-    return response.message("header").map(header -> header.number("revision")).orElse(0L);
+  private static RequestOp put(int object, long version) {
+    var put =
+        new PutRequest()
+            .key(KubernetesObjects.key(object))
+            .value(KubernetesObjects.value(object, version));
+    return new RequestOp().requestPut(put);
   }
 }

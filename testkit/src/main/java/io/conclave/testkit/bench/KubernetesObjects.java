@@ -1,7 +1,7 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -32,8 +32,8 @@ final class KubernetesObjects {
 
   /** The version of an object, and the revision at which it was written. */
   record Written(long version, long revision) {
-    static Written of(Message keyValue) {
-      return new Written(keyValue.number("version"), keyValue.number("mod_revision"));
+    static Written of(KeyValue keyValue) {
+      return new Written(keyValue.version(), keyValue.modRevision());
     }
   }
 
@@ -96,8 +96,8 @@ final class KubernetesObjects {
    *
    * @return the number of the object
    */
-  int check(Message keyValue, int resource) throws IOException {
-    String key = keyValue.bytes("key").utf8();
+  int check(KeyValue keyValue, int resource) throws IOException {
+    String key = keyValue.key().utf8();
     String number = key.substring(key.lastIndexOf('-') + 1);
     int object;
     try {
@@ -112,7 +112,7 @@ final class KubernetesObjects {
       throw new IOException(
           "the server returned " + key + ", which is not in " + directory(resource));
     }
-    if (!keyValue.bytes("value").equals(value(object, keyValue.number("version")))) {
+    if (!keyValue.value().equals(value(object, keyValue.version()))) {
       throw new IOException(
           "the server returned a wrong value for " + key + " at " + Written.of(keyValue));
     }
@@ -120,7 +120,7 @@ final class KubernetesObjects {
   }
 
   /** Like {@link #check}, and checks that a read at {@code revision} may return this version. */
-  void checkAt(Message keyValue, int resource, long revision) throws IOException {
+  void checkAt(KeyValue keyValue, int resource, long revision) throws IOException {
     int object = check(keyValue, resource);
     Written read = Written.of(keyValue);
     Written last = written.get(object);

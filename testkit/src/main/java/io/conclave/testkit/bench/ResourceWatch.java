@@ -1,7 +1,7 @@
 package io.conclave.testkit.bench;
 
-import io.conclave.net.grpc.Message;
-import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.testkit.wire.GrpcStream;
 import java.io.IOException;
 
 /**
@@ -11,7 +11,7 @@ import java.io.IOException;
 final class ResourceWatch {
   private final KubernetesObjects objects;
   private final int resource;
-  private final GrpcClient.Call responses;
+  private final GrpcStream<WatchResponse> responses;
 
   /** The last write that was seen of each object of the resource. */
   private final KubernetesObjects.Written[] seen;
@@ -40,15 +40,14 @@ final class ResourceWatch {
     String name = "the watch of " + KubernetesObjects.directory(resource);
     long remaining = count;
     while (remaining > 0) {
-      Message response = responses.next().orElseThrow(() -> new IOException(name + " ended"));
-      if (response.flag("canceled")) {
+      var response = responses.nextOrEnd().orElseThrow(() -> new IOException(name + " ended"));
+      if (response.canceled()) {
         throw new IOException(
-            name + " was canceled; compact_revision is " + response.number("compact_revision"));
+            name + " was canceled; compact_revision is " + response.compactRevision());
       }
-      for (Message event : response.messages("events")) {
-        Message now = event.message("kv").orElseThrow(() -> new IOException(name + " lacks a kv"));
-        Message previous =
-            event.message("prev_kv").orElseThrow(() -> new IOException(name + " lacks a prev_kv"));
+      for (var event : response.events()) {
+        var now = event.kv().orElseThrow(() -> new IOException(name + " lacks a kv"));
+        var previous = event.prevKv().orElseThrow(() -> new IOException(name + " lacks a prev_kv"));
         int object = objects.check(now, resource);
         KubernetesObjects.Written before = seen[slot(object)];
         KubernetesObjects.Written after = KubernetesObjects.Written.of(now);

@@ -1,8 +1,12 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.HistoryService;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.GrpcClient;
@@ -33,9 +37,6 @@ import picocli.CommandLine.Option;
       ""
     })
 final class UsageBench implements Callable<Integer> {
-  private static final EtcdApi.Call TXN = EtcdApi.ofGrpc("etcdserverpb.KV/Txn").orElseThrow();
-  private static final EtcdApi.Call USAGE =
-      EtcdApi.ofGrpc("conclavepb.History/UsageGet").orElseThrow();
   private static final int WINDOW_BYTES = 4 << 20;
   private static final int LOADERS = 4;
   private static final int KEYS_PER_LOAD = 100;
@@ -80,25 +81,25 @@ final class UsageBench implements Callable<Integer> {
       try (var grpc = new GrpcClient(member.clientUrl(), KubernetesClient.TIMEOUT, WINDOW_BYTES)) {
         System.err.printf("%s: writing %d keys%n", layout, keys);
         load(grpc, names);
-        time(layout + ": the 20 largest", grpc, request().set("limit", 20));
-        time(layout + ": the same without history", grpc, liveOnly().set("limit", 20));
+        time(layout + ": the 20 largest", grpc, request().limit(20));
+        time(layout + ": the same without history", grpc, liveOnly().limit(20));
         Bytes middle = Bytes.utf8("/du/" + names.apply(keys / 2));
         time(
             layout + ": 100 by name without history",
             grpc,
-            liveOnly().set("limit", 100).set("by_name", true).set("after", middle));
+            liveOnly().limit(100).byName(true).after(middle));
       }
     } catch (TimeoutException notReady) {
       throw new IOException("the member did not start: " + notReady.getMessage(), notReady);
     }
   }
 
-  private static Message request() {
-    return Message.of("UsageGetRequest").set("prefix", Bytes.utf8("/du/"));
+  private static UsageGetRequest request() {
+    return new UsageGetRequest().prefix(Bytes.utf8("/du/"));
   }
 
-  private static Message liveOnly() {
-    return request().set("live_only", true);
+  private static UsageGetRequest liveOnly() {
+    return request().liveOnly(true);
   }
 
   private void load(GrpcClient grpc, IntFunction<String> names)
@@ -108,26 +109,26 @@ final class UsageBench implements Callable<Integer> {
     Tasks.Task loader =
         () -> {
           for (int first; (first = next.getAndAdd(KEYS_PER_LOAD)) < keys; ) {
-            List<Message> puts =
+            var puts =
                 IntStream.range(first, Math.min(first + KEYS_PER_LOAD, keys))
                     .mapToObj(key -> put("/du/" + names.apply(key), value))
                     .toList();
-            grpc.call(TXN, Message.of("TxnRequest").setAll("success", puts));
+            grpc.call(KvService.TXN, new TxnRequest().success(puts));
           }
         };
     Tasks.runAll(Collections.nCopies(LOADERS, loader));
   }
 
-  private static Message put(String key, Bytes value) {
-    Message put = Message.of("PutRequest").set("key", Bytes.utf8(key)).set("value", value);
-    return Message.of("RequestOp").set("request_put", put);
+  private static RequestOp put(String key, Bytes value) {
+    var put = new PutRequest().key(Bytes.utf8(key)).value(value);
+    return new RequestOp().requestPut(put);
   }
 
-  private void time(String name, GrpcClient grpc, Message request) throws IOException {
+  private void time(String name, GrpcClient grpc, UsageGetRequest request) throws IOException {
     double[] millis = new double[CALLS];
     for (int call = 0; call < CALLS; call++) {
       long begun = System.nanoTime();
-      long counted = grpc.call(USAGE, request).message("total").orElseThrow().number("keys");
+      long counted = grpc.call(HistoryService.USAGE_GET, request).total().orElseThrow().keys();
       millis[call] = (System.nanoTime() - begun) / 1e6;
       if (counted != keys) {
         throw new IOException("%s: %d keys were counted, not %d".formatted(name, counted, keys));

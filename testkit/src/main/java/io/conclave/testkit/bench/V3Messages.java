@@ -1,8 +1,19 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseKeepAliveRequest;
+import io.conclave.net.grpc.LeaseRevokeRequest;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,11 +65,11 @@ final class V3Messages {
     SplittableRandom random = new SplittableRandom(keys);
     IntFunction<Message> message =
         switch (workload) {
-          case V3_RANGE -> key -> range(key).set("serializable", true);
+          case V3_RANGE -> key -> range(key).serializable(true);
           case V3_LINEAR_RANGE -> V3Messages::range;
           case V3_PUT -> key -> put(key, random);
           case V3_TXN -> key -> putIfThere(key, random);
-          case V3_KEEP_ALIVE -> key -> ofLease("LeaseKeepAliveRequest", key);
+          case V3_KEEP_ALIVE -> key -> new LeaseKeepAliveRequest().id(firstLease + key);
           default -> throw new IllegalArgumentException("not a v3 workload: " + workload);
         };
     return all(message);
@@ -75,15 +86,11 @@ final class V3Messages {
   /** Returns requests that grant one lease per key. */
   RequestSource grants() {
     return new RequestSource.Once(
-        all(key -> ofLease("LeaseGrantRequest", key).set("TTL", LEASE_SECONDS)));
+        all(key -> new LeaseGrantRequest().id(firstLease + key).ttl(LEASE_SECONDS)));
   }
 
   RequestSource revocations() {
-    return new RequestSource.Once(all(key -> ofLease("LeaseRevokeRequest", key)));
-  }
-
-  private Message ofLease(String type, int number) {
-    return Message.of(type).set("ID", firstLease + number);
+    return new RequestSource.Once(all(key -> new LeaseRevokeRequest().id(firstLease + key)));
   }
 
   /** Removes all keys, a directory at a time, since a server may limit what one call deletes. */
@@ -93,15 +100,13 @@ final class V3Messages {
             .mapToObj(V3Messages::directory)
             .map(
                 directory ->
-                    Message.of("DeleteRangeRequest")
-                        .set("key", directory + "/")
-                        .set("range_end", directory + "0"))
+                    new DeleteRangeRequest().key(directory + "/").rangeEnd(directory + "0"))
             .map(V3Messages::framed)
             .toList());
   }
 
-  private static Message range(int key) {
-    return Message.of("RangeRequest").set("key", name(key));
+  private static RangeRequest range(int key) {
+    return new RangeRequest().key(name(key));
   }
 
   ByteBuffer put(int key) {
@@ -109,27 +114,23 @@ final class V3Messages {
   }
 
   static ByteBuffer watch(int key) {
-    Message create = Message.of("WatchCreateRequest").set("key", name(key));
-    return framed(Message.of("WatchRequest").set("create_request", create));
+    var create = new WatchCreateRequest().key(name(key));
+    return framed(new WatchRequest().createRequest(create));
   }
 
-  private Message put(int key, SplittableRandom random) {
-    return Message.of("PutRequest")
-        .set("key", name(key))
-        .set("value", V2Requests.value(random, valueBytes));
+  private PutRequest put(int key, SplittableRandom random) {
+    return new PutRequest().key(name(key)).value(V2Requests.value(random, valueBytes));
   }
 
-  private Message putIfThere(int key, SplittableRandom random) {
-    Message isThere =
-        Message.of("Compare")
-            .set("key", name(key))
-            .set("target", 1) // CREATE
-            .set("result", 1) // GREATER
-            .set("create_revision", 0);
-    Message put = Message.of("RequestOp").set("request_put", put(key, random));
-    return Message.of("TxnRequest")
-        .setAll("compare", List.of(isThere))
-        .setAll("success", List.of(put));
+  private TxnRequest putIfThere(int key, SplittableRandom random) {
+    var isThere =
+        new Compare()
+            .key(name(key))
+            .target(Compare.CompareTarget.CREATE)
+            .result(Compare.CompareResult.GREATER)
+            .createRevision(0);
+    var put = new RequestOp().requestPut(put(key, random));
+    return new TxnRequest().compare(List.of(isThere)).success(List.of(put));
   }
 
   private static String name(int key) {

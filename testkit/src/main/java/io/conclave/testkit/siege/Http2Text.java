@@ -3,6 +3,7 @@ package io.conclave.testkit.siege;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.Rpc;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -46,19 +47,18 @@ final class Http2Text {
   /**
    * Returns the frames of a complete unary call.
    *
-   * @param method the service and method, such as {@code KV/Range}
    * @param number number of the call on its connection, from 0
    */
-  static String call(int number, String method, Message request) {
+  static <Q extends Message> String call(int number, Rpc<Q, ?> method, Q request) {
     return open(number, method) + send(number, request, true);
   }
 
   /** Begins a call whose messages follow. */
-  static String open(int number, String method) {
+  static String open(int number, Rpc<?, ?> method) {
     String fields =
         field(":method", "POST")
             + field(":scheme", "http")
-            + field(":path", "/etcdserverpb." + method)
+            + field(":path", "/" + method.path())
             + field("content-type", "application/grpc");
     return frame(HEADERS, END_HEADERS, stream(number), fields);
   }

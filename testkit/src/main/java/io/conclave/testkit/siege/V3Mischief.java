@@ -10,7 +10,14 @@ import static io.conclave.testkit.siege.Http2Text.send;
 import static io.conclave.testkit.siege.Http2Text.stream;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchService;
 import io.conclave.testkit.wire.WireConnection;
 import java.io.IOException;
 import java.util.List;
@@ -28,34 +35,33 @@ final class V3Mischief {
     String key = TOP + "unread/" + visit.number(1, 9);
     String value = "u".repeat(visit.number(1, 1_000_000));
     visit.exchange(visit.connect(), Mischief.set(key, "value=" + value));
-    Message query = visit.any(List.of(range(key, ""), range(TOP, TOP_END)));
+    var query = visit.any(List.of(range(key, ""), range(TOP, TOP_END)));
     for (int i = visit.number(1, 20); i > 0; i--) {
       WireConnection client = visit.connectWithSmallBuffer();
       visit.send(client, visit.any(List.of(BEGIN, BEGIN_WITHOUT_LIMIT)));
       int calls = visit.number(1, 200);
       for (int number = 0; number < calls; number++) {
-        visit.send(client, call(number, "KV/Range", query));
+        visit.send(client, call(number, KvService.RANGE, query));
       }
     }
     visit.linger();
   }
 
   static void stalledWatches(SiegeClient visit) throws IOException, InterruptedException {
-    Message watch =
-        Message.of("WatchRequest")
-            .set(
-                "create_request",
-                Message.of("WatchCreateRequest")
-                    .set("key", TOP)
-                    .set("range_end", TOP_END)
-                    .set("start_revision", visit.number(1, 10_000))
-                    .set("prev_kv", true));
+    var watch =
+        new WatchRequest()
+            .createRequest(
+                new WatchCreateRequest()
+                    .key(TOP)
+                    .rangeEnd(TOP_END)
+                    .startRevision(visit.number(1, 10_000))
+                    .prevKv(true));
     for (int i = visit.number(1, 10); i > 0; i--) {
       WireConnection client = visit.connectWithSmallBuffer();
       StringBuilder watches = new StringBuilder(BEGIN_WITHOUT_LIMIT);
       int calls = visit.number(1, 100);
       for (int number = 0; number < calls; number++) {
-        watches.append(open(number, "Watch/Watch"));
+        watches.append(open(number, WatchService.WATCH));
         watches.append(send(number, watch, false).repeat(visit.number(1, 5)));
       }
       visit.send(client, watches.toString());
@@ -75,10 +81,10 @@ final class V3Mischief {
     int leases = visit.number(1, 2_000);
     int number = 0;
     for (int lease = first; lease < first + leases; lease++) {
-      Message grant = Message.of("LeaseGrantRequest").set("TTL", 1).set("ID", lease);
-      Message key = put(TOP + "leased/" + lease % 500, "l").set("lease", lease);
-      String calls = call(number++, "Lease/LeaseGrant", grant);
-      visit.send(client, calls + call(number++, "KV/Put", key));
+      var grant = new LeaseGrantRequest().ttl(1).id(lease);
+      var key = put(TOP + "leased/" + lease % 500, "l").lease(lease);
+      String calls = call(number++, LeaseService.LEASE_GRANT, grant);
+      visit.send(client, calls + call(number++, KvService.PUT, key));
     }
     visit.linger();
   }
@@ -99,7 +105,7 @@ final class V3Mischief {
     for (int i = visit.number(1, 20); i > 0; i--) {
       WireConnection client = visit.connectWithSmallBuffer();
       String flood = visit.any(floods);
-      String before = flood.equals(floods.getLast()) ? begun : open(0, "Watch/Watch");
+      String before = flood.equals(floods.getLast()) ? begun : open(0, WatchService.WATCH);
       visit.send(client, BEGIN + before);
       boolean taken = true;
       for (int sent = visit.number(1, 100); sent > 0 && taken; sent--) {
@@ -111,20 +117,20 @@ final class V3Mischief {
   static void resets(SiegeClient visit) throws IOException, InterruptedException {
     WireConnection client = visit.connect();
     visit.send(client, BEGIN);
-    Message query = range(TOP, TOP_END);
+    var query = range(TOP, TOP_END);
     String cancel = "\0\0\0\10";
     boolean taken = true;
     int calls = visit.number(10, 20_000);
     for (int number = 0; number < calls && taken; number++) {
       String reset = frame(Http2Text.RST_STREAM, 0, stream(number), cancel);
-      taken = visit.send(client, call(number, "KV/Range", query) + reset);
+      taken = visit.send(client, call(number, KvService.RANGE, query) + reset);
     }
   }
 
   static void garbled(SiegeClient visit) throws IOException, InterruptedException {
     for (int i = visit.number(10, 300); i > 0; i--) {
       byte[] bytes =
-          Http2Text.bytes(BEGIN + call(0, "KV/Put", put(TOP + "garbled", "1"))).toArray();
+          Http2Text.bytes(BEGIN + call(0, KvService.PUT, put(TOP + "garbled", "1"))).toArray();
       for (int changes = visit.number(1, 8); changes > 0; changes--) {
         bytes[visit.number(1, bytes.length) - 1] = (byte) visit.number(1, 255);
       }
@@ -135,14 +141,14 @@ final class V3Mischief {
     visit.linger();
   }
 
-  private static Message put(String key, String value) {
-    return Message.of("PutRequest").set("key", key).set("value", value);
+  private static PutRequest put(String key, String value) {
+    return new PutRequest().key(key).value(value);
   }
 
   /**
    * @param end the range end; empty for a single key
    */
-  private static Message range(String key, String end) {
-    return Message.of("RangeRequest").set("key", key).set("range_end", end);
+  private static RangeRequest range(String key, String end) {
+    return new RangeRequest().key(key).rangeEnd(end);
   }
 }

@@ -10,7 +10,9 @@ import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJson;
 import io.conclave.net.grpc.MessageJsonWriter;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
 import io.conclave.testkit.wire.WireRequest;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import java.io.IOException;
@@ -61,7 +63,7 @@ final class GrpcChannel implements AutoCloseable {
         EtcdApi.ofGateway(request.target().substring("/v3/".length())).orElseThrow();
     try {
       List<Message> messages = MessageJson.readAll(method.request(), request.body().orElseThrow());
-      return new Call(client.start(method, messages, last));
+      return new Call(client.start((Rpc<?, ?>) method, messages, last));
     } catch (MalformedMessage e) {
       throw new IllegalArgumentException("the client made a malformed request", e);
     } catch (IOException e) {
@@ -76,16 +78,16 @@ final class GrpcChannel implements AutoCloseable {
 
   /** One call. Its responses appear as the lines of a streamed call of the gateway. */
   final class Call implements JsonStream {
-    private final GrpcClient.Call responses;
+    private final GrpcStream<?> responses;
 
-    private Call(GrpcClient.Call responses) {
+    private Call(GrpcStream<?> responses) {
       this.responses = responses;
     }
 
     @Override
     public Optional<JsonNode> next() throws IOException {
       try {
-        return responses.next().map(Call::line);
+        return responses.nextOrEnd().map(Call::line);
       } catch (GrpcClient.ErrorStatus status) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         line.putObject("error").put("code", status.code()).put("message", status.getMessage());

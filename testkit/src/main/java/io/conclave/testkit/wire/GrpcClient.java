@@ -1,13 +1,10 @@
 package io.conclave.testkit.wire;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.Rpc;
 import io.netty.bootstrap.Bootstrap;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -17,32 +14,28 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.handler.codec.http2.DefaultHttp2DataFrame;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
-import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
-import io.netty.handler.codec.http2.Http2DataFrame;
-import io.netty.handler.codec.http2.Http2Frame;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.netty.handler.codec.http2.Http2HeadersFrame;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.netty.handler.codec.http2.Http2StreamChannelBootstrap;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.io.InterruptedIOException;
-import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -50,16 +43,21 @@ import javax.net.ssl.SSLParameters;
 
 /**
  * A gRPC connection to one member, for any number of concurrent calls. Its methods block, and
- * several threads may use it.
+ * several threads may use it. It can also misbehave in ways that real clients do not.
  */
 public final class GrpcClient implements AutoCloseable {
-  private static final EventLoopGroup LOOP =
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(20);
+
+  /** A flag for compression and the length precede each message. */
+  static final int PREFIX_BYTES = 5;
+
+  /** Each client has its own thread, so that a flood from one test does not delay another. */
+  private final EventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(
           1, new DefaultThreadFactory("grpc-client", true), NioIoHandler.newFactory());
 
-  /** A flag for compression and the length precede each message. */
-  private static final int PREFIX_BYTES = 5;
-
+  private final ChannelGroup streams = new DefaultChannelGroup(loop.next());
+  private final Map<String, String> metadata = new ConcurrentHashMap<>();
   private final URI member;
   private final Channel channel;
   private final Duration timeout;
@@ -70,7 +68,7 @@ public final class GrpcClient implements AutoCloseable {
 
     private final int code;
 
-    private ErrorStatus(int code, String message) {
+    ErrorStatus(int code, String message) {
       super(message);
       this.code = code;
     }
@@ -86,29 +84,79 @@ public final class GrpcClient implements AutoCloseable {
    * @throws IOException if there is no connection
    */
   public GrpcClient(URI member, Duration timeout, int windowBytes) throws IOException {
+    this(member, timeout, Http2Settings.defaultSettings().initialWindowSize(windowBytes));
+  }
+
+  /** Connects to a port of this machine. */
+  public GrpcClient(int port) throws IOException {
+    this(port, Http2Settings.defaultSettings());
+  }
+
+  public GrpcClient(int port, Http2Settings settings) throws IOException {
+    this(URI.create("http://127.0.0.1:" + port), DEFAULT_TIMEOUT, settings);
+  }
+
+  private GrpcClient(URI member, Duration timeout, Http2Settings settings) throws IOException {
     this.member = member;
     this.timeout = timeout;
     ChannelFuture connected =
         new Bootstrap()
-            .group(LOOP)
+            .group(loop)
             .channel(NioSocketChannel.class)
-            .handler(new Pipeline(member, windowBytes))
+            .handler(new Pipeline(member, settings))
             .connect(member.getHost(), member.getPort())
             .awaitUninterruptibly();
     if (!connected.isSuccess()) {
+      loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
       throw new IOException(connected.cause());
     }
     this.channel = connected.channel();
   }
 
-  /** Makes a call that has one request and one response. */
-  public Message call(EtcdApi.Call method, Message request) throws IOException {
-    Call call = start(method, List.of(request), true);
-    Optional<Message> response = call.next();
-    if (response.isEmpty() || call.next().isPresent()) {
-      throw new IOException(method.name() + " did not have exactly one response");
+  /** Puts gRPC's prefix before an encoded message. */
+  public static Bytes framed(Bytes message) {
+    return Bytes.adopt(
+            Unpooled.buffer(PREFIX_BYTES).writeByte(0).writeInt(message.length()).array())
+        .concat(message);
+  }
+
+  /**
+   * Sets a header of all later calls, even one such as {@code :path}. An empty value undoes that.
+   */
+  public void setHeader(String name, String value) {
+    if (value.isEmpty()) {
+      metadata.remove(name);
+    } else {
+      metadata.put(name, value);
     }
-    return response.get();
+  }
+
+  /**
+   * Makes a call that has one request and one response.
+   *
+   * @throws ErrorStatus if it fails
+   */
+  public <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
+      throws IOException {
+    GrpcStream<R> call = start(method, List.of(request), true);
+    R response = call.next();
+    if (call.nextOrEnd().isPresent()) {
+      throw new IOException(method.name() + " had more than one response");
+    }
+    return response;
+  }
+
+  /** Like {@link #call}, but returns the status instead of throwing it. */
+  public <Q extends Message, R extends Message> GrpcResponse<R> exchange(
+      Rpc<Q, R> method, Q request) throws IOException {
+    return start(method, List.of(request), true).awaitEnd();
+  }
+
+  /** Starts a call whose requests follow later. */
+  public <R extends Message> GrpcStream<R> open(Rpc<?, R> method) throws IOException {
+    GrpcStream<R> stream = newStream(method, false);
+    stream.channel.flush();
+    return stream;
   }
 
   /**
@@ -117,18 +165,66 @@ public final class GrpcClient implements AutoCloseable {
    * @param last whether the client then closes its side of the stream
    * @throws IOException if no stream could be opened, so nothing was sent
    */
-  public Call start(EtcdApi.Call method, List<Message> requests, boolean last) throws IOException {
-    ByteBuf data = Unpooled.buffer();
-    for (Message message : requests) {
-      Bytes encoded = Protobuf.encode(message);
-      data.writeByte(0).writeInt(encoded.length()).writeBytes(encoded.unsafeArray());
+  public <R extends Message> GrpcStream<R> start(
+      Rpc<?, R> method, List<Message> requests, boolean last) throws IOException {
+    Bytes data =
+        requests.stream()
+            .map(request -> framed(Protobuf.encode(request)))
+            .reduce(Bytes::concat)
+            .orElse(Bytes.EMPTY);
+    GrpcStream<R> stream = newStream(method, false);
+    stream.writeData(data, last).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+    return stream;
+  }
+
+  /** Sends arbitrary bytes as a request, each part in frames of its own. */
+  public <R extends Message> CompletableFuture<GrpcResponse<R>> send(
+      Rpc<?, R> method, List<Bytes> parts) throws IOException {
+    return send(method, parts, true);
+  }
+
+  /** Like {@link #send(Rpc, List)}, but reads the response only if {@code reads} is set. */
+  public <R extends Message> CompletableFuture<GrpcResponse<R>> send(
+      Rpc<?, R> method, List<Bytes> parts, boolean reads) throws IOException {
+    GrpcStream<R> stream = newStream(method, parts.isEmpty());
+    stream.read(reads);
+    stream.channel.flush();
+    for (int i = 0; i < parts.size(); i++) {
+      stream
+          .writeData(parts.get(i), i == parts.size() - 1)
+          .awaitUninterruptibly(timeout.toMillis());
     }
-    Call call = new Call(method);
-    var opened =
-        new Http2StreamChannelBootstrap(channel).handler(call).open().awaitUninterruptibly();
-    if (!opened.isSuccess()) {
-      throw new IOException(opened.cause());
-    }
+    return stream.outcome;
+  }
+
+  /** Returns how much a new call may send before the server has to grant more. */
+  public int sendWindowBytes() {
+    Http2Connection http2 = channel.pipeline().get(Http2FrameCodec.class).connection();
+    Http2RemoteFlowController windows = http2.remote().flowController();
+    return loop.submit(
+            () ->
+                Math.min(windows.initialWindowSize(), windows.windowSize(http2.connectionStream())))
+        .syncUninterruptibly()
+        .getNow();
+  }
+
+  /** Completes when either side has closed the connection. */
+  public ChannelFuture closed() {
+    return channel.closeFuture();
+  }
+
+  @Override
+  public void close() {
+    channel.close();
+    streams.close(); // Netty keeps the unread frames of a stream after its connection has closed.
+    loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+  }
+
+  /** Opens a stream and writes its headers, without flushing them. */
+  private <R extends Message> GrpcStream<R> newStream(Rpc<?, R> method, boolean last)
+      throws IOException {
+    GrpcStream<R> stream = new GrpcStream<>(channel, method, timeout);
+    streams.add(stream.channel);
     Http2Headers headers =
         new DefaultHttp2Headers()
             .method("POST")
@@ -137,99 +233,22 @@ public final class GrpcClient implements AutoCloseable {
             .path("/" + method.path())
             .set("content-type", "application/grpc")
             .set("te", "trailers");
-    opened.getNow().write(new DefaultHttp2HeadersFrame(headers));
-    opened
-        .getNow()
-        .writeAndFlush(new DefaultHttp2DataFrame(data, last))
-        .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
-    return call;
-  }
-
-  @Override
-  public void close() {
-    channel.close();
-  }
-
-  /** One HTTP/2 stream. It keeps the responses until they are taken. */
-  public final class Call extends SimpleChannelInboundHandler<Http2Frame> {
-    private sealed interface Received {}
-
-    private record Response(Message message) implements Received {}
-
-    private record Failed(IOException cause) implements Received {}
-
-    private record Ended() implements Received {}
-
-    private final EtcdApi.Call method;
-    private final BlockingQueue<Received> queue = new LinkedBlockingQueue<>();
-    private final ByteBuf received = Unpooled.buffer();
-
-    private Call(EtcdApi.Call method) {
-      this.method = method;
-    }
-
-    /**
-     * Returns the next response, or empty at the end of the call.
-     *
-     * @throws ErrorStatus once before the end of a call that failed
-     * @throws SocketTimeoutException if no response came in time; the call stays open
-     */
-    public Optional<Message> next() throws IOException {
-      try {
-        return switch (queue.poll(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-          case null -> throw new SocketTimeoutException("no response to " + method.name());
-          case Failed(IOException cause) -> throw cause;
-          case Ended() -> Optional.empty();
-          case Response(Message message) -> Optional.of(message);
-        };
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException();
-      }
-    }
-
-    @Override
-    protected void channelRead0(ChannelHandlerContext context, Http2Frame frame)
-        throws MalformedMessage {
-      if (frame instanceof Http2DataFrame data) {
-        received.writeBytes(data.content());
-        decodeMessages();
-      } else if (frame instanceof Http2HeadersFrame trailers
-          && trailers.headers().contains("grpc-status")) {
-        int code = trailers.headers().getInt("grpc-status");
-        if (code != 0) {
-          String message = trailers.headers().get("grpc-message", "").toString();
-          queue.add(new Failed(new ErrorStatus(code, message)));
-        }
-        queue.add(new Ended());
-      }
-    }
-
-    @Override
-    public void channelInactive(ChannelHandlerContext context) {
-      queue.add(new Failed(new IOException(method.name() + " ended without a status")));
-    }
-
-    private void decodeMessages() throws MalformedMessage {
-      while (received.readableBytes() >= PREFIX_BYTES
-          && received.readableBytes() - PREFIX_BYTES
-              >= received.getInt(received.readerIndex() + 1)) {
-        ByteBuf message = received.readSlice(received.skipBytes(1).readInt());
-        queue.add(
-            new Response(
-                Protobuf.decode(method.response(), Bytes.adopt(ByteBufUtil.getBytes(message)))));
-      }
-      received.discardReadBytes();
-    }
+    metadata.forEach(
+        (name, value) -> {
+          headers.remove(name);
+          headers.add(name, value);
+        });
+    stream.writeHeaders(headers, last);
+    return stream;
   }
 
   /** HTTP/2 with prior knowledge, or over TLS with the JVM's default certificates. */
   private static final class Pipeline extends ChannelInitializer<Channel> {
     private final URI member;
-    private final int windowBytes;
+    private final Http2Settings settings;
 
-    private Pipeline(URI member, int windowBytes) {
-      this.windowBytes = windowBytes;
+    private Pipeline(URI member, Http2Settings settings) {
+      this.settings = settings;
       this.member = member;
     }
 
@@ -248,7 +267,7 @@ public final class GrpcClient implements AutoCloseable {
           .pipeline()
           .addLast(
               Http2FrameCodecBuilder.forClient()
-                  .initialSettings(Http2Settings.defaultSettings().initialWindowSize(windowBytes))
+                  .initialSettings(settings)
                   .gracefulShutdownTimeoutMillis(0)
                   .build(),
               new Http2MultiplexHandler(new ChannelInboundHandlerAdapter()),

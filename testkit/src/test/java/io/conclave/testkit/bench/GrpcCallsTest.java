@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
-import io.conclave.net.grpc.Message;
-import io.conclave.net.grpc.Protobuf;
+import io.conclave.net.grpc.TxnRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -120,12 +118,12 @@ class GrpcCallsTest {
     ByteBuffer framed = new V3Messages(101, 8).all(Workload.V3_TXN).getLast();
     assertEquals(0, framed.get());
     assertEquals(framed.getInt(), framed.remaining());
-    Message txn = Protobuf.decode(EtcdApi.type("TxnRequest"), Bytes.copyOf(framed));
-    Message compare = txn.messages("compare").getFirst();
-    Message put = txn.messages("success").getFirst().message("request_put").orElseThrow();
-    assertEquals("/conclave-bench-v3/d0001/k0000", compare.bytes("key").utf8());
-    assertEquals(compare.bytes("key"), put.bytes("key"));
-    assertEquals(8, put.bytes("value").length());
+    var txn = TxnRequest.parse(Bytes.copyOf(framed));
+    var compare = txn.compare().getFirst();
+    var put = txn.success().getFirst().requestPut().orElseThrow();
+    assertEquals("/conclave-bench-v3/d0001/k0000", compare.key().utf8());
+    assertEquals(compare.key(), put.key());
+    assertEquals(8, put.value().length());
   }
 
   private byte[] answer(String status) throws Exception {

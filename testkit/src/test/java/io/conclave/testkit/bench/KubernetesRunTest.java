@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.KeyValue;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class KubernetesRunTest {
     assertThrows(IOException.class, () -> objects.checkAt(read(1, 10), 0, 20));
     assertThrows(IOException.class, () -> objects.checkAt(read(2, 20), 0, 19));
     Bytes old = KubernetesObjects.value(0, 1);
-    assertThrows(IOException.class, () -> objects.checkAt(read(2, 20).set("value", old), 0, 20));
+    assertThrows(IOException.class, () -> objects.checkAt(read(2, 20).value(old), 0, 20));
     objects.acknowledge(0, null);
     assertThrows(IOException.class, () -> objects.checkAt(read(2, 20), 0, 20));
   }
@@ -64,11 +64,11 @@ final class KubernetesRunTest {
     assertThrows(IllegalArgumentException.class, () -> plan("2 gigs", "1GB"));
   }
 
-  private static Message read(long version, long revision) {
-    return Message.of("KeyValue")
-        .set("key", KubernetesObjects.key(0))
-        .set("value", KubernetesObjects.value(0, version))
-        .set("version", version)
-        .set("mod_revision", revision);
+  private static KeyValue read(long version, long revision) {
+    return new KeyValue()
+        .key(KubernetesObjects.key(0))
+        .value(KubernetesObjects.value(0, version))
+        .version(version)
+        .modRevision(revision);
   }
 }
