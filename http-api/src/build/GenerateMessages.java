@@ -304,6 +304,9 @@ public final class GenerateMessages {
     String template =
         (field.isRepeated() ? repeatedTemplate(field) : singleTemplate(field))
             + "public $M without$F() { return ($M) copyWithout($S); }\n";
+    if (message.equals("KeyValue") && name.equals("value")) { // Only this field may be on disk.
+      template += "public $M $f(Value value) { putValue($S, value); return this; }\n";
+    }
     if (field.getLabel() == Field.Label.OPTIONAL) {
       template += "public boolean has$F() { return isSet($S); }\n";
     }
@@ -333,7 +336,7 @@ public final class GenerateMessages {
       case "BYTES" ->
           """
           public Bytes $f() { return bytesAt($S); }
-          public $M $f(Value value) { putValue($S, value); return this; }
+          public $M $f(Bytes value) { put($S, value); return this; }
           public $M $f(String value) { return $f(Bytes.utf8(value)); }
           """;
       case "STRING" ->

@@ -5,10 +5,10 @@ import io.conclave.member.MemberView;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.ElectionService;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.LockService;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.RequestTarget;
@@ -36,7 +36,7 @@ public final class SlowRequests {
   private static final Set<String> MONITORING_PATHS = Set.of("/metrics", "/v2/stats/cluster");
 
   /** The calls that wait for another client by design. */
-  private static final Set<EtcdApi.Call> WAITING_CALLS =
+  private static final Set<Rpc<?, ?>> WAITING_CALLS =
       Set.of(LockService.LOCK, ElectionService.CAMPAIGN);
 
   private final MemberGateways gateways;
@@ -73,7 +73,7 @@ public final class SlowRequests {
   public Calls timed(Calls calls) {
     return new Calls() {
       @Override
-      public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+      public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
         CompletionStage<Reply> pending = calls.handle(call, request, from);
         if (!pending.toCompletableFuture().isDone() && !WAITING_CALLS.contains(call)) {
           long begunNanos = System.nanoTime();
@@ -90,7 +90,7 @@ public final class SlowRequests {
       }
 
       @Override
-      public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+      public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
         return calls.open(call, from, wakeUp);
       }
     };

@@ -5,11 +5,11 @@ import io.conclave.member.agreement.Agreement;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Service;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
@@ -58,7 +58,7 @@ public final class AgreementGate implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     return gateways.agreement().differs()
             && !OPEN_SERVICES.contains(call.service())
             && !call.equals(AuthService.AUTHENTICATE)
@@ -78,7 +78,7 @@ public final class AgreementGate implements Calls {
   }
 
   @Override
-  public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+  public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
     if (gateways.agreement().differs()) {
       return StreamedCall.failed(REFUSED);
     }

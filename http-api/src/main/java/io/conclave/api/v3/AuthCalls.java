@@ -58,13 +58,13 @@ import io.conclave.net.grpc.AuthenticateRequest;
 import io.conclave.net.grpc.AuthenticateResponse;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Permission;
 import io.conclave.net.grpc.Permission.Type;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResponseHeader;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -101,7 +101,7 @@ public final class AuthCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     return gateways
         .member()
         .read(gateways.deadlineNanos())

@@ -23,12 +23,12 @@ import io.conclave.net.grpc.BrowsedEntry;
 import io.conclave.net.grpc.BrowsedLease;
 import io.conclave.net.grpc.BrowsedLock;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResponseHeader;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.reading.ReadThreads.Pool;
@@ -69,7 +69,7 @@ public final class BrowseCalls {
     this.threads = new ScanThreads(keys.threads().pool(Pool.BROWSE));
   }
 
-  CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     return reads.filtered(
         from,
         true,

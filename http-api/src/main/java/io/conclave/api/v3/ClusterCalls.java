@@ -9,7 +9,6 @@ import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Member;
 import io.conclave.net.grpc.MemberAddRequest;
@@ -25,6 +24,7 @@ import io.conclave.net.grpc.MemberUpdateResponse;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResponseHeader;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -61,7 +61,7 @@ public final class ClusterCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     return switch ((ClusterService.Request) request) {
       case MemberListRequest list ->
           list.linearizable()

@@ -13,7 +13,6 @@ import io.conclave.net.grpc.CampaignRequest;
 import io.conclave.net.grpc.CampaignResponse;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.ElectionService;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LeaderKey;
 import io.conclave.net.grpc.LeaderRequest;
@@ -26,6 +25,7 @@ import io.conclave.net.grpc.ProclaimResponse;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResignRequest;
 import io.conclave.net.grpc.ResignResponse;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -53,13 +53,13 @@ public final class ElectionCalls implements Calls {
   }
 
   @Override
-  public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+  public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
     Caller caller = reads.caller(from);
     return new Observation(reads, caller, watches.open(caller, wakeUp), header);
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     LockQueue queue = new LockQueue(keys, limits, watches, access, from);
     return switch ((ElectionService.Request) request) {
       case LeaderRequest leader -> leader(leader.name(), from);

@@ -3,10 +3,10 @@ package io.conclave.api.v3;
 import io.conclave.api.MemberGateways;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.concurrent.CompletionStage;
 
@@ -27,7 +27,7 @@ public record EtcdCalls(
     ResponseValues values)
     implements Calls {
   @Override
-  public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+  public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
     if (!gateways.published().caughtUp().isDone()) {
       return StreamedCall.failed(EtcdError.NOT_STARTED.status());
     }
@@ -46,7 +46,7 @@ public record EtcdCalls(
    * start must not be served.
    */
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     if (!gateways.published().caughtUp().isDone()) {
       return Reply.now(EtcdError.NOT_STARTED.reply());
     }

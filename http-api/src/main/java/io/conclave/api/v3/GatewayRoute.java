@@ -6,7 +6,6 @@ import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongResponses;
@@ -15,6 +14,7 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJson;
 import io.conclave.net.grpc.MessageJsonWriter;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
@@ -78,7 +78,7 @@ public final class GatewayRoute {
   }
 
   /** Handles a request for the URL of {@code call}. */
-  public CompletionStage<HttpResponse> handle(EtcdApi.Call call, HttpRequest request) {
+  public CompletionStage<HttpResponse> handle(Rpc<?, ?> call, HttpRequest request) {
     int bytesMax = JSON_GROWTH * requestBytesMax;
     if (GatewaySocket.isHandshake(request)) {
       GatewaySocket.Gateway gateway =
@@ -96,7 +96,7 @@ public final class GatewayRoute {
    * Makes a unary call for the member's own page. It is not counted, so that the page does not show
    * its own requests as load.
    */
-  public CompletionStage<HttpResponse> read(EtcdApi.Call call, Bytes json, HttpRequest request) {
+  public CompletionStage<HttpResponse> read(Rpc<?, ?> call, Bytes json, HttpRequest request) {
     try {
       return calls
           .handle(call, MessageJson.read(call.request(), json), credentials(request))
@@ -117,7 +117,7 @@ public final class GatewayRoute {
   }
 
   private CompletionStage<HttpResponse> respond(
-      EtcdApi.Call call,
+      Rpc<?, ?> call,
       Optional<RequestBody> body,
       HttpRequest request,
       Consumer<StreamedCall> opened) {
@@ -148,8 +148,7 @@ public final class GatewayRoute {
     }
   }
 
-  private CompletionStage<Reply> handleCounted(
-      EtcdApi.Call call, Message request, Credentials from) {
+  private CompletionStage<Reply> handleCounted(Rpc<?, ?> call, Message request, Credentials from) {
     GrpcMetrics.Method method = counters.of(call);
     long start = method.started();
     method.received();
@@ -182,7 +181,7 @@ public final class GatewayRoute {
   }
 
   private CompletionStage<HttpResponse> stream(
-      EtcdApi.Call call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
+      Rpc<?, ?> call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
     GatewayStream stream = new GatewayStream(budget, longResponses, open::remove);
     StreamedCall streamed =
         new CountedStream(calls.open(call, from, stream::wakeUp), counters.of(call));
@@ -210,7 +209,7 @@ public final class GatewayRoute {
     open.forEach(GatewayStream::stop);
   }
 
-  private HttpResponse response(EtcdApi.Call call, Reply reply) {
+  private HttpResponse response(Rpc<?, ?> call, Reply reply) {
     return switch (reply) {
       case Reply.Done(Message message, Optional<Reservation> reservation) ->
           (longResponses.needsPieces(message, reservation)
@@ -229,7 +228,7 @@ public final class GatewayRoute {
    * reserved for the response.
    */
   private Optional<HttpResponse> whole(
-      EtcdApi.Call call, Message message, Optional<Reservation> reserved) {
+      Rpc<?, ?> call, Message message, Optional<Reservation> reserved) {
     JsonBytes json = new JsonBytes(256);
     MessageJsonWriter.write(json, message);
     HttpResponse response = Responses.of(200, Responses.JSON, json.toByteString());

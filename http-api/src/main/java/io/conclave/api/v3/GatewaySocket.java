@@ -1,9 +1,9 @@
 package io.conclave.api.v3;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.MessageJson;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.RequestBody;
 import io.conclave.net.http.ResponseBudget;
@@ -55,7 +55,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
         RequestBody body, HttpRequest request, Consumer<StreamedCall> opened);
   }
 
-  private final EtcdApi.Call call;
+  private final Rpc<?, ?> call;
   private final HttpRequest request;
   private final Gateway gateway;
 
@@ -69,7 +69,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
   private boolean readerGone;
   private boolean closed;
 
-  private GatewaySocket(EtcdApi.Call call, HttpRequest request, Gateway gateway) {
+  private GatewaySocket(Rpc<?, ?> call, HttpRequest request, Gateway gateway) {
     this.call = call;
     this.request = request;
     this.gateway = gateway;
@@ -85,7 +85,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
    * @param budget the budget for messages of the client
    */
   static HttpResponse open(
-      EtcdApi.Call call,
+      Rpc<?, ?> call,
       HttpRequest handshake,
       Gateway gateway,
       TransferBudget budget,

@@ -15,7 +15,6 @@ import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.ChangeListResponse;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.HistoryService;
 import io.conclave.net.grpc.LongResponses;
@@ -23,6 +22,7 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.RevisionGetRequest;
 import io.conclave.net.grpc.RevisionGetResponse;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -66,7 +66,7 @@ public final class HistoryCalls {
     this.usage = new UsageCalls(keys, reads, budget, header);
   }
 
-  CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     return switch ((HistoryService.Request) request) {
       case UsageGetRequest get -> usage.handle(get, from);
       case RevisionGetRequest get -> revision(get, from);

@@ -16,12 +16,12 @@ import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.CompactionResponse;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.http.ResponseBudget;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class KeyCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     if (request instanceof CompactionRequest compaction) {
       return compact(from, compaction.revision());
     }

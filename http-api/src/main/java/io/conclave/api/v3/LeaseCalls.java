@@ -15,7 +15,6 @@ import io.conclave.member.MemberReply;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LeaseGrantRequest;
 import io.conclave.net.grpc.LeaseGrantResponse;
@@ -31,6 +30,7 @@ import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResponseHeader;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -77,12 +77,12 @@ public final class LeaseCalls implements Calls {
 
   /** Opens a {@code LeaseKeepAlive} stream. */
   @Override
-  public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+  public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
     return new KeepAlive(renewals, header, reads, from, wakeUp);
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     // There may be very many leases, or keys in one, so such responses get a thread of their own.
     return switch ((LeaseService.Request) request) {
       case LeaseGrantRequest grant -> grant(grant, from);

@@ -5,7 +5,6 @@ import io.conclave.api.keys.KeyLimits;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.LockRequest;
 import io.conclave.net.grpc.LockResponse;
 import io.conclave.net.grpc.LockService;
@@ -13,6 +12,7 @@ import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.UnlockRequest;
 import io.conclave.net.grpc.UnlockResponse;
 import java.util.concurrent.CompletionStage;
@@ -37,7 +37,7 @@ public final class LockCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     LockQueue queue = new LockQueue(keys, limits, watches, access, from);
     return LongReply.of(
         () ->

@@ -14,7 +14,6 @@ import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.DefragmentRequest;
 import io.conclave.net.grpc.DefragmentResponse;
 import io.conclave.net.grpc.DowngradeRequest;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.HashKVRequest;
 import io.conclave.net.grpc.HashKVResponse;
@@ -25,6 +24,7 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MoveLeaderRequest;
 import io.conclave.net.grpc.MoveLeaderResponse;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StatusRequest;
 import io.conclave.net.grpc.StatusResponse;
 import io.conclave.raft.core.MemberId;
@@ -70,7 +70,7 @@ public final class MaintenanceCalls implements Calls {
   }
 
   @Override
-  public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+  public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     boolean isForUsers =
         request instanceof StatusRequest
             || (request instanceof AlarmRequest alarm && alarm.action() == AlarmAction.GET);

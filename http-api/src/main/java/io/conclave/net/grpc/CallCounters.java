@@ -23,23 +23,23 @@ public final class CallCounters {
    */
   public CallCounters(GrpcMetrics metrics, boolean isTimed) {
     this.metrics = metrics;
-    Collection<EtcdApi.Call> calls = EtcdApi.grpcCalls().values();
+    Collection<Rpc<?, ?>> calls = EtcdApi.grpcCalls().values();
     this.byIndex = new GrpcMetrics.Method[calls.size()];
-    for (EtcdApi.Call call : calls) {
+    for (Rpc<?, ?> call : calls) {
       String service = call.path().substring(0, call.path().indexOf('/'));
       boolean isBusy = BUSY_SERVICES.contains(call.service());
       byIndex[call.index()] = metrics.register(type(call), service, call.name(), isBusy, isTimed);
     }
   }
 
-  private static String type(EtcdApi.Call call) {
+  private static String type(Rpc<?, ?> call) {
     if (!call.streams()) {
       return "unary";
     }
     return call.clientStreams() ? "bidi_stream" : "server_stream";
   }
 
-  public GrpcMetrics.Method of(EtcdApi.Call call) {
+  public GrpcMetrics.Method of(Rpc<?, ?> call) {
     return byIndex[call.index()];
   }
 

@@ -9,16 +9,15 @@ public interface Calls {
    * Handles a unary call. The stage always completes normally, with a reply. May be called on a
    * connection's event loop.
    */
-  CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from);
+  CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from);
 
   /**
-   * Opens a {@linkplain EtcdApi.Call#streams streaming} call. Called on the event loop of its
-   * connection.
+   * Opens a {@linkplain Rpc#streams streaming} call. Called on the event loop of its connection.
    *
    * @param wakeUp to be run, from any thread, when the call has something to send after it had
    *     nothing
    */
-  default StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+  default StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
     throw new IllegalArgumentException(call.path() + " is not a streaming call");
   }
 }

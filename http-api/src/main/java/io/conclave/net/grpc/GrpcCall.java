@@ -48,7 +48,7 @@ final class GrpcCall implements StreamHandler {
   private final Runnable sending = this::runSendTask;
 
   /** The method being called, or null if the path names none. */
-  private EtcdApi.Call method;
+  private Rpc<?, ?> method;
 
   private Credentials from;
 

@@ -95,7 +95,7 @@ final class GrpcResponseWriter {
   }
 
   /** Counts the start of the call, and from now on its responses and its status. */
-  void countAs(EtcdApi.Call method) {
+  void countAs(Rpc<?, ?> method) {
     countersOrNull = server.counters().of(method);
     start = countersOrNull.started();
   }

@@ -12,9 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A protobuf message of a {@link MessageType}, with fields accessed by name. It is mutable while
- * one thread builds it. Unset fields read as 0, false or empty. A field name that the type does not
- * have is a bug, and throws.
+ * A protobuf message of a {@link MessageType}, whose generated subclass has the accessors. It is
+ * mutable while one thread builds it. Unset fields read as 0, false or empty.
  */
 public abstract class Message {
   private final MessageType type;
@@ -44,10 +43,6 @@ public abstract class Message {
   Message(MessageType type) {
     this.type = type;
     this.values = new Object[type.fields().size()];
-  }
-
-  public static Message of(String type) {
-    return Schema.type(type).create();
   }
 
   public MessageType type() {
@@ -94,7 +89,7 @@ public abstract class Message {
   private Object withValuesOrNull(Object value, ValueReads reads) {
     return switch (value) {
       case Bytes bytes -> bytes;
-      case Value stored -> reads.bytesOrNull(bytes("key"), stored);
+      case Value stored -> reads.bytesOrNull(((KeyValue) this).key(), stored);
       case Message message -> message.withValuesOrNull(reads);
       case List<?> list -> {
         List<Object> loaded = new ArrayList<>(list.size());
@@ -134,11 +129,6 @@ public abstract class Message {
             each -> each.hasList ? 0 : each.storedBytes,
             Message::withValuesOrNull);
     return LazyList.map(loaded, each -> each.loading(ahead));
-  }
-
-  /** Returns a message of the same type whose fields are those of this one, except {@code name}. */
-  public Message without(String name) {
-    return copyWithout(type.required(name).slot());
   }
 
   /** Returns a copy in which one field is not set. */
@@ -187,57 +177,6 @@ public abstract class Message {
     encoded = Protobuf.encode(this);
   }
 
-  public Message set(String name, long number) {
-    return put(name, number);
-  }
-
-  public Message set(String name, boolean flag) {
-    return put(name, flag ? 1L : 0L);
-  }
-
-  public Message set(String name, Bytes bytes) {
-    return put(name, bytes);
-  }
-
-  /** Sets a value that may be on disk. The message must have a field {@code key}, for errors. */
-  public Message set(String name, Value content) {
-    storedBytes += ValueReads.storedBytes(content);
-    return put(name, content);
-  }
-
-  public Message set(String name, String text) {
-    return put(name, Bytes.utf8(text));
-  }
-
-  public Message set(String name, Message message) {
-    include(message);
-    return put(name, message);
-  }
-
-  public Message set(String name, Optional<? extends Message> message) {
-    message.ifPresent(given -> set(name, given));
-    return this;
-  }
-
-  public Message setAll(String name, List<? extends Message> messages) {
-    include(messages);
-    return put(name, messages);
-  }
-
-  public Message setAllBytes(String name, List<Bytes> all) {
-    include(all);
-    return put(name, all);
-  }
-
-  public Message setTexts(String name, List<String> texts) {
-    return put(name, texts.stream().map(Bytes::utf8).toList());
-  }
-
-  private Message put(String name, Object value) {
-    values[type.required(name).slot()] = value;
-    return this;
-  }
-
   /** Stores a parsed value: appends it to a repeated field, or replaces the value of any other. */
   void read(Field field, Object value) {
     if (field.inOneof()) {
@@ -259,9 +198,7 @@ public abstract class Message {
     values[slot] = value;
   }
 
-  /**
-   * Sets a value that may be on disk. The message must then have a field {@code key}, for errors.
-   */
+  /** Sets the value of a {@link KeyValue}, which may be on disk. */
   final void putValue(int slot, Value content) {
     storedBytes += ValueReads.storedBytes(content);
     values[slot] = content;
@@ -318,46 +255,5 @@ public abstract class Message {
   /** Returns a Long, Value or Message, or a list of them; null if the field is not set. */
   public Object valueOrNull(Field field) {
     return values[field.slot()];
-  }
-
-  private Object valueOrNull(String name) {
-    return values[type.required(name).slot()];
-  }
-
-  public long number(String name) {
-    return valueOrNull(name) instanceof Long number ? number : 0;
-  }
-
-  @SuppressWarnings("unchecked") // the type of the field decides what is in its list
-  public List<Long> numbers(String name) {
-    return valueOrNull(name) instanceof List<?> list ? (List<Long>) list : List.of();
-  }
-
-  public boolean flag(String name) {
-    return number(name) != 0;
-  }
-
-  public Bytes bytes(String name) {
-    return valueOrNull(name) instanceof Bytes bytes ? bytes : Bytes.EMPTY;
-  }
-
-  public Optional<Message> message(String name) {
-    return Optional.ofNullable((Message) valueOrNull(name));
-  }
-
-  @SuppressWarnings("unchecked") // the type of the field decides what is in its list
-  public List<Message> messages(String name) {
-    return valueOrNull(name) instanceof List<?> list ? (List<Message>) list : List.of();
-  }
-
-  @SuppressWarnings("unchecked") // the type of the field decides what is in its list
-  public List<Bytes> allBytes(String name) {
-    return valueOrNull(name) instanceof List<?> list ? (List<Bytes>) list : List.of();
-  }
-
-  public List<String> texts(String name) {
-    return valueOrNull(name) instanceof List<?> list
-        ? list.stream().map(text -> ((Bytes) text).utf8()).toList()
-        : List.of();
   }
 }

@@ -101,10 +101,4 @@ public final class MessageType {
   Optional<Field> field(String spelled) {
     return Optional.ofNullable(byName.get(spelled));
   }
-
-  Field required(String fieldName) {
-    Field field = byName.get(fieldName);
-    require(field != null, "%s has no field %s", name, fieldName);
-    return field;
-  }
 }

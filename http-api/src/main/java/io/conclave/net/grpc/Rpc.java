@@ -9,7 +9,7 @@ import java.util.List;
  * @param <Q> the request
  * @param <R> the response
  */
-public final class Rpc<Q extends Message, R extends Message> implements EtcdApi.Call {
+public final class Rpc<Q extends Message, R extends Message> {
   private final Service service;
   private final String path;
   private final String name;
@@ -46,58 +46,48 @@ public final class Rpc<Q extends Message, R extends Message> implements EtcdApi.
     this.index = index;
   }
 
-  @Override
   public Service service() {
     return service;
   }
 
   /** Returns the gRPC request path with package and service, without the leading slash. */
-  @Override
   public String path() {
     return path;
   }
 
-  @Override
   public String name() {
     return name;
   }
 
-  @Override
   public MessageType request() {
     return Schema.type(request);
   }
 
-  @Override
   public MessageType response() {
     return Schema.type(response);
   }
 
   /** Whether the client may send any number of requests. */
-  @Override
   public boolean clientStreams() {
     return clientStreams;
   }
 
   /** Whether the server may send any number of responses; see {@link StreamedCall}. */
-  @Override
   public boolean streams() {
     return streams;
   }
 
   /** Whether the call never changes anything, so that it may still be refused after it has run. */
-  @Override
   public boolean isRead() {
     return isRead;
   }
 
   /** Returns its paths at the JSON gateway, behind {@code /v3/}. */
-  @Override
   public List<String> gatewayPaths() {
     return gatewayPaths;
   }
 
   /** Returns the position among all methods, from 0. */
-  @Override
   public int index() {
     return index;
   }

@@ -7,12 +7,12 @@ import io.conclave.api.routes.TestServer;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.LockRequest;
 import io.conclave.net.grpc.LockService;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.grpc.WatchService;
 import java.util.concurrent.CompletionStage;
@@ -25,7 +25,7 @@ final class AgreementGateTest {
 
   private final class Endless implements Calls {
     @Override
-    public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
       return LongReply.of(
           () -> {
             try {
@@ -38,7 +38,7 @@ final class AgreementGateTest {
     }
 
     @Override
-    public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+    public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
       return HealthCalls.watch();
     }
   }

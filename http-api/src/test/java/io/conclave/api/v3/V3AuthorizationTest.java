@@ -141,7 +141,7 @@ final class V3AuthorizationTest {
     return Base64.getEncoder().encodeToString(Bytes.utf8(text).unsafeArray());
   }
 
-  private static String name(EtcdApi.Call call) {
+  private static String name(Rpc<?, ?> call) {
     return call.path().substring(call.path().lastIndexOf('.') + 1);
   }
 
@@ -157,11 +157,11 @@ final class V3AuthorizationTest {
       KeySpace before = server.gateways().published().tree().get();
       for (String token : new String[] {NO_TOKEN, ofNobody}) {
         client.setHeader("token", token);
-        for (EtcdApi.Call call : EtcdApi.grpcCalls().values()) {
+        for (Rpc<?, ?> call : EtcdApi.grpcCalls().values()) {
           check(call, token, byGrpc(client, call), !limits.isEmpty());
         }
         for (var path : EtcdApi.gatewayCalls().entrySet()) {
-          EtcdApi.Call call = path.getValue();
+          Rpc<?, ?> call = path.getValue();
           String request = ROWS.get(name(call)).request;
           check(call, token, byJson(server, path.getKey(), token, request), !limits.isEmpty());
           if (call.streams()) {
@@ -175,7 +175,7 @@ final class V3AuthorizationTest {
     }
   }
 
-  private static void check(EtcdApi.Call call, String token, String response, boolean atLimits) {
+  private static void check(Rpc<?, ?> call, String token, String response, boolean atLimits) {
     String context = name(call) + (token.isEmpty() ? " as guest: " : " as nobody: ") + response;
     boolean denied = DENIED.matcher(response).find();
     if (ROWS.get(name(call)).allows(token)) {
@@ -208,7 +208,7 @@ final class V3AuthorizationTest {
     return client.start(call, List.of(parse(call, json(request))), true).next();
   }
 
-  private static Message parse(EtcdApi.Call call, String request) throws MalformedMessage {
+  private static Message parse(Rpc<?, ?> call, String request) throws MalformedMessage {
     return MessageJson.read(call.request(), Bytes.utf8(request));
   }
 
@@ -223,8 +223,8 @@ final class V3AuthorizationTest {
   }
 
   /** Returns the first response in JSON, or the status if there is none. */
-  private static String byGrpc(GrpcClient client, EtcdApi.Call call) throws Exception {
-    var stream = client.open((Rpc<?, ?>) call);
+  private static String byGrpc(GrpcClient client, Rpc<?, ?> call) throws Exception {
+    var stream = client.open(call);
     stream.send(parse(call, ROWS.get(name(call)).request));
     stream.end();
     String first = firstInWords(stream);

@@ -68,7 +68,7 @@ final class EtcdApiTest {
 
   private static List<MessageType> types() {
     Set<MessageType> types = new HashSet<>();
-    for (EtcdApi.Call call : EtcdApi.grpcCalls().values()) {
+    for (Rpc<?, ?> call : EtcdApi.grpcCalls().values()) {
       collect(call.request(), types);
       collect(call.response(), types);
     }
@@ -155,7 +155,7 @@ final class EtcdApiTest {
     for (MatchResult service : all(SERVICE, proto())) {
       for (MatchResult call : all(CALL, service.group(2))) {
         String path = "." + service.group(1) + "/" + call.group(1);
-        Optional<EtcdApi.Call> ours =
+        Optional<Rpc<?, ?>> ours =
             Stream.of("etcdserverpb", "v3lockpb", "v3electionpb")
                 .flatMap(name -> EtcdApi.ofGrpc(name + path).stream())
                 .findFirst();

@@ -97,12 +97,12 @@ final class StreamedCallTest {
 
   private final class Counting implements Calls {
     @Override
-    public CompletionStage<Reply> handle(EtcdApi.Call call, Message request, Credentials from) {
+    public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
       throw new AssertionError(call);
     }
 
     @Override
-    public StreamedCall open(EtcdApi.Call call, Credentials from, Runnable wakeUp) {
+    public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
       return new StreamedCall() {
         private long left;
         private boolean over;

@@ -59,11 +59,10 @@ final class GrpcChannel implements AutoCloseable {
    * @param last whether the client then closes its side of the stream
    */
   Call start(WireRequest request, boolean last) throws IOException {
-    EtcdApi.Call method =
-        EtcdApi.ofGateway(request.target().substring("/v3/".length())).orElseThrow();
+    Rpc<?, ?> method = EtcdApi.ofGateway(request.target().substring("/v3/".length())).orElseThrow();
     try {
       List<Message> messages = MessageJson.readAll(method.request(), request.body().orElseThrow());
-      return new Call(client.start((Rpc<?, ?>) method, messages, last));
+      return new Call(client.start(method, messages, last));
     } catch (MalformedMessage e) {
       throw new IllegalArgumentException("the client made a malformed request", e);
     } catch (IOException e) {
