@@ -9,6 +9,7 @@ import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.V2Off;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.testkit.wire.WireConnection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -52,9 +53,9 @@ final class ClosedPathsTest {
     "GET, /leader"
   })
   void v1AndV2AreClosed(String method, String target) throws IOException {
-    var response = Wire.ask(server.clientPort(), method, target);
+    var response = WireConnection.ask(server.clientPort(), method, target);
     assertEquals(404, response.status());
-    assertTrue(response.body().contains(V2Off.MESSAGE), response.body());
+    assertTrue(response.text().contains(V2Off.MESSAGE), response.text());
   }
 
   @ParameterizedTest
@@ -68,12 +69,14 @@ final class ClosedPathsTest {
         "/admin/members/leader"
       })
   void monitoringAndAdministrationStayOpen(String target) throws IOException {
-    assertEquals(200, Wire.ask(server.clientPort(), "GET", target).status());
+    assertEquals(200, WireConnection.ask(server.clientPort(), "GET", target).status());
   }
 
   @Test
   void thePageStillReadsKeys() throws IOException {
-    assertEquals(200, Wire.ask(server.clientPort(), "GET", "/ui/read/browse/keys?%7B%7D").status());
+    assertEquals(
+        200,
+        WireConnection.ask(server.clientPort(), "GET", "/ui/read/browse/keys?%7B%7D").status());
   }
 
   private static ClusterClient client(String url) {
@@ -106,17 +109,18 @@ final class ClosedPathsTest {
     "Accept: */*, 421"
   })
   void onlyListedHostsAreServed(String header, int status) throws IOException {
-    try (Wire wire = Wire.to(server.clientPort())) {
+    try (WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.send("GET /version HTTP/1.0\r\n" + header + "\r\n\r\n");
-      assertEquals(status, wire.answer("GET").status());
+      assertEquals(status, wire.readResponse("GET").status());
     }
   }
 
   @Test
   void theMetricsUrlsServeAllHosts() throws IOException {
-    try (Wire wire = Wire.to(server.metricsPort())) {
+    try (WireConnection wire = WireConnection.to(server.metricsPort())) {
       assertEquals(
-          200, wire.send("GET /livez HTTP/1.1\r\nHost: other\r\n\r\n").answer("GET").status());
+          200,
+          wire.send("GET /livez HTTP/1.1\r\nHost: other\r\n\r\n").readResponse("GET").status());
     }
   }
 

@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.ReceivedResponse;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,11 +18,12 @@ final class CorsTest {
   void everyAnswerAllowsEveryOriginIfAllAreListed() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.cors = \"*\"")) {
       int port = server.clientPort();
-      assertAllowed(200, Wire.ask(port, "GET", "/version"));
-      assertAllowed(400, Wire.ask(port, "GET", "/v2/keys/a?x=%zz"));
-      assertAllowed(405, Wire.ask(port, "BREW", "/v2/keys/a"));
-      assertFalse(Wire.ask(port, "GET", "/v2/keys/%zz").has(ALLOW), "refused before routing");
-      assertFalse(Wire.ask(server.peerPort(), "GET", "/x?y=%zz").has(ALLOW));
+      assertAllowed(200, WireConnection.ask(port, "GET", "/version"));
+      assertAllowed(400, WireConnection.ask(port, "GET", "/v2/keys/a?x=%zz"));
+      assertAllowed(405, WireConnection.ask(port, "BREW", "/v2/keys/a"));
+      assertFalse(
+          WireConnection.ask(port, "GET", "/v2/keys/%zz").has(ALLOW), "refused before routing");
+      assertFalse(WireConnection.ask(server.peerPort(), "GET", "/x?y=%zz").has(ALLOW));
     }
   }
 
@@ -33,9 +35,10 @@ final class CorsTest {
       int port = server.clientPort();
       for (String origin : List.of(good, "chrome-extension://abc", "safari-web-extension://X")) {
         String header = "Origin: " + origin;
-        assertEquals(201, Wire.ask(port, "POST", "/v2/keys/in-order?value=1", header).status());
-        ReceivedResponse put =
-            Wire.ask(port, "PUT", "/v2/keys/of" + origin.length() + "?value=1", header);
+        assertEquals(
+            201, WireConnection.ask(port, "POST", "/v2/keys/in-order?value=1", header).status());
+        WireResponse put =
+            WireConnection.ask(port, "PUT", "/v2/keys/of" + origin.length() + "?value=1", header);
         assertEquals(201, put.status(), origin);
         assertEquals(origin.equals(good), put.has(ALLOW));
       }
@@ -52,18 +55,18 @@ final class CorsTest {
         String header = "Origin: " + origin;
         for (String method : List.of("POST", "PUT", "DELETE", "PATCH")) {
           for (String path : List.of("/v2/keys/a?value=1", "/v2/members", "/v2/auth/enable")) {
-            ReceivedResponse refused = Wire.ask(port, method, path, header);
+            WireResponse refused = WireConnection.ask(port, method, path, header);
             assertEquals(403, refused.status(), origin);
-            assertTrue(refused.body().contains("--cors"), refused.body());
+            assertTrue(refused.text().contains("--cors"), refused.text());
           }
         }
-        assertEquals(200, Wire.ask(port, "GET", "/v2/keys", header).status());
+        assertEquals(200, WireConnection.ask(port, "GET", "/v2/keys", header).status());
       }
-      assertEquals(404, Wire.ask(port, "GET", "/v2/keys/a").status());
+      assertEquals(404, WireConnection.ask(port, "GET", "/v2/keys/a").status());
     }
   }
 
-  private static void assertAllowed(int status, ReceivedResponse answer) {
+  private static void assertAllowed(int status, WireResponse answer) {
     assertEquals(status, answer.status());
     assertEquals("*", answer.header(ALLOW));
     assertEquals("POST, GET, OPTIONS, PUT, DELETE", answer.header("Access-Control-Allow-Methods"));

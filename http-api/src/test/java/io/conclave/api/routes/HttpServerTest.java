@@ -6,11 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.Responses;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -37,21 +38,21 @@ final class HttpServerTest {
   @Test
   void aConnectionTooManyIsToldSo() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.connections-max = 2");
-        Wire first = Wire.to(server.clientPort())) {
-      assertEquals(200, first.request("GET", "/version").answer("GET").status());
-      try (Wire second = Wire.to(server.clientPort())) {
-        assertEquals(200, second.request("GET", "/version").answer("GET").status());
-        try (Wire third = Wire.to(server.clientPort())) {
-          ReceivedResponse refused = third.request("GET", "/version").answer("GET");
+        WireConnection first = WireConnection.to(server.clientPort())) {
+      assertEquals(200, first.request("GET", "/version").readResponse("GET").status());
+      try (WireConnection second = WireConnection.to(server.clientPort())) {
+        assertEquals(200, second.request("GET", "/version").readResponse("GET").status());
+        try (WireConnection third = WireConnection.to(server.clientPort())) {
+          WireResponse refused = third.request("GET", "/version").readResponse("GET");
           assertEquals(503, refused.status());
-          assertEquals("too many connections, the limit is 2\n", refused.body());
+          assertEquals("too many connections, the limit is 2\n", refused.text());
           assertEquals("close", refused.header("Connection"));
           assertTrue(third.isAtEnd());
         }
       }
       server.await("one connection is left", () -> server.client().connections() == 1);
-      assertEquals(200, Wire.ask(server.clientPort(), "GET", "/version").status());
-      assertEquals(200, first.request("GET", "/version").answer("GET").status());
+      assertEquals(200, WireConnection.ask(server.clientPort(), "GET", "/version").status());
+      assertEquals(200, first.request("GET", "/version").readResponse("GET").status());
     }
   }
 
@@ -59,11 +60,11 @@ final class HttpServerTest {
   @Test
   void whoIsRefusedWithinItsBodyCanSendOn() throws Exception {
     try (TestServer server = TestServer.start("conclave.http.connections-max = 1");
-        Wire first = Wire.to(server.clientPort())) {
-      assertEquals(200, first.request("GET", "/version").answer("GET").status());
-      try (Wire second = Wire.to(server.clientPort())) {
+        WireConnection first = WireConnection.to(server.clientPort())) {
+      assertEquals(200, first.request("GET", "/version").readResponse("GET").status());
+      try (WireConnection second = WireConnection.to(server.clientPort())) {
         second.request("PUT", "/v2/keys/a", "Content-Length: 1000000").send("x".repeat(100_000));
-        assertEquals(503, second.answer("PUT").status());
+        assertEquals(503, second.readResponse("PUT").status());
         for (int i = 0; i < 2; i++) {
           Thread.sleep(20);
           second.send("x");
@@ -75,15 +76,17 @@ final class HttpServerTest {
   @Test
   void idleConnectionsAreClosedAndWatchesAreNotIdle() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
-        Wire watch = Wire.to(server.clientPort()).request("GET", "/v2/keys/a?wait=true")) {
-      watch.head();
-      try (Wire idle = Wire.to(server.clientPort())) {
+        WireConnection watch =
+            WireConnection.to(server.clientPort()).request("GET", "/v2/keys/a?wait=true")) {
+      watch.readHead();
+      try (WireConnection idle = WireConnection.to(server.clientPort())) {
         clock.start();
         assertTrue(idle.isAtEnd());
         clock.stop();
       }
-      ReceivedResponse put = Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
-      assertEquals(put.body(), watch.chunk());
+      WireResponse put =
+          WireConnection.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
+      assertEquals(put.text(), watch.readChunk());
     }
   }
 
@@ -91,14 +94,15 @@ final class HttpServerTest {
   @Test
   void whoReadsNoAnswersLosesItsConnection() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos)) {
-      Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=" + "x".repeat(30_000));
+      WireConnection.askForm(
+          server.clientPort(), "PUT", "/v2/keys/a", "value=" + "x".repeat(30_000));
       String get = "GET /v2/keys/a HTTP/1.1\r\nHost: a\r\n\r\n";
-      try (Wire pipelining = Wire.small(server.clientPort());
-          Wire closing = Wire.small(server.clientPort())) {
+      try (WireConnection pipelining = WireConnection.withSmallBuffer(server.clientPort());
+          WireConnection closing = WireConnection.withSmallBuffer(server.clientPort())) {
         pipelining.send(get.repeat(UNREAD));
-        closing.send(get.repeat(UNREAD)).endOfRequests();
-        assertEquals(200, pipelining.answer("GET").status());
-        assertEquals(200, closing.answer("GET").status());
+        closing.send(get.repeat(UNREAD)).endOutput();
+        assertEquals(200, pipelining.readResponse("GET").status());
+        assertEquals(200, closing.readResponse("GET").status());
         clock.start();
         server.await("both are cut", () -> server.client().connections() == 0);
       }
@@ -109,7 +113,7 @@ final class HttpServerTest {
   @Test
   void thousandsOfPipelinedRequestsAreAnsweredInOrder() throws IOException {
     try (TestServer server = TestServer.start("pekko.jvm-exit-on-fatal-error = off");
-        Wire wire = Wire.to(server.clientPort())) {
+        WireConnection wire = WireConnection.to(server.clientPort())) {
       String pair =
           "GET /v2/keys/a HTTP/1.1\r\n"
               + "Host:a\r\n\r\n"
@@ -117,8 +121,8 @@ final class HttpServerTest {
               + "Host:a\r\n\r\n";
       wire.send(pair.repeat(PIPELINED / 2));
       for (int i = 0; i < PIPELINED / 2; i++) {
-        assertEquals(i == 0 ? 404 : 200, wire.answer("GET").status());
-        assertEquals(i == 0 ? 201 : 200, wire.answer("PUT").status());
+        assertEquals(i == 0 ? 404 : 200, wire.readResponse("GET").status());
+        assertEquals(i == 0 ? 201 : 200, wire.readResponse("PUT").status());
       }
     }
   }
@@ -126,34 +130,35 @@ final class HttpServerTest {
   @Test
   void aBodyMayComeInThousandsOfChunks() throws IOException {
     try (TestServer server = TestServer.start("pekko.jvm-exit-on-fatal-error = off");
-        Wire wire = Wire.to(server.clientPort())) {
+        WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.request(
           "PUT",
           "/v2/keys/a",
           "Transfer-Encoding: chunked",
           "Content-Type: application/x-www-form-urlencoded");
       wire.send("6\r\nvalue=\r\n" + "1\r\nx\r\n".repeat(CHUNKS) + "0\r\n\r\n");
-      ReceivedResponse put = wire.answer("PUT");
+      WireResponse put = wire.readResponse("PUT");
       assertEquals(201, put.status());
-      assertTrue(put.body().contains("\"" + "x".repeat(CHUNKS) + "\""));
+      assertTrue(put.text().contains("\"" + "x".repeat(CHUNKS) + "\""));
     }
   }
 
   @Test
   void stoppingEndsWatchesAndClosesConnections() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.stop-grace = 1m");
-        Wire idle = Wire.to(server.clientPort());
-        Wire stream = Wire.to(server.clientPort());
-        Wire poll = Wire.to(server.clientPort())) {
-      assertEquals(200, idle.request("GET", "/version").answer("GET").status());
-      stream.request("GET", "/v2/keys/a?wait=true&stream=true").head();
-      poll.request("GET", "/v2/keys/b?wait=true").head();
-      ReceivedResponse put = Wire.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
-      assertEquals(put.body(), stream.chunk()); // may be on its way to the watch until then
+        WireConnection idle = WireConnection.to(server.clientPort());
+        WireConnection stream = WireConnection.to(server.clientPort());
+        WireConnection poll = WireConnection.to(server.clientPort())) {
+      assertEquals(200, idle.request("GET", "/version").readResponse("GET").status());
+      stream.request("GET", "/v2/keys/a?wait=true&stream=true").readHead();
+      poll.request("GET", "/v2/keys/b?wait=true").readHead();
+      WireResponse put =
+          WireConnection.askForm(server.clientPort(), "PUT", "/v2/keys/a", "value=x");
+      assertEquals(put.text(), stream.readChunk()); // may be on its way to the watch until then
       server.stop();
-      assertEquals("", stream.chunk());
+      assertEquals("", stream.readChunk());
       assertTrue(stream.isAtEnd());
-      assertThrows(IOException.class, poll::chunk); // ends without an event
+      assertThrows(IOException.class, poll::readChunk); // ends without an event
       assertTrue(idle.isAtEnd());
       assertEquals(0, server.client().connections());
       assertStopped(server);
@@ -162,8 +167,8 @@ final class HttpServerTest {
 
   /** The port may be another test's by now. */
   private static void assertStopped(TestServer server) {
-    try (Wire late = Wire.to(server.clientPort())) {
-      late.request("GET", "/version").answer("GET");
+    try (WireConnection late = WireConnection.to(server.clientPort())) {
+      late.request("GET", "/version").readResponse("GET");
       assertEquals(0, server.client().connections());
     } catch (IOException nobodyListens) {
       // As it should be.

@@ -3,7 +3,8 @@ package io.conclave.api.routes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.ReceivedResponse;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,10 +22,10 @@ final class LargeAnswersTest {
   void aLargeAnswerIsWholeAndLeavesItsPlace() throws IOException {
     try (TestServer server = TestServer.start(SMALL)) {
       assertEquals(201, put(server, "/v2/keys/a", FITS).status());
-      ReceivedResponse got = Wire.ask(server.clientPort(), "GET", "/v2/keys/a");
+      WireResponse got = WireConnection.ask(server.clientPort(), "GET", "/v2/keys/a");
       assertEquals(200, got.status());
-      assertTrue(got.body().contains("\"value\":\"" + FITS.replace("\"", "\\\"") + "\""));
-      assertTrue(got.body().endsWith("}}\n"));
+      assertTrue(got.text().contains("\"value\":\"" + FITS.replace("\"", "\\\"") + "\""));
+      assertTrue(got.text().endsWith("}}\n"));
       server.await("its place is free", () -> taken(server) == 0);
     }
   }
@@ -34,18 +35,18 @@ final class LargeAnswersTest {
     try (TestServer server = TestServer.start(SMALL)) {
       put(server, "/v2/keys/d/a", FITS);
       put(server, "/v2/keys/d/b", FITS);
-      ReceivedResponse listing = Wire.ask(server.clientPort(), "GET", "/v2/keys/?recursive=true");
+      WireResponse listing =
+          WireConnection.ask(server.clientPort(), "GET", "/v2/keys/?recursive=true");
       assertEquals(500, listing.status());
-      assertTrue(listing.body().contains("\"errorCode\":300"), listing.body());
-      assertTrue(listing.body().contains(IN_PARTS), listing.body());
-      ReceivedResponse written =
-          put(server, "/v2/keys/d/a", FITS); // its answer would show both values
+      assertTrue(listing.text().contains("\"errorCode\":300"), listing.text());
+      assertTrue(listing.text().contains(IN_PARTS), listing.text());
+      WireResponse written = put(server, "/v2/keys/d/a", FITS); // its answer would show both values
       assertEquals(200, written.status());
       assertEquals(
           "{\"action\":\"set\",\"node\":{\"key\":\"/d/a\",\"modifiedIndex\":6,\"createdIndex\":6}}\n",
-          written.body());
-      assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/d/a").status());
-      assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/").status());
+          written.text());
+      assertEquals(200, WireConnection.ask(server.clientPort(), "GET", "/v2/keys/d/a").status());
+      assertEquals(200, WireConnection.ask(server.clientPort(), "GET", "/v2/keys/").status());
       server.await("all places are free", () -> taken(server) == 0);
     }
   }
@@ -63,8 +64,9 @@ final class LargeAnswersTest {
     try (TestServer server = TestServer.start("conclave.http.answers-bytes-max = 1")) {
       put(server, "/v2/keys/d/a", "1");
       put(server, "/v2/keys/d/b", "2");
-      assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/d").status());
-      assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/?recursive=true").status());
+      assertEquals(200, WireConnection.ask(server.clientPort(), "GET", "/v2/keys/d").status());
+      assertEquals(
+          200, WireConnection.ask(server.clientPort(), "GET", "/v2/keys/?recursive=true").status());
     }
   }
 
@@ -75,8 +77,8 @@ final class LargeAnswersTest {
       for (int i = 0; i < 8; i++) { // more than the kernel holds for a connection
         put(server, "/v2/keys/d/" + i, "x".repeat(1 << 20));
       }
-      try (Wire stalled = Wire.small(server.clientPort())) {
-        assertEquals(200, stalled.request("GET", "/v2/keys/d").head().status());
+      try (WireConnection stalled = WireConnection.withSmallBuffer(server.clientPort())) {
+        assertEquals(200, stalled.request("GET", "/v2/keys/d").readHead().status());
         clock.start();
         server.await("it is cut", () -> server.client().connections() == 0);
         server.await("its place is free", () -> taken(server) == 0);
@@ -88,11 +90,11 @@ final class LargeAnswersTest {
   void anErrorWithoutRoomForItsCauseStaysWhatItIs() throws IOException {
     try (TestServer server = TestServer.start(SMALL)) {
       put(server, "/v2/keys/a", "\u0001".repeat(50_000)); // 300,000 bytes with its escapes
-      ReceivedResponse failed = put(server, "/v2/keys/a", "x&prevValue=y");
+      WireResponse failed = put(server, "/v2/keys/a", "x&prevValue=y");
       assertEquals(412, failed.status());
-      assertTrue(failed.body().startsWith("{\"errorCode\":101,"), failed.body());
-      assertTrue(failed.body().contains("the cause is omitted: "), failed.body());
-      assertTrue(failed.body().length() < 400, failed.body());
+      assertTrue(failed.text().startsWith("{\"errorCode\":101,"), failed.text());
+      assertTrue(failed.text().contains("the cause is omitted: "), failed.text());
+      assertTrue(failed.text().length() < 400, failed.text());
     }
   }
 
@@ -101,7 +103,7 @@ final class LargeAnswersTest {
     try (TestServer server = TestServer.start("conclave.http.answers-bytes-max = 64 MiB")) {
       put(server, "/v2/keys/a", "\u0001".repeat(2 << 20));
       String compare = "value=x&prevValue=y";
-      try (Wire stalled = Wire.small(server.clientPort())) {
+      try (WireConnection stalled = WireConnection.withSmallBuffer(server.clientPort())) {
         stalled.request(
             "PUT",
             "/v2/keys/a",
@@ -118,21 +120,22 @@ final class LargeAnswersTest {
   void aPlaceIsKeptUntilTheLastByteIsTaken() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.answers-bytes-max = 64 MiB")) {
       put(server, "/v2/keys/a", "x".repeat(8 << 20));
-      try (Wire slow = Wire.small(server.clientPort())) {
+      try (WireConnection slow = WireConnection.withSmallBuffer(server.clientPort())) {
         slow.request("GET", "/v2/keys/a", "Connection: close");
-        slow.head();
+        slow.readHead();
         server.await("it has a place", () -> taken(server) > 8 << 20);
         assertTrue(taken(server) > 8 << 20);
-        slow.read(8 << 20);
+        slow.skip(8 << 20);
         server.await("its place is free", () -> taken(server) == 0);
       }
     }
   }
 
   /** A client may have its answer before the server knows that the kernel took the last of it. */
-  private static ReceivedResponse put(TestServer server, String target, String value)
+  private static WireResponse put(TestServer server, String target, String value)
       throws IOException {
-    ReceivedResponse answer = Wire.askForm(server.clientPort(), "PUT", target, "value=" + value);
+    WireResponse answer =
+        WireConnection.askForm(server.clientPort(), "PUT", target, "value=" + value);
     server.await("the place of the answer is free", () -> taken(server) == 0);
     return answer;
   }

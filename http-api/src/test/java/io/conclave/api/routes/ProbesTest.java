@@ -3,11 +3,12 @@ package io.conclave.api.routes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.member.MemberView;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Role;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -31,8 +32,8 @@ final class ProbesTest {
   }
 
   private static String get(int port, String target) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, "GET", target);
-    return answer.status() + " " + answer.body();
+    WireResponse answer = WireConnection.ask(port, "GET", target);
+    return answer.status() + " " + answer.text();
   }
 
   @ParameterizedTest
@@ -50,7 +51,7 @@ final class ProbesTest {
   void aHealthyMemberPassesEveryCheck(String target) throws IOException {
     assertEquals("200 ok\n", get(server.metricsPort(), target));
     assertEquals("200 ok\n", get(server.clientPort(), target));
-    assertEquals(405, Wire.ask(server.metricsPort(), "POST", target).status());
+    assertEquals(405, WireConnection.ask(server.metricsPort(), "POST", target).status());
   }
 
   @Test
@@ -77,7 +78,7 @@ final class ProbesTest {
       })
   void theMetricsUrlsServeNothingElse(String target) throws IOException {
     for (String method : List.of("GET", "POST", "PUT")) {
-      assertEquals(404, Wire.ask(server.metricsPort(), method, target).status(), method);
+      assertEquals(404, WireConnection.ask(server.metricsPort(), method, target).status(), method);
     }
   }
 
@@ -149,8 +150,9 @@ final class ProbesTest {
       for (String target : List.of("/readyz", "/v2/keys/", "/v1/keys/a", "/v2/backup")) {
         assertEquals("503 " + Agreement.REFUSAL + "\n", get(port, target), target);
       }
-      assertTrue(Wire.ask(port, "POST", "/v3/lease/leases").body().contains("differs"));
-      assertTrue(Wire.ask(port, "POST", "/v3/maintenance/alarm").body().contains("CORRUPT"));
+      assertTrue(WireConnection.ask(port, "POST", "/v3/lease/leases").text().contains("differs"));
+      assertTrue(
+          WireConnection.ask(port, "POST", "/v3/maintenance/alarm").text().contains("CORRUPT"));
       assertTrue(get(member.metricsPort(), "/readyz").contains("[-]data_corruption"));
       assertEquals("200 ok\n", get(port, "/livez"));
     }

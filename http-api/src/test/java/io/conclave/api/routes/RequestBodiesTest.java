@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.settings.InvalidSettings;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -34,17 +35,17 @@ public final class RequestBodiesTest {
   @Test
   void aBodyThatFindsNoRoomIsRefusedAndTheOthersGoOn() throws IOException {
     try (TestServer server = TestServer.start(SMALL);
-        Wire slow = Wire.to(server.clientPort())) {
+        WireConnection slow = WireConnection.to(server.clientPort())) {
       slow.request("PUT", "/v2/keys/slow", "Content-Length: " + BODY, FORM);
       slow.send("value=" + "x".repeat(SENT - "value=".length()));
       server.await("it is being read", () -> taken(server) >= SENT - OWN);
-      ReceivedResponse refused = put(server, "/v2/keys/other");
-      assertEquals(TOO_MANY, refused.body());
+      WireResponse refused = put(server, "/v2/keys/other");
+      assertEquals(TOO_MANY, refused.text());
       String level = " ".repeat(BODY) + "{\"Level\":\"INFO\"}";
       assertEquals(503, put(server, "/config/local/log", level).status());
-      assertEquals(200, Wire.ask(server.clientPort(), "GET", "/v2/keys/").status());
+      assertEquals(200, WireConnection.ask(server.clientPort(), "GET", "/v2/keys/").status());
       slow.send("x".repeat(BODY - SENT));
-      assertEquals(201, slow.answer("PUT").status());
+      assertEquals(201, slow.readResponse("PUT").status());
       assertEquals(201, put(server, "/v2/keys/third").status());
     }
   }
@@ -52,7 +53,7 @@ public final class RequestBodiesTest {
   @Test
   void aBodyThatNeverCameWholeGivesItsRoomBack() throws IOException {
     try (TestServer server = TestServer.start(SMALL)) {
-      try (Wire gone = Wire.to(server.clientPort())) {
+      try (WireConnection gone = WireConnection.to(server.clientPort())) {
         gone.request("PUT", "/v2/keys/gone", "Content-Length: " + BODY, FORM);
         gone.send("value=" + "x".repeat(SENT - "value=".length()));
         server.await("it is being read", () -> taken(server) >= SENT - OWN);
@@ -65,16 +66,16 @@ public final class RequestBodiesTest {
   @Test
   void aBodyOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
-        Wire stalled = Wire.to(server.clientPort())) {
+        WireConnection stalled = WireConnection.to(server.clientPort())) {
       sendPart(stalled, partialPut(10_000));
       clock.start();
-      ReceivedResponse answer = stalled.answer("PUT");
+      WireResponse answer = stalled.readResponse("PUT");
       assertEquals(408, answer.status());
       assertEquals(
-          "408 Request Timeout: timed out waiting for the rest of the body", answer.body());
+          "408 Request Timeout: timed out waiting for the rest of the body", answer.text());
       assertTrue(stalled.isAtEnd());
       clock.stop();
-      assertEquals(404, Wire.ask(server.clientPort(), "GET", "/v2/keys/a").status());
+      assertEquals(404, WireConnection.ask(server.clientPort(), "GET", "/v2/keys/a").status());
     }
   }
 
@@ -82,26 +83,26 @@ public final class RequestBodiesTest {
   @Test
   void aRequestOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
-        Wire small = Wire.to(server.clientPort());
-        Wire head = Wire.to(server.clientPort())) {
+        WireConnection small = WireConnection.to(server.clientPort());
+        WireConnection head = WireConnection.to(server.clientPort())) {
       sendPart(small, partialPut(100));
       sendPart(head, "GET /v2/keys/a HTTP/1.1\r\nHost: x\r\nX-A: ");
       clock.start();
-      for (Wire wire : List.of(small, head)) {
-        ReceivedResponse answer = wire.answer("PUT");
+      for (WireConnection wire : List.of(small, head)) {
+        WireResponse answer = wire.readResponse("PUT");
         String part = wire == small ? "body" : "request";
         assertEquals(408, answer.status());
         assertEquals(
-            "408 Request Timeout: timed out waiting for the rest of the " + part, answer.body());
+            "408 Request Timeout: timed out waiting for the rest of the " + part, answer.text());
         assertTrue(wire.isAtEnd());
       }
     }
   }
 
   /** Sends the part behind a whole request, whose response shows that the server has read both. */
-  private static void sendPart(Wire wire, String part) throws IOException {
+  private static void sendPart(WireConnection wire, String part) throws IOException {
     wire.send("GET /version HTTP/1.1\r\nHost: x\r\n\r\n" + part);
-    assertEquals(200, wire.answer("GET").status());
+    assertEquals(200, wire.readResponse("GET").status());
   }
 
   private static String partialPut(int length) {
@@ -113,38 +114,38 @@ public final class RequestBodiesTest {
   void aBodyThatStandsStillMakesRoomForOthers() throws IOException {
     try (TestServer server =
             TestServer.start(SMALL + "\nconclave.http.idle-timeout = 20s", clock::nanos);
-        Wire slow = Wire.to(server.clientPort())) {
+        WireConnection slow = WireConnection.to(server.clientPort())) {
       slow.request("PUT", "/v2/keys/slow", "Content-Length: " + BODY, FORM);
       slow.send("value=" + "x".repeat(SENT - "value=".length()));
       server.await("it is being read", () -> taken(server) >= SENT - OWN);
       server.await("room for another", () -> put(server, "/v2/keys/other").status() < 300);
       slow.send("x".repeat(BODY - SENT));
-      assertEquals(TOO_MANY, slow.answer("PUT").body());
+      assertEquals(TOO_MANY, slow.readResponse("PUT").text());
     }
   }
 
   @Test
   void aSmallBodyFindsRoomWhenAllIsTaken() throws IOException {
     try (TestServer server = TestServer.start(SMALL);
-        Wire slow = Wire.to(server.clientPort());
-        Wire small = Wire.to(server.clientPort())) {
+        WireConnection slow = WireConnection.to(server.clientPort());
+        WireConnection small = WireConnection.to(server.clientPort())) {
       slow.request("PUT", "/v2/keys/slow", "Transfer-Encoding: chunked", FORM);
       slow.send(Integer.toHexString(SENT) + "\r\n" + "x".repeat(SENT));
       server.await("it is being read", () -> taken(server) >= SENT - OWN);
-      assertEquals(TOO_MANY, put(server, "/v2/keys/large").body());
+      assertEquals(TOO_MANY, put(server, "/v2/keys/large").text());
       assertEquals(201, small.form("PUT", "/v2/keys/small", "value=x").status());
       small.request("PUT", "/v2/keys/small", "Transfer-Encoding: chunked", FORM).send("7\r\n");
-      assertEquals(200, small.send("value=x\r\n0\r\n\r\n").answer("PUT").status());
+      assertEquals(200, small.send("value=x\r\n0\r\n\r\n").readResponse("PUT").status());
     }
   }
 
   @Test
   void aBodyInBadChunksEndsItsConnection() throws IOException {
     try (TestServer server = TestServer.start();
-        Wire wire = Wire.to(server.clientPort())) {
+        WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.request("PUT", "/v2/keys/a", "Transfer-Encoding: chunked", FORM).send("x\r\n");
-      assertThrows(IOException.class, () -> wire.answer("PUT"));
-      assertEquals(404, Wire.ask(server.clientPort(), "GET", "/v2/keys/a").status());
+      assertThrows(IOException.class, () -> wire.readResponse("PUT"));
+      assertEquals(404, WireConnection.ask(server.clientPort(), "GET", "/v2/keys/a").status());
     }
   }
 
@@ -152,12 +153,13 @@ public final class RequestBodiesTest {
   @Test
   void aBodyThatNobodyWantsIsReadAllTheSame() throws IOException {
     try (TestServer server = TestServer.start();
-        Wire wire = Wire.to(server.clientPort())) {
+        WireConnection wire = WireConnection.to(server.clientPort())) {
       String body = "x".repeat(300_000);
       String length = "Content-Length: " + body.length();
-      assertEquals(301, wire.request("PUT", "//a", length).send(body).answer("PUT").status());
-      assertEquals(200, wire.request("OPTIONS", "*", length).send(body).answer("PUT").status());
-      assertEquals(200, wire.request("GET", "/version").answer("GET").status());
+      assertEquals(301, wire.request("PUT", "//a", length).send(body).readResponse("PUT").status());
+      assertEquals(
+          200, wire.request("OPTIONS", "*", length).send(body).readResponse("PUT").status());
+      assertEquals(200, wire.request("GET", "/version").readResponse("GET").status());
     }
   }
 
@@ -180,12 +182,12 @@ public final class RequestBodiesTest {
     try (TestServer server = TestServer.start("conclave.http.v3 = on")) {
       for (Refusal wanted : refusals) {
         for (String expect : List.of("Accept: */*", "Expect: 100-continue")) {
-          try (Wire wire = Wire.to(server.clientPort())) {
+          try (WireConnection wire = WireConnection.to(server.clientPort())) {
             wire.request(
                 wanted.method, wanted.path, wanted.type, expect, "Content-Length: 5000000000");
-            ReceivedResponse answer = wire.answer(wanted.method);
-            assertEquals(wanted.status, answer.status(), wanted + " " + answer.body());
-            assertTrue(answer.body().contains(wanted.text), wanted + " " + answer.body());
+            WireResponse answer = wire.readResponse(wanted.method);
+            assertEquals(wanted.status, answer.status(), wanted + " " + answer.text());
+            assertTrue(answer.text().contains(wanted.text), wanted + " " + answer.text());
             assertEquals("close", answer.header("Connection"));
           }
         }
@@ -196,11 +198,11 @@ public final class RequestBodiesTest {
   @Test
   void endlessChunksAreRefusedBeforeTheirEnd() throws IOException {
     try (TestServer server = TestServer.start(SMALL);
-        Wire wire = Wire.to(server.clientPort())) {
+        WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.request("PUT", "/v2/keys/a", "Transfer-Encoding: chunked", FORM);
       wire.send(("10000\r\n" + "x".repeat(1 << 16) + "\r\n").repeat(200));
-      ReceivedResponse answer = wire.answer("PUT");
-      assertTrue(answer.body().contains("POST too large"), answer.body());
+      WireResponse answer = wire.readResponse("PUT");
+      assertTrue(answer.text().contains("POST too large"), answer.text());
       assertEquals("close", answer.header("Connection"));
       assertEquals(0, taken(server));
     }
@@ -216,7 +218,7 @@ public final class RequestBodiesTest {
 
   public static long taken(TestServer server) {
     try {
-      String metrics = Wire.ask(server.clientPort(), "GET", "/metrics").body();
+      String metrics = WireConnection.ask(server.clientPort(), "GET", "/metrics").text();
       return metrics
           .lines()
           .filter(line -> line.startsWith("etcd_http_body_bytes "))
@@ -227,13 +229,13 @@ public final class RequestBodiesTest {
     }
   }
 
-  private static ReceivedResponse put(TestServer server, String target) {
+  private static WireResponse put(TestServer server, String target) {
     return put(server, target, "value=" + "y".repeat(BODY));
   }
 
-  private static ReceivedResponse put(TestServer server, String target, String body) {
+  private static WireResponse put(TestServer server, String target, String body) {
     try {
-      return Wire.askForm(server.clientPort(), "PUT", target, body);
+      return WireConnection.askForm(server.clientPort(), "PUT", target, body);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

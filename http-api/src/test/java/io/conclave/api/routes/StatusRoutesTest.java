@@ -4,10 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.member.MemberView;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.Role;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,18 +60,18 @@ final class StatusRoutesTest {
         "/v2/auth/roles/a GET,PUT,DELETE HEAD,POST"
       })
   void otherMethodsAreNotAllowed(String path, String allowed, String others) throws IOException {
-    try (Wire wire = Wire.to(port)) {
+    try (WireConnection wire = WireConnection.to(port)) {
       for (String method : others.split(",")) {
-        ReceivedResponse answer = wire.request(method, path).answer(method);
+        WireResponse answer = wire.request(method, path).readResponse(method);
         assertEquals(405, answer.status(), method);
         assertEquals(allowed, answer.header("Allow"));
         assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
         assertEquals("nosniff", answer.header("X-Content-Type-Options"));
-        assertEquals(method.equals("HEAD") ? "" : "Method Not Allowed\n", answer.body());
+        assertEquals(method.equals("HEAD") ? "" : "Method Not Allowed\n", answer.text());
       }
       for (String method : allowed.split(",")) {
-        ReceivedResponse answer = wire.request(method, path).answer(method);
-        assertFalse(answer.has("Allow") || answer.body().equals("404 page not found\n"), method);
+        WireResponse answer = wire.request(method, path).readResponse(method);
+        assertFalse(answer.has("Allow") || answer.text().equals("404 page not found\n"), method);
       }
     }
   }
@@ -105,11 +106,11 @@ final class StatusRoutesTest {
             "/debug/pprof",
             "/debug/vars/",
             "/v2/keys%00");
-    try (Wire wire = Wire.to(port)) {
+    try (WireConnection wire = WireConnection.to(port)) {
       for (String path : paths) {
-        ReceivedResponse answer = wire.request("GET", path).answer("GET");
+        WireResponse answer = wire.request("GET", path).readResponse("GET");
         assertEquals(404, answer.status(), path);
-        assertEquals("404 page not found\n", answer.body());
+        assertEquals("404 page not found\n", answer.text());
         assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
         assertEquals("nosniff", answer.header("X-Content-Type-Options"));
         assertFalse(answer.has("X-Etcd-Cluster-Id"));
@@ -120,9 +121,9 @@ final class StatusRoutesTest {
   @ParameterizedTest
   @ValueSource(strings = {"/", "/nowhere", "/v2/keys/a", "//v2", "*", "/version"})
   void optionsAreAnsweredBeforeRouting(String target) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, "OPTIONS", target);
+    WireResponse answer = WireConnection.ask(port, "OPTIONS", target);
     assertEquals(200, answer.status());
-    assertEquals("", answer.body());
+    assertEquals("", answer.text());
     assertFalse(answer.has("Allow"));
     assertFalse(answer.has("Content-Type"));
     assertFalse(answer.has("Access-Control-Allow-Origin"));
@@ -138,7 +139,7 @@ final class StatusRoutesTest {
   })
   void anOriginThatIsListedIsAllowedOnEveryAnswer(String method, String target, int status)
       throws IOException {
-    ReceivedResponse answer = Wire.ask(port, method, target, "Origin: " + ORIGIN);
+    WireResponse answer = WireConnection.ask(port, method, target, "Origin: " + ORIGIN);
     assertEquals(status, answer.status());
     assertEquals(ORIGIN, answer.header("Access-Control-Allow-Origin"));
     assertEquals("POST, GET, OPTIONS, PUT, DELETE", answer.header("Access-Control-Allow-Methods"));
@@ -149,17 +150,17 @@ final class StatusRoutesTest {
   @ParameterizedTest
   @ValueSource(strings = {"http://else.example", "http://ALLOWED.example", ""})
   void otherOriginsAreNot(String origin) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, "GET", "/version", "Origin: " + origin);
+    WireResponse answer = WireConnection.ask(port, "GET", "/version", "Origin: " + origin);
     assertFalse(answer.has("Access-Control-Allow-Origin"));
   }
 
   @Test
   void versionAndHealthAreWhatClientsParse() throws IOException {
-    ReceivedResponse version = Wire.ask(port, "GET", "/version");
-    assertEquals("{\"etcdserver\":\"3.5.26\",\"etcdcluster\":\"3.5.0\"}", version.body());
+    WireResponse version = WireConnection.ask(port, "GET", "/version");
+    assertEquals("{\"etcdserver\":\"3.5.26\",\"etcdcluster\":\"3.5.0\"}", version.text());
     assertEquals("application/json", version.header("Content-Type"));
-    ReceivedResponse health = Wire.ask(port, "GET", "/health");
-    assertEquals("{\"health\": \"true\"}", health.body());
+    WireResponse health = WireConnection.ask(port, "GET", "/health");
+    assertEquals("{\"health\": \"true\"}", health.text());
     assertEquals("text/plain; charset=utf-8", health.header("Content-Type"));
     assertFalse(health.has("X-Etcd-Cluster-Id"));
   }
@@ -180,24 +181,24 @@ final class StatusRoutesTest {
               was.commitIndex(),
               was.appliedIndex(),
               true));
-      ReceivedResponse health = Wire.ask(alone.clientPort(), "GET", "/health");
+      WireResponse health = WireConnection.ask(alone.clientPort(), "GET", "/health");
       assertEquals(503, health.status());
-      assertEquals("{\"health\": \"false\"}\n", health.body());
+      assertEquals("{\"health\": \"false\"}\n", health.text());
     }
   }
 
   @Test
   void machinesAreClientUrls() throws IOException {
-    ReceivedResponse machines = Wire.ask(port, "GET", "/v2/machines");
-    assertEquals(server.url(), machines.body());
+    WireResponse machines = WireConnection.ask(port, "GET", "/v2/machines");
+    assertEquals(server.url(), machines.text());
     assertEquals("text/plain; charset=utf-8", machines.header("Content-Type"));
-    ReceivedResponse head = Wire.ask(port, "HEAD", "/v2/machines");
-    assertEquals(Integer.toString(machines.body().length()), head.header("Content-Length"));
+    WireResponse head = WireConnection.ask(port, "HEAD", "/v2/machines");
+    assertEquals(Integer.toString(machines.text().length()), head.header("Content-Length"));
   }
 
   @Test
   void statisticsOfTheMember() throws IOException {
-    ReceivedResponse self = Wire.ask(port, "GET", "/v2/stats/self");
+    WireResponse self = WireConnection.ask(port, "GET", "/v2/stats/self");
     assertEquals("application/json", self.header("Content-Type"));
     assertFalse(self.has("X-Etcd-Cluster-Id"));
     String time =
@@ -211,26 +212,26 @@ final class StatusRoutesTest {
             + time
             + "\\},"
             + "\"recvAppendRequestCnt\":0,\"sendAppendRequestCnt\":0\\}";
-    assertTrue(self.body().matches(expected), self.body());
+    assertTrue(self.text().matches(expected), self.text());
     assertEquals(
         "{\"leader\":\"8e9e05c52164694d\",\"followers\":{}}",
-        Wire.ask(port, "GET", "/v2/stats/leader").body());
+        WireConnection.ask(port, "GET", "/v2/stats/leader").text());
   }
 
   @Test
   void statisticsOfTheStoreCount() throws IOException {
     long setsBefore = storeCounter("setsSuccess");
     long getsBefore = storeCounter("getsSuccess");
-    Wire.askForm(port, "PUT", "/v2/keys/counted", "value=x");
-    Wire.ask(port, "GET", "/v2/keys/counted");
+    WireConnection.askForm(port, "PUT", "/v2/keys/counted", "value=x");
+    WireConnection.ask(port, "GET", "/v2/keys/counted");
     assertEquals(setsBefore + 1, storeCounter("setsSuccess"));
     assertEquals(getsBefore + 1, storeCounter("getsSuccess"));
     assertEquals(
         "getsSuccess getsFail setsSuccess setsFail deleteSuccess deleteFail updateSuccess"
             + " updateFail createSuccess createFail compareAndSwapSuccess compareAndSwapFail"
             + " compareAndDeleteSuccess compareAndDeleteFail expireCount watchers",
-        Wire.ask(port, "GET", "/v2/stats/store")
-            .body()
+        WireConnection.ask(port, "GET", "/v2/stats/store")
+            .text()
             .replaceAll("[{}\"]|:\\d+", "")
             .replace(',', ' '));
   }
@@ -238,21 +239,21 @@ final class StatusRoutesTest {
   @Test
   void orchestratorsAreToldWhy() throws IOException {
     for (String path : List.of("/livez", "/readyz")) {
-      ReceivedResponse answer = Wire.ask(port, "GET", path);
+      WireResponse answer = WireConnection.ask(port, "GET", path);
       assertEquals(200, answer.status());
-      assertEquals("ok\n", answer.body());
-      assertEquals(405, Wire.ask(port, "PUT", path).status());
+      assertEquals("ok\n", answer.text());
+      assertEquals(405, WireConnection.ask(port, "PUT", path).status());
     }
-    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/backup");
+    WireResponse refused = WireConnection.ask(port, "GET", "/v2/backup");
     assertEquals(503, refused.status());
-    assertEquals("{\"message\":\"no backup: not in this test\"}", refused.body());
+    assertEquals("{\"message\":\"no backup: not in this test\"}", refused.text());
   }
 
   @Test
   void metricsAreThereForAnyMethod() throws IOException {
-    Wire.ask(port, "GET", "/v2/keys/none");
+    WireConnection.ask(port, "GET", "/v2/keys/none");
     for (String method : List.of("GET", "POST", "DELETE")) {
-      ReceivedResponse metrics = Wire.ask(port, method, "/metrics");
+      WireResponse metrics = WireConnection.ask(port, method, "/metrics");
       assertEquals(200, metrics.status());
       assertEquals("text/plain; version=0.0.4", metrics.header("Content-Type"));
       for (String sample :
@@ -264,7 +265,7 @@ final class StatusRoutesTest {
               "\netcd_server_pending_proposal_total 0.0\n",
               "\netcd_server_has_leader 1.0\n",
               "\netcd_server_is_leader 1.0\n")) {
-        assertTrue(metrics.body().contains(sample), sample);
+        assertTrue(metrics.text().contains(sample), sample);
       }
     }
   }
@@ -274,17 +275,17 @@ final class StatusRoutesTest {
   void whoeverAsksForMetricsSharesAReading() throws IOException {
     AtomicInteger readings = new AtomicInteger();
     Metrics.of(server.system()).build.read("test", readings::incrementAndGet);
-    List<Wire> clients = new ArrayList<>();
+    List<WireConnection> clients = new ArrayList<>();
     try {
       for (int i = 0; i < 50; i++) {
-        clients.add(Wire.to(port).request("GET", "/metrics").request("GET", "/metrics"));
+        clients.add(WireConnection.to(port).request("GET", "/metrics").request("GET", "/metrics"));
       }
-      for (Wire client : clients) {
-        assertEquals(200, client.answer("GET").status());
-        assertEquals(200, client.answer("GET").status());
+      for (WireConnection client : clients) {
+        assertEquals(200, client.readResponse("GET").status());
+        assertEquals(200, client.readResponse("GET").status());
       }
     } finally {
-      for (Wire client : clients) {
+      for (WireConnection client : clients) {
         client.close();
       }
     }
@@ -294,15 +295,15 @@ final class StatusRoutesTest {
   @Test
   void proposalsAreTimed() throws IOException {
     long timed = sample("etcd_server_proposal_durations_seconds_count");
-    assertEquals(201, Wire.askForm(port, "PUT", "/v2/keys/timed", "value=x").status());
+    assertEquals(201, WireConnection.askForm(port, "PUT", "/v2/keys/timed", "value=x").status());
     assertEquals(timed + 1, sample("etcd_server_proposal_durations_seconds_count"));
     assertEquals(0, sample("etcd_server_proposal_failed_total"));
   }
 
   private static long sample(String name) throws IOException {
     String line =
-        Wire.ask(port, "GET", "/metrics")
-            .body()
+        WireConnection.ask(port, "GET", "/metrics")
+            .text()
             .lines()
             .filter(each -> each.startsWith(name + " "))
             .findFirst()
@@ -312,11 +313,11 @@ final class StatusRoutesTest {
 
   @Test
   void variablesAreAnObject() throws IOException {
-    ReceivedResponse vars = Wire.ask(port, "GET", "/debug/vars");
+    WireResponse vars = WireConnection.ask(port, "GET", "/debug/vars");
     assertEquals("application/json; charset=utf-8", vars.header("Content-Type"));
-    assertTrue(vars.body().startsWith("{\n\"cmdline\": ["), vars.body());
-    assertTrue(vars.body().contains(",\n\"raft.status\": {\"id\":\"8e9e05c52164694d\""));
-    assertTrue(vars.body().endsWith("}\n}\n"));
+    assertTrue(vars.text().startsWith("{\n\"cmdline\": ["), vars.text());
+    assertTrue(vars.text().contains(",\n\"raft.status\": {\"id\":\"8e9e05c52164694d\""));
+    assertTrue(vars.text().endsWith("}\n}\n"));
   }
 
   @Test
@@ -343,30 +344,30 @@ final class StatusRoutesTest {
       },
       ignoreLeadingAndTrailingWhitespace = false)
   void aLogLevelThatIsNoneIsRefused(String body, String message) throws IOException {
-    ReceivedResponse refused = setLevel(body);
+    WireResponse refused = setLevel(body);
     assertEquals(400, refused.status());
-    assertEquals("{\"message\":\"" + message + "\"}", refused.body());
+    assertEquals("{\"message\":\"" + message + "\"}", refused.text());
     assertEquals("application/json", refused.header("Content-Type"));
   }
 
   @Test
   void authIsOff() throws IOException {
-    ReceivedResponse enabled = Wire.ask(port, "GET", "/v2/auth/enable");
+    WireResponse enabled = WireConnection.ask(port, "GET", "/v2/auth/enable");
     assertEquals(200, enabled.status());
-    assertEquals("{\"enabled\":false}\n", enabled.body());
+    assertEquals("{\"enabled\":false}\n", enabled.text());
     assertEquals("application/json", enabled.header("Content-Type"));
     assertEquals("cdf818194e3a8c32", enabled.header("X-Etcd-Cluster-Id"));
   }
 
   private static long storeCounter(String name) throws IOException {
-    String body = Wire.ask(port, "GET", "/v2/stats/store").body();
+    String body = WireConnection.ask(port, "GET", "/v2/stats/store").text();
     return Long.parseLong(body.replaceAll(".*\"" + name + "\":(\\d+).*", "$1"));
   }
 
-  private static ReceivedResponse setLevel(String body) throws IOException {
-    try (Wire wire = Wire.to(port)) {
+  private static WireResponse setLevel(String body) throws IOException {
+    try (WireConnection wire = WireConnection.to(port)) {
       wire.request("PUT", "/config/local/log", "Content-Length: " + body.length());
-      return wire.send(body).answer("PUT");
+      return wire.send(body).readResponse("PUT");
     }
   }
 }

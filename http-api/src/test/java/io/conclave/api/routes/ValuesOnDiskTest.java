@@ -26,6 +26,8 @@ import io.conclave.net.grpc.WatchService;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcResponse;
 import io.conclave.testkit.wire.GrpcStream;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -111,7 +113,7 @@ final class ValuesOnDiskTest {
         client
             .call(KvService.TXN, txn(compare("/a/1", Compare.CompareResult.GREATER, value("a"))))
             .succeeded());
-    assertTrue(gateway("kv/range", "/a/1").body().contains(base64(value("b"))));
+    assertTrue(gateway("kv/range", "/a/1").text().contains(base64(value("b"))));
     assertEquals("0", hash().status());
     var delete = new DeleteRangeRequest().key("/a/").rangeEnd("/a0").prevKv(true);
     assertEquals(
@@ -133,7 +135,7 @@ final class ValuesOnDiskTest {
     assertEquals(all, values(client.call(KvService.RANGE, prefix("/long")).kvs()));
     assertEquals(large, VALUES.reads.getAndSet(0));
     for (String target : List.of("/v2/keys/long?recursive=true", "/v1/keys/long")) {
-      String[] parts = get(target).body().split("\"value\":\"");
+      String[] parts = get(target).text().split("\"value\":\"");
       StringBuilder found = new StringBuilder();
       for (int i = 1; i < parts.length; i++) {
         found.append(parts[i], 0, parts[i].indexOf("\",\""));
@@ -141,7 +143,7 @@ final class ValuesOnDiskTest {
       assertEquals(nodes.toString(), found.toString());
       assertEquals(large, VALUES.reads.getAndSet(0));
     }
-    assertEquals(200, Wire.ask(server.clientPort(), "HEAD", "/v2/keys/long").status());
+    assertEquals(200, WireConnection.ask(server.clientPort(), "HEAD", "/v2/keys/long").status());
 
     VALUES.damaged.add(Bytes.utf8(all.getFirst()));
     assertDamaged("/long/100", client.exchange(KvService.RANGE, prefix("/long")));
@@ -177,7 +179,7 @@ final class ValuesOnDiskTest {
     assertDamaged("/d/1", client.exchange(KvService.RANGE, new RangeRequest().key("/d/1")));
     assertDamaged("/d/1", client.exchange(KvService.RANGE, prefix("/d")));
     assertEquals(DATA_LOSS, hash().status());
-    assertTrue(gateway("kv/range", "/d/1").body().endsWith("\"code\":15}"));
+    assertTrue(gateway("kv/range", "/d/1").text().endsWith("\"code\":15}"));
     var write = new RequestOp().requestPut(new PutRequest().key("/d/3"));
     assertDamaged(
         "/d/1",
@@ -347,20 +349,20 @@ final class ValuesOnDiskTest {
             "/v1/keys/v/k",
             "/v1/keys/v",
             "/v2/keys/v/k?wait=true&waitIndex=" + index)) {
-      assertTrue(get(target).body().contains(value("1")), target);
+      assertTrue(get(target).text().contains(value("1")), target);
     }
-    assertTrue(form("POST", "/v1/watch/v/k", "index=" + index).body().contains(value("1")));
-    String set = form("PUT", "/v2/keys/v/k", "value=" + value("2")).body();
+    assertTrue(form("POST", "/v1/watch/v/k", "index=" + index).text().contains(value("1")));
+    String set = form("PUT", "/v2/keys/v/k", "value=" + value("2")).text();
     assertTrue(set.contains(value("1")) && set.contains(value("2")));
     assertTrue(
         form("PUT", "/v2/keys/v/k", "value=x&prevValue=y")
-            .body()
+            .text()
             .contains("[y != " + value("2") + "]"));
     assertTrue(
-        form("POST", "/v1/keys/v/k", "value=x&prevValue=y").body().contains(value("2") + "!=y"));
+        form("POST", "/v1/keys/v/k", "value=x&prevValue=y").text().contains(value("2") + "!=y"));
     assertTrue(
         form("POST", "/v1/keys/v/k", "value=x&prevValue=" + value("2"))
-            .body()
+            .text()
             .contains(value("2")));
   }
 
@@ -368,17 +370,17 @@ final class ValuesOnDiskTest {
   void v1AndV2NameADamagedKeyAndLetItBeOverwritten() throws Exception {
     long index = putDamaged("/x/k", "x");
     for (String target : List.of("/v2/keys/x/k", "/v2/keys/x", "/v1/keys/x/k")) {
-      assertError300(get(target).body());
+      assertError300(get(target).text());
     }
-    assertError300(form("POST", "/v1/watch/x/k", "index=" + index).body());
-    try (Wire watch = Wire.to(server.clientPort())) {
-      watch.request("GET", "/v2/keys/x/k?wait=true&stream=true&waitIndex=" + index).head();
-      assertError300(watch.event());
-      assertThrows(IOException.class, watch::event);
+    assertError300(form("POST", "/v1/watch/x/k", "index=" + index).text());
+    try (WireConnection watch = WireConnection.to(server.clientPort())) {
+      watch.request("GET", "/v2/keys/x/k?wait=true&stream=true&waitIndex=" + index).readHead();
+      assertError300(watch.readEvent());
+      assertThrows(IOException.class, watch::readEvent);
     }
     assertEquals(412, form("PUT", "/v2/keys/x/k", "value=x&prevValue=y").status());
     assertEquals(200, form("PUT", "/v2/keys/x/k", "value=healed").status());
-    assertTrue(get("/v2/keys/x/k?wait=true&waitIndex=" + (index + 1)).body().contains("healed"));
+    assertTrue(get("/v2/keys/x/k?wait=true&waitIndex=" + (index + 1)).text().contains("healed"));
   }
 
   private static void assertError300(String body) {
@@ -454,16 +456,15 @@ final class ValuesOnDiskTest {
     return Base64.getEncoder().encodeToString(Bytes.utf8(text).unsafeArray());
   }
 
-  private static Wire.ReceivedResponse get(String target) throws IOException {
-    return Wire.ask(server.clientPort(), "GET", target);
+  private static WireResponse get(String target) throws IOException {
+    return WireConnection.ask(server.clientPort(), "GET", target);
   }
 
-  private static Wire.ReceivedResponse form(String method, String target, String form)
-      throws IOException {
-    return Wire.askForm(server.clientPort(), method, target, form);
+  private static WireResponse form(String method, String target, String form) throws IOException {
+    return WireConnection.askForm(server.clientPort(), method, target, form);
   }
 
-  private static Wire.ReceivedResponse gateway(String path, String key) throws IOException {
+  private static WireResponse gateway(String path, String key) throws IOException {
     return form("POST", "/v3/" + path, "{\"key\":\"" + base64(key) + "\"}");
   }
 }

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.routes.TestServer;
-import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
 import io.conclave.net.http.ClientAddress;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -49,8 +49,8 @@ final class AuthRouteTest {
     server = TestServer.start();
     port = server.clientPort();
     assertEquals(201, put("/v2/auth/users/root", user("root", "pw")).status());
-    assertEquals(200, Wire.ask(port, "PUT", "/v2/auth/enable").status());
-    assertEquals(200, Wire.ask(port, "DELETE", "/v2/auth/roles/guest", ROOT).status());
+    assertEquals(200, WireConnection.ask(port, "PUT", "/v2/auth/enable").status());
+    assertEquals(200, WireConnection.ask(port, "DELETE", "/v2/auth/roles/guest", ROOT).status());
     String all = "{'kv':{'read':['/a','/b/*'],'write':['/a']}}";
     assertEquals(
         201, put("/v2/auth/roles/some", "{'role':'some','permissions':" + all + "}").status());
@@ -78,25 +78,25 @@ final class AuthRouteTest {
       })
   void whatProvesNothingIsRefused(String credentials) throws IOException {
     String header = "Authorization: " + credentials;
-    ReceivedResponse keys = Wire.ask(port, "GET", "/v2/keys/a", header);
+    WireResponse keys = WireConnection.ask(port, "GET", "/v2/keys/a", header);
     assertEquals(401, keys.status());
-    assertTrue(keys.body().startsWith("{\"errorCode\":110,"), keys.body());
-    assertEquals(401, Wire.ask(port, "GET", "/v2/auth/users", header).status());
-    assertEquals(401, Wire.ask(port, "DELETE", "/v2/members/1", header).status());
-    assertEquals(200, Wire.ask(port, "GET", "/v2/members", header).status());
+    assertTrue(keys.text().startsWith("{\"errorCode\":110,"), keys.text());
+    assertEquals(401, WireConnection.ask(port, "GET", "/v2/auth/users", header).status());
+    assertEquals(401, WireConnection.ask(port, "DELETE", "/v2/members/1", header).status());
+    assertEquals(200, WireConnection.ask(port, "GET", "/v2/members", header).status());
   }
 
   @Test
   void thePasswordCountsAsItIsNow() throws IOException {
     create("eve", "old:er");
     String old = basic("eve:old:er");
-    assertEquals(404, Wire.ask(port, "GET", "/v2/keys/a", old).status());
-    assertEquals(404, Wire.ask(port, "GET", "/v2/keys/a", old).status());
+    assertEquals(404, WireConnection.ask(port, "GET", "/v2/keys/a", old).status());
+    assertEquals(404, WireConnection.ask(port, "GET", "/v2/keys/a", old).status());
     assertEquals(200, put("/v2/auth/users/eve", user("eve", "new")).status());
-    assertEquals(401, Wire.ask(port, "GET", "/v2/keys/a", old).status());
-    assertEquals(404, Wire.ask(port, "GET", "/v2/keys/a", basic("eve:new")).status());
-    assertEquals(200, Wire.ask(port, "DELETE", "/v2/auth/users/eve", ROOT).status());
-    assertEquals(401, Wire.ask(port, "GET", "/v2/keys/a", basic("eve:new")).status());
+    assertEquals(401, WireConnection.ask(port, "GET", "/v2/keys/a", old).status());
+    assertEquals(404, WireConnection.ask(port, "GET", "/v2/keys/a", basic("eve:new")).status());
+    assertEquals(200, WireConnection.ask(port, "DELETE", "/v2/auth/users/eve", ROOT).status());
+    assertEquals(401, WireConnection.ask(port, "GET", "/v2/keys/a", basic("eve:new")).status());
   }
 
   @Test
@@ -124,24 +124,24 @@ final class AuthRouteTest {
   @Test
   void aWatchEndsWhenItsUserLosesTheRight() throws IOException {
     create("bob", "pw");
-    try (Wire stream = Wire.to(port);
-        Wire poll = Wire.to(port);
-        Wire first = Wire.to(port)) {
+    try (WireConnection stream = WireConnection.to(port);
+        WireConnection poll = WireConnection.to(port);
+        WireConnection first = WireConnection.to(port)) {
       String below = "/v2/keys/b/c?wait=true&recursive=true";
       stream.request("GET", below + "&stream=true", basic("bob:pw"));
-      assertEquals(200, stream.head().status());
+      assertEquals(200, stream.readHead().status());
       poll.request("GET", below, basic("bob:pw"));
-      assertEquals(200, poll.head().status());
-      ReceivedResponse seen = Wire.ask(port, "PUT", "/v2/keys/b/c?value=1", ROOT);
-      assertEquals(seen.body(), stream.chunk());
-      assertEquals(seen.body(), poll.chunk());
+      assertEquals(200, poll.readHead().status());
+      WireResponse seen = WireConnection.ask(port, "PUT", "/v2/keys/b/c?value=1", ROOT);
+      assertEquals(seen.text(), stream.readChunk());
+      assertEquals(seen.text(), poll.readChunk());
       first.request("GET", "/v1/watch/b/c", basic("bob:pw"));
       server.await("one streams, one waits", () -> server.watchers() == 2);
       String revoke = "{'user':'bob','revoke':['some']}";
       assertEquals(200, put("/v2/auth/users/bob", revoke).status());
-      assertEquals(200, Wire.ask(port, "PUT", "/v2/keys/b/c?value=2", ROOT).status());
-      assertEquals("", stream.chunk());
-      assertEquals(401, first.answer("GET").status());
+      assertEquals(200, WireConnection.ask(port, "PUT", "/v2/keys/b/c?value=2", ROOT).status());
+      assertEquals("", stream.readChunk());
+      assertEquals(401, first.readResponse("GET").status());
     }
     server.await("the watches are gone", () -> server.watchers() == 0);
   }
@@ -150,11 +150,11 @@ final class AuthRouteTest {
   @Test
   void aSilentWatchEndsToo() throws IOException {
     create("dan", "pw");
-    try (Wire poll = Wire.to(port)) {
+    try (WireConnection poll = WireConnection.to(port)) {
       poll.request("GET", "/v2/keys/a?wait=true", basic("dan:pw"));
-      assertEquals(200, poll.head().status());
-      assertEquals(200, Wire.ask(port, "DELETE", "/v2/auth/users/dan", ROOT).status());
-      assertThrows(IOException.class, poll::chunk);
+      assertEquals(200, poll.readHead().status());
+      assertEquals(200, WireConnection.ask(port, "DELETE", "/v2/auth/users/dan", ROOT).status());
+      assertThrows(IOException.class, poll::readChunk);
     }
   }
 
@@ -164,7 +164,7 @@ final class AuthRouteTest {
     try (TestServer alone = TestServer.start("conclave.http.rights-valid = 4s", nanos::get)) {
       int own = alone.clientPort();
       assertEquals(201, put(own, "/v2/auth/users/root", user("root", "pw")).status());
-      assertEquals(200, Wire.ask(own, "PUT", "/v2/auth/enable").status());
+      assertEquals(200, WireConnection.ask(own, "PUT", "/v2/auth/enable").status());
       assertEquals(200, status(own, "/v2/keys/"));
       var view = alone.gateways().published().view();
       MemberView led = view.get();
@@ -186,17 +186,17 @@ final class AuthRouteTest {
     try (TestServer open = TestServer.start("conclave.http.auth = off")) {
       int own = open.clientPort();
       assertEquals(201, put(own, "/v2/auth/users/root", user("root", "pw")).status());
-      assertEquals(200, Wire.ask(own, "PUT", "/v2/auth/enable").status());
-      assertEquals(200, Wire.ask(own, "DELETE", "/v2/auth/roles/guest").status());
-      String user = Wire.ask(own, "GET", "/ui/user").body();
+      assertEquals(200, WireConnection.ask(own, "PUT", "/v2/auth/enable").status());
+      assertEquals(200, WireConnection.ask(own, "DELETE", "/v2/auth/roles/guest").status());
+      String user = WireConnection.ask(own, "GET", "/ui/user").text();
       assertTrue(user.startsWith("{\"enabled\":false,\"user\":\"\","), user);
-      assertEquals(200, Wire.ask(own, "GET", "/ui/read/browse/keys?%7B%7D").status());
+      assertEquals(200, WireConnection.ask(own, "GET", "/ui/read/browse/keys?%7B%7D").status());
     }
   }
 
   private static int status(int port, String path) {
     try {
-      return Wire.ask(port, "GET", path, ROOT).status();
+      return WireConnection.ask(port, "GET", path, ROOT).status();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -208,7 +208,7 @@ final class AuthRouteTest {
     try (TestServer open = TestServer.start()) {
       int own = open.clientPort();
       String evil = user("evil", "e").replace("}", ",'roles':['root']}").replace('\'', '"');
-      List<Wire> begun = new ArrayList<>();
+      List<WireConnection> begun = new ArrayList<>();
       for (String line :
           List.of(
               "PUT /v2/auth/users/evil",
@@ -222,23 +222,25 @@ final class AuthRouteTest {
                 + "Host: x\r\n"
                 + "Content-Type: application/json\r\n"
                 + "Transfer-Encoding: chunked\r\n\r\n";
-        begun.add(Wire.to(own).send(head + "1\r\n{\r\n"));
+        begun.add(WireConnection.to(own).send(head + "1\r\n{\r\n"));
       }
       for (int i = 0; i < 4 * Runtime.getRuntime().availableProcessors(); i++) {
-        Wire.ask(own, "GET", "/version"); // behind the heads, on each thread that reads them
+        WireConnection.ask(
+            own, "GET", "/version"); // behind the heads, on each thread that reads them
       }
       assertEquals(201, put(own, "/v2/auth/users/root", user("root", "pw")).status());
-      assertEquals(200, Wire.ask(own, "PUT", "/v2/auth/enable").status());
-      assertEquals(200, Wire.ask(own, "DELETE", "/v2/auth/roles/guest", ROOT).status());
+      assertEquals(200, WireConnection.ask(own, "PUT", "/v2/auth/enable").status());
+      assertEquals(200, WireConnection.ask(own, "DELETE", "/v2/auth/roles/guest", ROOT).status());
       String rest = evil.substring(1);
-      for (Wire each : begun) {
+      for (WireConnection each : begun) {
         each.send("%x\r\n%s\r\n0\r\n\r\n".formatted(rest.length(), rest));
-        ReceivedResponse answer = each.answer("GET");
-        assertEquals(401, answer.status(), answer::body);
+        WireResponse answer = each.readResponse("GET");
+        assertEquals(401, answer.status(), answer::text);
         each.close();
       }
-      assertEquals("{\"enabled\":true}\n", Wire.ask(own, "GET", "/v2/auth/enable").body());
-      assertFalse(Wire.ask(own, "GET", "/v2/auth/users", ROOT).body().contains("evil"));
+      assertEquals(
+          "{\"enabled\":true}\n", WireConnection.ask(own, "GET", "/v2/auth/enable").text());
+      assertFalse(WireConnection.ask(own, "GET", "/v2/auth/users", ROOT).text().contains("evil"));
     }
   }
 
@@ -249,18 +251,18 @@ final class AuthRouteTest {
     assertEquals(200, put("/v2/auth/users/boss", boss).status());
     var tree = server.gateways().published().tree();
     KeySpace before = tree.get();
-    assertEquals(200, Wire.ask(port, "DELETE", "/v2/auth/users/boss", ROOT).status());
+    assertEquals(200, WireConnection.ask(port, "DELETE", "/v2/auth/users/boss", ROOT).status());
     tree.set(before);
-    assertEquals(401, Wire.ask(port, "GET", "/v2/backup", basic("boss:pw")).status());
-    assertEquals(503, Wire.ask(port, "GET", "/v2/backup", ROOT).status());
+    assertEquals(401, WireConnection.ask(port, "GET", "/v2/backup", basic("boss:pw")).status());
+    assertEquals(503, WireConnection.ask(port, "GET", "/v2/backup", ROOT).status());
   }
 
   /** Every request to the keys looks up whether authentication is on. */
   @Test
   void theLookUpIsFoundOnceThereAreUsers() throws IOException {
-    String before = Wire.ask(port, "GET", "/v2/stats/store", ROOT).body();
-    assertEquals(404, Wire.ask(port, "GET", "/v2/keys/none", ROOT).status());
-    String after = Wire.ask(port, "GET", "/v2/stats/store", ROOT).body();
+    String before = WireConnection.ask(port, "GET", "/v2/stats/store", ROOT).text();
+    assertEquals(404, WireConnection.ask(port, "GET", "/v2/keys/none", ROOT).status());
+    String after = WireConnection.ask(port, "GET", "/v2/stats/store", ROOT).text();
     for (String counter : List.of("getsSuccess", "getsFail")) {
       assertEquals(number(counter, before) + 1, number(counter, after), counter);
     }
@@ -274,19 +276,19 @@ final class AuthRouteTest {
   @Test
   void aWatchOutlivesTheSwitchIfItsUserMayGoOn() throws IOException {
     try (TestServer open = TestServer.start();
-        Wire watch = Wire.to(open.clientPort());
-        Wire guests = Wire.to(open.clientPort())) {
+        WireConnection watch = WireConnection.to(open.clientPort());
+        WireConnection guests = WireConnection.to(open.clientPort())) {
       int own = open.clientPort();
       assertEquals(201, put(own, "/v2/auth/users/root", user("root", "pw")).status());
       watch.request("GET", "/v2/keys/a?wait=true", ROOT);
-      assertEquals(200, watch.head().status());
+      assertEquals(200, watch.readHead().status());
       guests.request("GET", "/v2/keys/a?wait=true");
-      assertEquals(200, guests.head().status());
-      assertEquals(200, Wire.ask(own, "PUT", "/v2/auth/enable").status());
-      assertEquals(200, Wire.ask(own, "DELETE", "/v2/auth/roles/guest", ROOT).status());
-      assertThrows(IOException.class, guests::chunk);
-      ReceivedResponse seen = Wire.ask(own, "PUT", "/v2/keys/a?value=1", ROOT);
-      assertEquals(seen.body(), watch.chunk());
+      assertEquals(200, guests.readHead().status());
+      assertEquals(200, WireConnection.ask(own, "PUT", "/v2/auth/enable").status());
+      assertEquals(200, WireConnection.ask(own, "DELETE", "/v2/auth/roles/guest", ROOT).status());
+      assertThrows(IOException.class, guests::readChunk);
+      WireResponse seen = WireConnection.ask(own, "PUT", "/v2/keys/a?value=1", ROOT);
+      assertEquals(seen.text(), watch.readChunk());
     }
   }
 
@@ -296,18 +298,18 @@ final class AuthRouteTest {
     String role = "{'role':'wide','permissions':{'kv':{'read':[" + patterns + "],'write':[]}}}";
     assertEquals(201, put("/v2/auth/roles/wide", role).status());
     String more = "{'role':'wide','grant':{'kv':{'read':['b'],'write':[]}}}";
-    ReceivedResponse refused = put("/v2/auth/roles/wide", more);
+    WireResponse refused = put("/v2/auth/roles/wide", more);
     assertEquals(400, refused.status());
-    assertTrue(refused.body().contains("at most 5000 patterns"), refused.body());
+    assertTrue(refused.text().contains("at most 5000 patterns"), refused.text());
     String less = "{'role':'wide','revoke':{'kv':{'read':['a'],'write':[]}}}";
     assertEquals(200, put("/v2/auth/roles/wide", less).status());
   }
 
   @Test
   void aBodyThatIsTooLargeIsRefused() throws IOException {
-    ReceivedResponse answer = put("/v2/auth/users/big", user("big", "x".repeat(600_000)));
+    WireResponse answer = put("/v2/auth/users/big", user("big", "x".repeat(600_000)));
     assertEquals(413, answer.status());
-    assertTrue(answer.body().contains("larger than 65536 bytes"), answer.body());
+    assertTrue(answer.text().contains("larger than 65536 bytes"), answer.text());
   }
 
   /** Each user's roles are written out, however often it has one. */
@@ -320,12 +322,12 @@ final class AuthRouteTest {
     String heavy = "{'user':'heavy','password':'pw','roles':[" + roles + "]}";
     assertEquals(200, put("/v2/auth/users/heavy", heavy).status());
     for (String path : List.of("/v2/auth/users/heavy", "/v2/auth/users")) {
-      ReceivedResponse refused = Wire.ask(port, "GET", path, ROOT);
+      WireResponse refused = WireConnection.ask(port, "GET", path, ROOT);
       assertEquals(503, refused.status());
-      assertTrue(refused.body().contains("of memory"), refused.body());
+      assertTrue(refused.text().contains("of memory"), refused.text());
     }
-    assertEquals(200, Wire.ask(port, "DELETE", "/v2/auth/users/heavy", ROOT).status());
-    assertEquals(200, Wire.ask(port, "GET", "/v2/auth/users", ROOT).status());
+    assertEquals(200, WireConnection.ask(port, "DELETE", "/v2/auth/users/heavy", ROOT).status());
+    assertEquals(200, WireConnection.ask(port, "GET", "/v2/auth/users", ROOT).status());
   }
 
   private static void create(String name, String password) throws IOException {
@@ -337,16 +339,16 @@ final class AuthRouteTest {
     return "{'user':'" + name + "','password':'" + password + "'}";
   }
 
-  private static ReceivedResponse put(String path, String json) throws IOException {
+  private static WireResponse put(String path, String json) throws IOException {
     return put(port, path, json);
   }
 
-  private static ReceivedResponse put(int port, String path, String json) throws IOException {
-    try (Wire wire = Wire.to(port)) {
+  private static WireResponse put(int port, String path, String json) throws IOException {
+    try (WireConnection wire = WireConnection.to(port)) {
       String body = json.replace('\'', '"');
       return wire.request("PUT", path, ROOT, "Content-Length: " + body.length())
           .send(body)
-          .answer("PUT");
+          .readResponse("PUT");
     }
   }
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
-import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.ReceivedResponse;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,7 +34,7 @@ final class KeysRouteTest {
 
   @Test
   void aWriteIsCreatedThenReplaced() throws IOException {
-    ReceivedResponse created = Wire.askForm(port, "PUT", "/v2/keys/write", "value=one");
+    WireResponse created = WireConnection.askForm(port, "PUT", "/v2/keys/write", "value=one");
     long index = Long.parseLong(created.header("X-Etcd-Index"));
     assertEquals(201, created.status());
     assertEquals(
@@ -43,16 +43,16 @@ final class KeysRouteTest {
             + ",\"createdIndex\":"
             + index
             + "}}\n",
-        created.body());
-    assertEquals(200, Wire.askForm(port, "PUT", "/v2/keys/write", "value=two").status());
-    assertEquals(200, Wire.ask(port, "DELETE", "/v2/keys/write").status());
-    assertEquals(404, Wire.ask(port, "GET", "/v2/keys/write").status());
+        created.text());
+    assertEquals(200, WireConnection.askForm(port, "PUT", "/v2/keys/write", "value=two").status());
+    assertEquals(200, WireConnection.ask(port, "DELETE", "/v2/keys/write").status());
+    assertEquals(404, WireConnection.ask(port, "GET", "/v2/keys/write").status());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "?quorum=true"})
   void aSuccessTellsAllIndexes(String query) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, "GET", "/v2/keys/" + query);
+    WireResponse answer = WireConnection.ask(port, "GET", "/v2/keys/" + query);
     assertEquals(200, answer.status());
     assertEquals("application/json", answer.header("Content-Type"));
     assertEquals(CLUSTER, answer.header("X-Etcd-Cluster-Id"));
@@ -65,7 +65,7 @@ final class KeysRouteTest {
 
   @Test
   void anErrorTellsTheStoreIndexOnly() throws IOException {
-    ReceivedResponse missing = Wire.ask(port, "GET", "/v2/keys/missing/a");
+    WireResponse missing = WireConnection.ask(port, "GET", "/v2/keys/missing/a");
     assertEquals(404, missing.status());
     assertEquals("application/json", missing.header("Content-Type"));
     assertEquals(CLUSTER, missing.header("X-Etcd-Cluster-Id"));
@@ -73,26 +73,26 @@ final class KeysRouteTest {
         "{\"errorCode\":100,\"message\":\"Key not found\",\"cause\":\"/missing\",\"index\":"
             + missing.header("X-Etcd-Index")
             + "}\n",
-        missing.body());
+        missing.text());
     assertFalse(missing.has("X-Raft-Index"));
     assertFalse(missing.has("X-Raft-Term"));
   }
 
   @Test
   void aRequestErrorHasIndexZero() throws IOException {
-    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/keys/a?wait=maybe");
+    WireResponse refused = WireConnection.ask(port, "GET", "/v2/keys/a?wait=maybe");
     assertEquals(400, refused.status());
     assertEquals("0", refused.header("X-Etcd-Index"));
     assertEquals(
         "{\"errorCode\":209,\"message\":\"Invalid field\","
             + "\"cause\":\"invalid value for \\\"wait\\\"\",\"index\":0}\n",
-        refused.body());
+        refused.text());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"%zz", "%", "x=%4"})
   void whatPekkoRefusesInAQueryIsAnsweredAsTheKeysApiWould(String query) throws IOException {
-    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/keys/a?" + query);
+    WireResponse refused = WireConnection.ask(port, "GET", "/v2/keys/a?" + query);
     assertEquals(400, refused.status());
     assertEquals(CLUSTER, refused.header("X-Etcd-Cluster-Id"));
     String bad = query.substring(query.indexOf('%'));
@@ -101,53 +101,53 @@ final class KeysRouteTest {
             + "\"cause\":\"invalid URL escape \\\""
             + bad
             + "\\\"\",\"index\":0}\n",
-        refused.body());
+        refused.text());
   }
 
   @Test
   void headAnswersAsGetWithoutTheBody() throws IOException {
-    Wire.askForm(port, "PUT", "/v2/keys/head", "value=x");
-    try (Wire wire = Wire.to(port)) {
-      ReceivedResponse get = wire.request("GET", "/v2/keys/head").answer("GET");
-      ReceivedResponse head = wire.request("HEAD", "/v2/keys/head").answer("HEAD");
+    WireConnection.askForm(port, "PUT", "/v2/keys/head", "value=x");
+    try (WireConnection wire = WireConnection.to(port)) {
+      WireResponse get = wire.request("GET", "/v2/keys/head").readResponse("GET");
+      WireResponse head = wire.request("HEAD", "/v2/keys/head").readResponse("HEAD");
       assertEquals(200, head.status());
-      assertEquals(Integer.toString(get.body().length()), head.header("Content-Length"));
+      assertEquals(Integer.toString(get.text().length()), head.header("Content-Length"));
       assertEquals(get.header("Content-Type"), head.header("Content-Type"));
       assertEquals(get.header("X-Etcd-Index"), head.header("X-Etcd-Index"));
-      assertEquals(404, wire.request("HEAD", "/v2/keys/none").answer("HEAD").status());
-      assertEquals(400, wire.request("HEAD", "/v2/keys/a?wait=true").answer("HEAD").status());
-      assertEquals(get.body(), wire.request("GET", "/v2/keys/head").answer("GET").body());
+      assertEquals(404, wire.request("HEAD", "/v2/keys/none").readResponse("HEAD").status());
+      assertEquals(400, wire.request("HEAD", "/v2/keys/a?wait=true").readResponse("HEAD").status());
+      assertEquals(get.text(), wire.request("GET", "/v2/keys/head").readResponse("GET").text());
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"PATCH", "TRACE", "get", "FOO", "CONNECT"})
   void otherMethodsAreNotAllowed(String method) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, method, "/v2/keys/a");
+    WireResponse answer = WireConnection.ask(port, method, "/v2/keys/a");
     assertEquals(405, answer.status());
     assertEquals("HEAD,GET,PUT,POST,DELETE", answer.header("Allow"));
     assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
     assertEquals("nosniff", answer.header("X-Content-Type-Options"));
-    assertEquals("Method Not Allowed\n", answer.body());
+    assertEquals("Method Not Allowed\n", answer.text());
     assertFalse(answer.has("X-Etcd-Cluster-Id"));
   }
 
   @Test
   void bytesThatAreNoTextLiveInKeysAndValues() throws IOException {
-    ReceivedResponse put = Wire.askForm(port, "PUT", "/v2/keys/%ff%00/b%2Fc", "value=%FE%0a");
+    WireResponse put = WireConnection.askForm(port, "PUT", "/v2/keys/%ff%00/b%2Fc", "value=%FE%0a");
     assertEquals(201, put.status());
-    ReceivedResponse get = Wire.ask(port, "GET", "/v2/keys%2F%ff%00%2fb/c/");
+    WireResponse get = WireConnection.ask(port, "GET", "/v2/keys%2F%ff%00%2fb/c/");
     assertTrue(
-        get.body().contains("\"key\":\"/\\ufffd\\u0000/b/c\",\"value\":\"\\ufffd\\n\""),
-        get.body());
+        get.text().contains("\"key\":\"/\\ufffd\\u0000/b/c\",\"value\":\"\\ufffd\\n\""),
+        get.text());
     String swap = "prevValue=%FE%0a&value=x";
-    assertEquals(200, Wire.askForm(port, "PUT", "/v2/keys/%ff%00/b/c", swap).status());
+    assertEquals(200, WireConnection.askForm(port, "PUT", "/v2/keys/%ff%00/b/c", swap).status());
   }
 
   @Test
   void anAbsoluteTargetWorks() throws IOException {
-    Wire.askForm(port, "PUT", "/v2/keys/absolute", "value=x");
-    assertEquals(200, Wire.ask(port, "GET", "http://test/v2/keys/absolute").status());
+    WireConnection.askForm(port, "PUT", "/v2/keys/absolute", "value=x");
+    assertEquals(200, WireConnection.ask(port, "GET", "http://test/v2/keys/absolute").status());
   }
 
   @ParameterizedTest
@@ -158,95 +158,95 @@ final class KeysRouteTest {
     "POST, /v2/keys/a/./, /v2/keys/a/"
   })
   void anUncleanPathIsRedirected(String method, String target, String location) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, method, target);
+    WireResponse answer = WireConnection.ask(port, method, target);
     assertEquals(301, answer.status());
     assertEquals(location, answer.header("Location"));
     assertFalse(answer.has("X-Etcd-Cluster-Id"));
-    assertEquals(method.equals("GET"), !answer.body().isEmpty());
+    assertEquals(method.equals("GET"), !answer.text().isEmpty());
   }
 
   @Test
   void aBadEscapeInThePathIsABadRequest() throws IOException {
-    try (Wire wire = Wire.to(port)) {
-      ReceivedResponse answer = wire.request("GET", "/v2/keys/%zz").answer("GET");
+    try (WireConnection wire = WireConnection.to(port)) {
+      WireResponse answer = wire.request("GET", "/v2/keys/%zz").readResponse("GET");
       assertEquals(400, answer.status());
       assertEquals("text/plain; charset=utf-8", answer.header("Content-Type"));
-      assertTrue(answer.body().startsWith("400 Bad Request"), answer.body());
+      assertTrue(answer.text().startsWith("400 Bad Request"), answer.text());
       assertTrue(wire.isAtEnd());
     }
   }
 
   @Test
   void bodiesMayComeInChunks() throws IOException {
-    try (Wire wire = Wire.to(port)) {
+    try (WireConnection wire = WireConnection.to(port)) {
       wire.request(
           "PUT",
           "/v2/keys/chunks",
           "Transfer-Encoding: chunked",
           "Content-Type: application/x-www-form-urlencoded");
       wire.send("6\r\nvalue=\r\n3\r\nabc\r\n0\r\n\r\n");
-      ReceivedResponse answer = wire.answer("PUT");
+      WireResponse answer = wire.readResponse("PUT");
       assertEquals(201, answer.status());
-      assertTrue(answer.body().contains("\"value\":\"abc\""), answer.body());
+      assertTrue(answer.text().contains("\"value\":\"abc\""), answer.text());
     }
   }
 
   @Test
   void aClientMayExpectToBeToldToContinue() throws IOException {
-    try (Wire wire = Wire.to(port)) {
+    try (WireConnection wire = WireConnection.to(port)) {
       wire.request(
           "PUT",
           "/v2/keys/continue",
           "Expect: 100-continue",
           "Content-Length: 7",
           "Content-Type: application/x-www-form-urlencoded");
-      assertEquals(100, wire.head().status());
-      assertEquals(201, wire.send("value=x").answer("PUT").status());
+      assertEquals(100, wire.readAnyHead().status());
+      assertEquals(201, wire.send("value=x").readResponse("PUT").status());
     }
   }
 
   @Test
   void anEmptyContentTypeIsNoneAndABadOneAnError() throws IOException {
-    try (Wire wire = Wire.to(port)) {
+    try (WireConnection wire = WireConnection.to(port)) {
       String[] empty = {"Content-Type: ", "Content-Length: 7"};
       wire.request("PUT", "/v2/keys/type", empty).send("value=x");
-      ReceivedResponse ignored = wire.answer("PUT");
+      WireResponse ignored = wire.readResponse("PUT");
       assertEquals(201, ignored.status());
-      assertTrue(ignored.body().contains("\"value\":\"\""), ignored.body());
+      assertTrue(ignored.text().contains("\"value\":\"\""), ignored.text());
       String[] bad = {"Content-Type: a/b; c", "Content-Length: 7"};
       wire.request("PUT", "/v2/keys/type", bad).send("value=x");
-      ReceivedResponse refused = wire.answer("PUT");
+      WireResponse refused = wire.readResponse("PUT");
       assertEquals(400, refused.status());
-      assertTrue(refused.body().contains("mime: invalid media parameter"), refused.body());
+      assertTrue(refused.text().contains("mime: invalid media parameter"), refused.text());
     }
   }
 
   @Test
   void aFormThatIsTooLargeIsRefusedAndChangesNothing() throws IOException {
-    Wire.askForm(port, "PUT", "/v2/keys/large", "value=small");
-    try (Wire wire = Wire.to(port)) {
+    WireConnection.askForm(port, "PUT", "/v2/keys/large", "value=small");
+    try (WireConnection wire = WireConnection.to(port)) {
       String form = "value=" + "x".repeat(1 << 20);
       wire.request(
           "PUT",
           "/v2/keys/large",
           "Content-Length: " + form.length(),
           "Content-Type: application/x-www-form-urlencoded");
-      ReceivedResponse refused = wire.send(form).answer("PUT");
+      WireResponse refused = wire.send(form).readResponse("PUT");
       assertEquals(400, refused.status());
-      assertTrue(refused.body().contains("\"cause\":\"http: POST too large\""), refused.body());
-      ReceivedResponse get = wire.request("GET", "/v2/keys/large").answer("GET");
-      assertTrue(get.body().contains("\"value\":\"small\""), get.body());
+      assertTrue(refused.text().contains("\"cause\":\"http: POST too large\""), refused.text());
+      WireResponse get = wire.request("GET", "/v2/keys/large").readResponse("GET");
+      assertTrue(get.text().contains("\"value\":\"small\""), get.text());
     }
   }
 
   @Test
   void pipelinedRequestsAreAnsweredInOrder() throws IOException {
-    Wire.askForm(port, "PUT", "/v2/keys/pipe", "value=x");
-    try (Wire wire = Wire.to(port)) {
+    WireConnection.askForm(port, "PUT", "/v2/keys/pipe", "value=x");
+    try (WireConnection wire = WireConnection.to(port)) {
       wire.request("GET", "/v2/keys/pipe").request("GET", "/version").request("GET", "/nothing");
-      assertTrue(wire.answer("GET").body().contains("/pipe"));
-      assertTrue(wire.answer("GET").body().contains("etcdserver"));
-      assertEquals(404, wire.answer("GET").status());
+      assertTrue(wire.readResponse("GET").text().contains("/pipe"));
+      assertTrue(wire.readResponse("GET").text().contains("etcdserver"));
+      assertEquals(404, wire.readResponse("GET").status());
     }
   }
 }

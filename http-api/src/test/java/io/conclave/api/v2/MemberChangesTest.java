@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
-import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.ReceivedResponse;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.Traffic;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -38,7 +38,7 @@ final class MemberChangesTest {
   void aMemberIsAddedAsALearner() throws IOException {
     long before = index();
     long begun = System.currentTimeMillis() / 1000;
-    ReceivedResponse added = post("http://z:9", "http://b:3");
+    WireResponse added = post("http://z:9", "http://b:3");
     long ended = System.currentTimeMillis() / 1000;
     List<String> urls = List.of("http://b:3", "http://z:9");
     ClusterMember member = members().stream().filter(m -> !isSelf(m)).findFirst().orElseThrow();
@@ -47,7 +47,7 @@ final class MemberChangesTest {
         "{\"id\":\""
             + member.id()
             + "\",\"name\":\"\",\"peerURLs\":[\"http://b:3\",\"http://z:9\"],\"clientURLs\":[]}\n",
-        added.body());
+        added.text());
     assertEquals("application/json", added.header("Content-Type"));
     assertTrue(added.has("X-Etcd-Cluster-Id"));
     assertFalse(added.has("X-Etcd-Index"));
@@ -61,9 +61,9 @@ final class MemberChangesTest {
   @Test
   void urlsChange() throws IOException {
     long before = index();
-    ReceivedResponse updated = put(SELF, "http://127.0.0.1:2");
+    WireResponse updated = put(SELF, "http://127.0.0.1:2");
     assertEquals(204, updated.status());
-    assertEquals("", updated.body());
+    assertEquals("", updated.text());
     assertTrue(updated.has("X-Etcd-Cluster-Id"));
     assertFalse(updated.has("Content-Type"));
     assertEquals(List.of("http://127.0.0.1:2"), members().getFirst().peerUrls());
@@ -74,50 +74,50 @@ final class MemberChangesTest {
   void aMemberIsRemovedForEver() throws IOException {
     String id = idOf(post("http://b:3"));
     long before = index();
-    ReceivedResponse removed = ask("DELETE", "/v2/members/" + id.toUpperCase(), "");
+    WireResponse removed = ask("DELETE", "/v2/members/" + id.toUpperCase(), "");
     assertEquals(204, removed.status());
-    assertEquals("", removed.body());
+    assertEquals("", removed.text());
     assertEquals(1, members().size());
     assertEquals(before + 2, index());
-    ReceivedResponse again = ask("DELETE", "/v2/members/0" + id, "");
+    WireResponse again = ask("DELETE", "/v2/members/0" + id, "");
     assertEquals(410, again.status());
-    assertEquals("{\"message\":\"Member permanently removed: " + id + "\"}", again.body());
-    ReceivedResponse updated = put(id, "http://b:3");
+    assertEquals("{\"message\":\"Member permanently removed: " + id + "\"}", again.text());
+    WireResponse updated = put(id, "http://b:3");
     assertEquals(500, updated.status());
-    assertEquals(INTERNAL, updated.body());
+    assertEquals(INTERNAL, updated.text());
   }
 
   @Test
   void urlsBelongToOneMember() throws IOException {
     post("http://b:3");
     String taken = "{\"message\":\"etcdserver: peerURL exists\"}";
-    ReceivedResponse added = post("http://c:4", "http://b:3");
+    WireResponse added = post("http://c:4", "http://b:3");
     assertEquals(409, added.status());
-    assertEquals(taken, added.body());
-    ReceivedResponse updated = put(SELF, "http://b:3");
+    assertEquals(taken, added.text());
+    WireResponse updated = put(SELF, "http://b:3");
     assertEquals(409, updated.status());
-    assertEquals(taken, updated.body());
+    assertEquals(taken, updated.text());
     assertEquals(2, members().size());
   }
 
   @ParameterizedTest
   @CsvSource({"DELETE, 1234ABCD", "PUT, 1234ABCD", "DELETE, 0", "PUT, 00"})
   void whoIsNoMemberIsNamedWithoutFrills(String method, String id) throws IOException {
-    ReceivedResponse answer = ask(method, "/v2/members/" + id, "{\"peerURLs\":[\"http://b:3\"]}");
+    WireResponse answer = ask(method, "/v2/members/" + id, "{\"peerURLs\":[\"http://b:3\"]}");
     assertEquals(404, answer.status());
-    assertEquals("{\"message\":\"No such member: " + MemberId.parse(id) + "\"}", answer.body());
+    assertEquals("{\"message\":\"No such member: " + MemberId.parse(id) + "\"}", answer.text());
   }
 
   @Test
   void theLastVoterStays() throws IOException {
     post("http://b:3");
-    ReceivedResponse removed = ask("DELETE", "/v2/members/" + SELF, "");
+    WireResponse removed = ask("DELETE", "/v2/members/" + SELF, "");
     assertEquals(500, removed.status());
     assertEquals(
         "{\"message\":\"re-configuration failed due to not enough started members: without "
             + SELF
             + " there is no voter left\"}",
-        removed.body());
+        removed.text());
     assertEquals(2, members().size());
   }
 
@@ -126,31 +126,31 @@ final class MemberChangesTest {
     for (int port = 2; port <= Membership.MEMBERS_MAX; port++) {
       assertEquals(201, post("http://b:" + port).status());
     }
-    ReceivedResponse refused = post("http://b:1");
+    WireResponse refused = post("http://b:1");
     assertEquals(500, refused.status());
-    assertEquals("{\"message\":\"a cluster has at most 64 members\"}", refused.body());
+    assertEquals("{\"message\":\"a cluster has at most 64 members\"}", refused.text());
   }
 
   @Test
   void theStrictCheckExplainsItself() throws IOException {
     restart("conclave.raft.strict-reconfig-check = on");
     String wrong = "{\"message\":\"re-configuration failed due to not enough started members: ";
-    ReceivedResponse alone = ask("DELETE", "/v2/members/" + SELF, "");
+    WireResponse alone = ask("DELETE", "/v2/members/" + SELF, "");
     assertEquals(500, alone.status());
     assertEquals(
         wrong
             + "without "
             + SELF
             + " the cluster has 0 members, whose quorum is 1, and 0 started\"}",
-        alone.body());
+        alone.text());
     String second = idOf(post("http://b:2"));
-    ReceivedResponse third = post("http://b:3");
+    WireResponse third = post("http://b:3");
     assertEquals(500, third.status());
     assertEquals(
         wrong
             + "with the new member the cluster has 3 members, whose quorum is 2, and 1 started\"}",
-        third.body());
-    ReceivedResponse unknown = ask("DELETE", "/v2/members/1234", "");
+        third.text());
+    WireResponse unknown = ask("DELETE", "/v2/members/1234", "");
     assertEquals(500, unknown.status());
     assertEquals(204, ask("DELETE", "/v2/members/" + second, "").status());
     assertEquals(204, put(SELF, "http://b:4").status());
@@ -171,8 +171,8 @@ final class MemberChangesTest {
             .toList();
     assertEquals(
         "{\"leader\":\"" + SELF + "\",\"followers\":{" + String.join(",", expected) + "}}",
-        ask("GET", "/v2/stats/leader", "").body());
-    String self = ask("GET", "/v2/stats/self", "").body();
+        ask("GET", "/v2/stats/leader", "").text());
+    String self = ask("GET", "/v2/stats/self", "").text();
     assertTrue(
         self.endsWith(
             ",\"recvAppendRequestCnt\":0,\"sendAppendRequestCnt\":2,"
@@ -189,11 +189,11 @@ final class MemberChangesTest {
 
   @Test
   void thereMayBeNoContentType() throws IOException {
-    try (Wire wire = Wire.to(server.clientPort())) {
+    try (WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.request("POST", "/v2/members", "Content-Length: 2");
-      ReceivedResponse answer = wire.send("{}").answer("POST");
+      WireResponse answer = wire.send("{}").readResponse("POST");
       assertEquals(415, answer.status());
-      assertEquals("{\"message\":\"Bad Content-Type , accept application/json\"}", answer.body());
+      assertEquals("{\"message\":\"Bad Content-Type , accept application/json\"}", answer.text());
     }
   }
 
@@ -207,26 +207,26 @@ final class MemberChangesTest {
     "no type"
   })
   void otherContentTypesAreQuoted(String type) throws IOException {
-    try (Wire wire = Wire.to(server.clientPort())) {
+    try (WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.request("POST", "/v2/members", "Content-Length: 2", "Content-Type: " + type);
-      ReceivedResponse answer = wire.send("{}").answer("POST");
+      WireResponse answer = wire.send("{}").readResponse("POST");
       assertEquals(415, answer.status());
       assertEquals(
           "{\"message\":\"Bad Content-Type " + type + ", accept application/json\"}",
-          answer.body());
+          answer.text());
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"Application/JSON", "application/json;charset=UTF-8", "a/b; c=\"d\""})
   void anotherContentTypeIsToldAsItCame(String type) throws IOException {
-    try (Wire wire = Wire.to(server.clientPort())) {
+    try (WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.request("POST", "/v2/members", "Content-Length: 2", "Content-Type: " + type);
-      ReceivedResponse answer = wire.send("{}").answer("POST");
+      WireResponse answer = wire.send("{}").readResponse("POST");
       assertEquals(415, answer.status());
       String message =
           "Bad Content-Type " + type.replace("\"", "\\\"") + ", accept application/json";
-      assertEquals("{\"message\":\"" + message + "\"}", answer.body());
+      assertEquals("{\"message\":\"" + message + "\"}", answer.text());
     }
   }
 
@@ -235,19 +235,19 @@ final class MemberChangesTest {
     server = TestServer.start(overrides);
   }
 
-  private ReceivedResponse post(String... urls) throws IOException {
+  private WireResponse post(String... urls) throws IOException {
     return ask("POST", "/v2/members", body(urls));
   }
 
-  private ReceivedResponse put(String id, String... urls) throws IOException {
+  private WireResponse put(String id, String... urls) throws IOException {
     return ask("PUT", "/v2/members/" + id, body(urls));
   }
 
-  private ReceivedResponse ask(String method, String path, String body) throws IOException {
-    try (Wire wire = Wire.to(server.clientPort())) {
+  private WireResponse ask(String method, String path, String body) throws IOException {
+    try (WireConnection wire = WireConnection.to(server.clientPort())) {
       wire.request(
           method, path, "Content-Type: application/json", "Content-Length: " + body.length());
-      return wire.send(body).answer(method);
+      return wire.send(body).readResponse(method);
     }
   }
 
@@ -255,9 +255,9 @@ final class MemberChangesTest {
     return "{\"peerURLs\":[\"" + String.join("\",\"", urls) + "\"]}";
   }
 
-  private static String idOf(ReceivedResponse added) {
-    assertEquals(201, added.status(), added::body);
-    return added.body().replaceAll("\\{\"id\":\"([0-9a-f]+)\".*\n", "$1");
+  private static String idOf(WireResponse added) {
+    assertEquals(201, added.status(), added::text);
+    return added.text().replaceAll("\\{\"id\":\"([0-9a-f]+)\".*\n", "$1");
   }
 
   private static boolean isSelf(ClusterMember member) {

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.conclave.api.routes.TestServer;
-import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.ReceivedResponse;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,9 +37,9 @@ final class MembersRouteTest {
   @ParameterizedTest
   @ValueSource(strings = {"/v2/members", "/v2/members/"})
   void allMembersAreListed(String path) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, "GET", path);
+    WireResponse answer = WireConnection.ask(port, "GET", path);
     assertEquals(200, answer.status());
-    assertEquals("{\"members\":[" + member() + "]}\n", answer.body());
+    assertEquals("{\"members\":[" + member() + "]}\n", answer.text());
     assertEquals("application/json", answer.header("Content-Type"));
     assertEquals(CLUSTER, answer.header("X-Etcd-Cluster-Id"));
     assertFalse(answer.has("X-Etcd-Index"));
@@ -47,17 +47,17 @@ final class MembersRouteTest {
 
   @Test
   void theLeaderIsAMember() throws IOException {
-    ReceivedResponse answer = Wire.ask(port, "GET", "/v2/members/leader");
+    WireResponse answer = WireConnection.ask(port, "GET", "/v2/members/leader");
     assertEquals(200, answer.status());
-    assertEquals(member() + "\n", answer.body());
+    assertEquals(member() + "\n", answer.text());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"/v2/members/" + ID, "/v2/members/leader/", "/v2/members/x"})
   void aSingleMemberIsNotServed(String path) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, "GET", path);
+    WireResponse answer = WireConnection.ask(port, "GET", path);
     assertEquals(404, answer.status());
-    assertEquals("{\"message\":\"Not found\"}", answer.body());
+    assertEquals("{\"message\":\"Not found\"}", answer.text());
     assertEquals("application/json", answer.header("Content-Type"));
     assertEquals(CLUSTER, answer.header("X-Etcd-Cluster-Id"));
   }
@@ -66,9 +66,9 @@ final class MembersRouteTest {
   @ValueSource(strings = {"/v2/auth/users/a/b", "/v2/auth/roles/a/b"})
   void aNameHasOneComponent(String path) throws IOException {
     for (String method : new String[] {"GET", "POST"}) {
-      ReceivedResponse answer = Wire.ask(port, method, path);
+      WireResponse answer = WireConnection.ask(port, method, path);
       assertEquals(400, answer.status());
-      assertEquals("{\"message\":\"Invalid path\"}", answer.body());
+      assertEquals("{\"message\":\"Invalid path\"}", answer.text());
     }
   }
 
@@ -80,16 +80,16 @@ final class MembersRouteTest {
     "DELETE, /v2/members/"
   })
   void theWholeListCannotBeChanged(String method, String path) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, method, path);
+    WireResponse answer = WireConnection.ask(port, method, path);
     assertEquals(405, answer.status());
     assertFalse(answer.has("Allow"));
-    assertEquals("Method Not Allowed\n", answer.body());
+    assertEquals("Method Not Allowed\n", answer.text());
   }
 
   @ParameterizedTest
   @CsvSource({"HEAD, /v2/members", "PATCH, /v2/members/x", "TRACE, /v2/members/leader"})
   void otherMethodsAreNotAllowed(String method, String path) throws IOException {
-    ReceivedResponse answer = Wire.ask(port, method, path);
+    WireResponse answer = WireConnection.ask(port, method, path);
     assertEquals(405, answer.status());
     assertEquals("GET,POST,DELETE,PUT", answer.header("Allow"));
     assertFalse(answer.has("X-Etcd-Cluster-Id"));
@@ -97,7 +97,7 @@ final class MembersRouteTest {
 
   @Test
   void peersSeeMembersWithNumbers() throws IOException {
-    ReceivedResponse answer = Wire.ask(peerPort, "GET", "/members");
+    WireResponse answer = WireConnection.ask(peerPort, "GET", "/members");
     assertEquals(200, answer.status());
     assertEquals(
         "[{\"id\":10276657743932975437,\"peerURLs\":[\"http://127.0.0.1:"
@@ -105,7 +105,7 @@ final class MembersRouteTest {
             + "\"],\"name\":\"golden\",\"clientURLs\":[\""
             + server.url()
             + "\"]}]\n",
-        answer.body());
+        answer.text());
     assertEquals("application/json", answer.header("Content-Type"));
     assertEquals(CLUSTER, answer.header("X-Etcd-Cluster-Id"));
   }
@@ -114,14 +114,14 @@ final class MembersRouteTest {
   void peersSeeTheVersion() throws IOException {
     assertEquals(
         "{\"etcdserver\":\"2.3.8\",\"etcdcluster\":\"2.3.0\"}",
-        Wire.ask(peerPort, "GET", "/version").body());
+        WireConnection.ask(peerPort, "GET", "/version").text());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"/members", "/version"})
   void peersMayOnlyGet(String path) throws IOException {
     for (String method : new String[] {"HEAD", "POST", "PUT", "DELETE"}) {
-      ReceivedResponse answer = Wire.ask(peerPort, method, path);
+      WireResponse answer = WireConnection.ask(peerPort, method, path);
       assertEquals(405, answer.status(), method);
       assertEquals("GET", answer.header("Allow"));
     }
@@ -131,14 +131,14 @@ final class MembersRouteTest {
   @ValueSource(
       strings = {"/", "/members/", "/v2/keys", "/v2/members", "/health", "/raft", "/raft/probing"})
   void thePeerPortServesNothingElse(String path) throws IOException {
-    ReceivedResponse answer = Wire.ask(peerPort, "GET", path);
+    WireResponse answer = WireConnection.ask(peerPort, "GET", path);
     assertEquals(404, answer.status());
-    assertEquals("404 page not found\n", answer.body());
+    assertEquals("404 page not found\n", answer.text());
   }
 
   @Test
   void anUncleanPathOnThePeerPortIsRedirected() throws IOException {
-    ReceivedResponse answer = Wire.ask(peerPort, "GET", "//members");
+    WireResponse answer = WireConnection.ask(peerPort, "GET", "//members");
     assertEquals(301, answer.status());
     assertEquals("/members", answer.header("Location"));
   }

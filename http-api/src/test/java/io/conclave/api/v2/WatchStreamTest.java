@@ -4,8 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
-import io.conclave.api.routes.Wire;
-import io.conclave.api.routes.Wire.ReceivedResponse;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireHead;
+import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ final class WatchStreamTest {
   private static int port;
 
   /** Writes what the watches see. */
-  private Wire writer;
+  private WireConnection writer;
 
   @BeforeAll
   static void start() {
@@ -50,7 +51,7 @@ final class WatchStreamTest {
 
   @BeforeEach
   void connect() throws IOException {
-    writer = Wire.to(port);
+    writer = WireConnection.to(port);
   }
 
   @AfterEach
@@ -63,18 +64,18 @@ final class WatchStreamTest {
   @Test
   void aLongPollTellsItsHeadAtOnceAndEndsWithItsEvent() throws IOException {
     String index = put("/poll", "x").header("X-Etcd-Index");
-    try (Wire poll = watch("/v2/keys/poll?wait=true")) {
-      ReceivedResponse head = poll.head();
+    try (WireConnection poll = watch("/v2/keys/poll?wait=true")) {
+      WireHead head = poll.readHead();
       assertEquals(200, head.status());
-      assertEquals(index, head.header("X-Etcd-Index"));
-      assertEquals("2", head.header("X-Raft-Term"));
-      assertEquals("application/json", head.header("Content-Type"));
-      assertEquals("chunked", head.header("Transfer-Encoding"));
-      ReceivedResponse put = put("/poll", "y");
-      assertEquals(put.body(), poll.chunk());
-      assertEquals("", poll.chunk());
+      assertEquals(index, head.header("X-Etcd-Index").orElseThrow());
+      assertEquals("2", head.header("X-Raft-Term").orElseThrow());
+      assertEquals("application/json", head.header("Content-Type").orElseThrow());
+      assertEquals("chunked", head.header("Transfer-Encoding").orElseThrow());
+      WireResponse put = put("/poll", "y");
+      assertEquals(put.text(), poll.readChunk());
+      assertEquals("", poll.readChunk());
       awaitWatchers(0);
-      assertEquals(200, poll.request("GET", "/v2/keys/poll").answer("GET").status());
+      assertEquals(200, poll.request("GET", "/v2/keys/poll").readResponse("GET").status());
     }
   }
 
@@ -82,16 +83,16 @@ final class WatchStreamTest {
   void keysOfOpenWatchesTakeRoom() throws IOException {
     String key = "/v2/keys/" + "k".repeat(30_000) + "?wait=true";
     try (TestServer small = TestServer.start("conclave.http.watch-bytes-max = 384 KiB")) {
-      try (Wire one = Wire.to(small.clientPort());
-          Wire three = Wire.to(small.clientPort())) {
-        assertEquals(200, one.request("GET", key).head().status());
-        try (Wire two = Wire.to(small.clientPort())) {
-          assertEquals(200, two.request("GET", key).head().status());
-          assertTrue(three.request("GET", key).answer("GET").body().contains("open watches"));
+      try (WireConnection one = WireConnection.to(small.clientPort());
+          WireConnection three = WireConnection.to(small.clientPort())) {
+        assertEquals(200, one.request("GET", key).readHead().status());
+        try (WireConnection two = WireConnection.to(small.clientPort())) {
+          assertEquals(200, two.request("GET", key).readHead().status());
+          assertTrue(three.request("GET", key).readResponse("GET").text().contains("open watches"));
           small.await("both are counted", () -> small.watchers() == 2);
         }
         small.await("one is left", () -> small.watchers() == 1);
-        assertEquals(200, three.request("GET", key).head().status());
+        assertEquals(200, three.request("GET", key).readHead().status());
       }
     }
   }
@@ -99,16 +100,16 @@ final class WatchStreamTest {
   /** Else clients that read nothing but the head could hold any amount of memory. */
   @Test
   void aLongTextCountsUntilAllHaveTakenIt() throws IOException {
-    List<Wire> polls = new ArrayList<>();
+    List<WireConnection> polls = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       polls.add(watch("/v2/keys/long?wait=true"));
-      assertEquals(200, polls.getLast().head().status());
+      assertEquals(200, polls.getLast().readHead().status());
     }
-    String written = put("/long", "%01".repeat(TEXT_BYTES / ESCAPED_BYTES)).body();
+    String written = put("/long", "%01".repeat(TEXT_BYTES / ESCAPED_BYTES)).text();
     server.await("the text is held", () -> waitingBytes() > TEXT_BYTES);
-    for (Wire poll : polls) {
-      assertEquals(written, poll.event());
-      assertEquals("", poll.event());
+    for (WireConnection poll : polls) {
+      assertEquals(written, poll.readEvent());
+      assertEquals("", poll.readEvent());
       poll.close();
     }
     server.await("nothing is held", () -> waitingBytes() == 0);
@@ -116,7 +117,7 @@ final class WatchStreamTest {
 
   private static long waitingBytes() {
     try {
-      String metrics = Wire.ask(port, "GET", "/metrics").body();
+      String metrics = WireConnection.ask(port, "GET", "/metrics").text();
       String value = metrics.replaceFirst("(?s).*\netcd_watch_waiting_bytes (\\S+).*", "$1");
       return (long) Double.parseDouble(value);
     } catch (IOException e) {
@@ -126,29 +127,32 @@ final class WatchStreamTest {
 
   @Test
   void aLongPollFromThePastAnswersAtOnce() throws IOException {
-    ReceivedResponse first = put("/past", "one");
-    ReceivedResponse second = put("/past", "two");
-    try (Wire poll = watch("/v2/keys/past?wait=true&waitIndex=" + first.header("X-Etcd-Index"))) {
-      assertEquals(second.header("X-Etcd-Index"), poll.head().header("X-Etcd-Index"));
-      assertEquals(first.body(), poll.chunk());
-      assertEquals("", poll.chunk());
+    WireResponse first = put("/past", "one");
+    WireResponse second = put("/past", "two");
+    try (WireConnection poll =
+        watch("/v2/keys/past?wait=true&waitIndex=" + first.header("X-Etcd-Index"))) {
+      assertEquals(
+          second.header("X-Etcd-Index"), poll.readHead().header("X-Etcd-Index").orElseThrow());
+      assertEquals(first.text(), poll.readChunk());
+      assertEquals("", poll.readChunk());
     }
   }
 
   @Test
   void aStreamFromThePastGetsAllOfItAndGoesOnLive() throws IOException {
-    ReceivedResponse first = put("/both/first", "x");
-    List<String> bodies = new ArrayList<>(List.of(first.body()));
+    WireResponse first = put("/both/first", "x");
+    List<String> bodies = new ArrayList<>(List.of(first.text()));
     for (int i = 0; i < 3 * QUEUE_EVENTS; i++) {
-      bodies.add(put("/both/" + i, "x").body());
+      bodies.add(put("/both/" + i, "x").text());
     }
     String from = "&waitIndex=" + first.header("X-Etcd-Index");
-    try (Wire stream = watch("/v2/keys/both?wait=true&stream=true&recursive=true" + from)) {
-      stream.head();
+    try (WireConnection stream =
+        watch("/v2/keys/both?wait=true&stream=true&recursive=true" + from)) {
+      stream.readHead();
       for (String body : bodies) {
-        assertEquals(body, stream.chunk());
+        assertEquals(body, stream.readChunk());
       }
-      assertEquals(put("/both/live", "x").body(), stream.chunk());
+      assertEquals(put("/both/live", "x").text(), stream.readChunk());
     }
   }
 
@@ -159,9 +163,10 @@ final class WatchStreamTest {
       writer.request("PUT", "/v2/keys/gone?value=x");
     }
     for (int i = 0; i < HISTORY; i++) {
-      assertEquals(200, writer.answer("PUT").status());
+      assertEquals(200, writer.readResponse("PUT").status());
     }
-    ReceivedResponse refused = Wire.ask(port, "GET", "/v2/keys/gone?wait=true&waitIndex=" + gone);
+    WireResponse refused =
+        WireConnection.ask(port, "GET", "/v2/keys/gone?wait=true&waitIndex=" + gone);
     assertEquals(400, refused.status());
     assertEquals(
         "{\"errorCode\":401,"
@@ -173,15 +178,15 @@ final class WatchStreamTest {
             + "]\",\"index\":"
             + (gone + HISTORY)
             + "}\n",
-        refused.body());
+        refused.text());
   }
 
   @Test
   void aClientThatLeavesIsForgotten() throws IOException {
-    try (Wire stream = watch("/v2/keys/left?wait=true&stream=true");
-        Wire poll = watch("/v2/keys/left?wait=true")) {
-      stream.head();
-      poll.head();
+    try (WireConnection stream = watch("/v2/keys/left?wait=true&stream=true");
+        WireConnection poll = watch("/v2/keys/left?wait=true")) {
+      stream.readHead();
+      poll.readHead();
       awaitWatchers(2);
     }
     awaitWatchers(0);
@@ -189,7 +194,7 @@ final class WatchStreamTest {
 
   @Test
   void aClientThatLeavesBeforeItReadsTheHeadIsForgotten() throws IOException {
-    try (Wire stream = Wire.to(port)) {
+    try (WireConnection stream = WireConnection.to(port)) {
       stream.request("GET", "/v2/keys/left?wait=true&stream=true");
       awaitWatchers(1);
     }
@@ -198,34 +203,34 @@ final class WatchStreamTest {
 
   @Test
   void aClientThatNeverReadsBlocksNobodyAndEnds() throws IOException {
-    try (Wire idle = Wire.small(port);
-        Wire other = watch("/v2/keys/big?wait=true&stream=true")) {
+    try (WireConnection idle = WireConnection.withSmallBuffer(port);
+        WireConnection other = watch("/v2/keys/big?wait=true&stream=true")) {
       idle.request("GET", "/v2/keys/big?wait=true&stream=true");
-      other.head();
+      other.readHead();
       awaitWatchers(2);
       long slowBefore = slow();
       int sent = 0;
       while (slow() == slowBefore) {
-        assertEquals(put("/big", LARGE).body(), other.event());
+        assertEquals(put("/big", LARGE).text(), other.readEvent());
         sent++;
         assertTrue(sent < EVENTS_ENOUGH, "the queue of a client that never reads is not full");
       }
       awaitWatchers(1);
-      assertEquals(put("/big", "after").body(), other.chunk());
+      assertEquals(put("/big", "after").text(), other.readChunk());
 
-      idle.head();
+      idle.readHead();
       int received = 0;
-      while (!idle.event().isEmpty()) {
+      while (!idle.readEvent().isEmpty()) {
         received++;
       }
       assertTrue(received >= QUEUE_EVENTS && received < sent, received + " of " + sent);
-      assertEquals(200, idle.request("GET", "/v2/keys/big").answer("GET").status());
+      assertEquals(200, idle.request("GET", "/v2/keys/big").readResponse("GET").status());
     }
   }
 
   @Test
   void aClientThatNeverReadCanLeave() throws IOException {
-    try (Wire idle = Wire.small(port)) {
+    try (WireConnection idle = WireConnection.withSmallBuffer(port)) {
       idle.request("GET", "/v2/keys/big?wait=true&stream=true");
       awaitWatchers(1);
       long slowBefore = slow();
@@ -236,11 +241,11 @@ final class WatchStreamTest {
     }
   }
 
-  private static Wire watch(String target) throws IOException {
-    return Wire.to(port).request("GET", target);
+  private static WireConnection watch(String target) throws IOException {
+    return WireConnection.to(port).request("GET", target);
   }
 
-  private ReceivedResponse put(String key, String value) throws IOException {
+  private WireResponse put(String key, String value) throws IOException {
     return writer.form("PUT", "/v2/keys" + key, "value=" + value);
   }
 

@@ -7,7 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.RequestBodiesTest;
 import io.conclave.api.routes.TestServer;
-import io.conclave.api.routes.Wire;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireHead;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -229,11 +230,11 @@ final class GatewaySocketTest {
     }
   }
 
-  private static Wire.ReceivedResponse handshake(Wire wire, String host, String... headers)
+  private static WireHead handshake(WireConnection wire, String host, String... headers)
       throws IOException {
     wire.send("GET /v3/watch HTTP/1.1\r\nHost: " + host + "\r\n");
     wire.send("Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\n");
-    return wire.send(String.join("\r\n", headers) + "\r\n\r\n").head();
+    return wire.send(String.join("\r\n", headers) + "\r\n\r\n").readHead();
   }
 
   @ParameterizedTest
@@ -249,7 +250,7 @@ final class GatewaySocketTest {
   })
   void theHandshakeIsChecked(String host, String origin, int version, String key, int status)
       throws IOException {
-    try (Wire wire = Wire.to(server.clientPort())) {
+    try (WireConnection wire = WireConnection.to(server.clientPort())) {
       String[] headers = {
         "Origin: " + origin, "Sec-WebSocket-Version: " + version, "Sec-WebSocket-Key: " + key
       };
@@ -258,7 +259,7 @@ final class GatewaySocketTest {
   }
 
   /** A frame that announces 60,000 bytes, of which half are sent. */
-  private static void beginFrame(Wire wire) throws IOException {
+  private static void beginFrame(WireConnection wire) throws IOException {
     handshake(
         wire, "x", "Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==");
     byte[] header = {(byte) 0x81, (byte) 0xFE, (byte) 0xEA, 0x60, 0, 0, 0, 0};
@@ -267,7 +268,7 @@ final class GatewaySocketTest {
 
   @Test
   void anUnfinishedFrameIsWithinTheBudgetOfBodiesUntilItsClientGoes() throws Exception {
-    try (Wire wire = Wire.to(server.clientPort())) {
+    try (WireConnection wire = WireConnection.to(server.clientPort())) {
       beginFrame(wire);
       server.await("the frame is counted", () -> RequestBodiesTest.taken(server) > 20_000);
     }

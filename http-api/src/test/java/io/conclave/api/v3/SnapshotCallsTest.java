@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.SnapshotFile;
 import io.conclave.api.routes.TestServer;
-import io.conclave.api.routes.Wire;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.net.grpc.KvService;
@@ -18,6 +17,7 @@ import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.SnapshotResponse;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcStream;
+import io.conclave.testkit.wire.WireConnection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -146,7 +146,8 @@ final class SnapshotCallsTest {
   void theGatewaySendsALineForEachMessage() throws Exception {
     byte[] file = serveRandom(2_000_000);
     List<SnapshotResponse> messages = new ArrayList<>();
-    for (String line : Wire.ask(V3.server().clientPort(), "POST", PATH).body().split("\n")) {
+    for (String line :
+        WireConnection.ask(V3.server().clientPort(), "POST", PATH).text().split("\n")) {
       String result = line.substring("{\"result\":".length(), line.length() - 1);
       messages.add((SnapshotResponse) MessageJson.read(SnapshotResponse.TYPE, Bytes.utf8(result)));
     }
@@ -188,7 +189,7 @@ final class SnapshotCallsTest {
       }
       V3.server().await("all have begun", () -> openFiles.get() == SnapshotCalls.CONCURRENT_MAX);
       assertTrue(request(V3.client(), true).status().startsWith("8 etcdserver: this member is"));
-      assertEquals(429, Wire.ask(V3.server().clientPort(), "POST", PATH).status());
+      assertEquals(429, WireConnection.ask(V3.server().clientPort(), "POST", PATH).status());
       V3.client().call(KvService.PUT, new PutRequest().key("/meanwhile"));
     }
     everyFileIsClosed();

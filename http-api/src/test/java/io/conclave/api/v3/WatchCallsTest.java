@@ -3,7 +3,6 @@ package io.conclave.api.v3;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.api.routes.Wire;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.KvService;
@@ -18,6 +17,7 @@ import io.conclave.net.grpc.WatchResponse;
 import io.conclave.net.grpc.WatchService;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcStream;
+import io.conclave.testkit.wire.WireConnection;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -122,14 +122,16 @@ final class WatchCallsTest {
   @Test
   void theGatewaySendsEachAnswerAsOneChunk() throws Exception {
     String request = "{\"create_request\":{\"key\":\"L2NodW5r\"}}";
-    try (Wire wire = Wire.to(V3.server().clientPort())) {
-      wire.request("POST", "/v3/watch", "Content-Length: " + request.length()).send(request).head();
-      assertTrue(wire.chunk().endsWith("\"created\":true}}\n"));
+    try (WireConnection wire = WireConnection.to(V3.server().clientPort())) {
+      wire.request("POST", "/v3/watch", "Content-Length: " + request.length())
+          .send(request)
+          .readHead();
+      assertTrue(wire.readChunk().endsWith("\"created\":true}}\n"));
       for (int bytes : new int[] {1, 3_000, 30_000}) {
         put("/chunk", Bytes.adopt(new byte[bytes]));
         put("/chunk", Bytes.EMPTY);
         for (int version = 0; version < 2; ) {
-          String chunk = wire.chunk();
+          String chunk = wire.readChunk();
           assertTrue(chunk.startsWith("{\"result\":{") && chunk.endsWith("}}\n"));
           version += chunk.split("\"version\"", -1).length - 1;
         }

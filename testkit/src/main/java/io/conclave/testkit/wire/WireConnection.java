@@ -25,10 +25,12 @@ import javax.net.ssl.SSLContext;
 /**
  * A blocking HTTP/1.1 client connection for tests, which sends requests verbatim and exposes
  * responses unaltered. A read that times out throws {@link java.net.SocketTimeoutException} and may
- * be repeated without losing data. Not thread-safe.
+ * be repeated without losing data. In methods that take or return raw text, a character is one
+ * byte. Not thread-safe.
  */
 public final class WireConnection implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_READ_TIMEOUT = Duration.ofMinutes(2);
   private static final int BUFFER_BYTES_MIN = 64 * 1024;
   private static final int POLL_MILLIS = 1;
   private static final int LINE_BYTES_MAX = 1 << 20;
@@ -54,6 +56,20 @@ public final class WireConnection implements AutoCloseable {
   private WireConnection(Socket socket, String authority) {
     this.socket = socket;
     this.authority = authority;
+  }
+
+  /** Connects to a port of this machine. */
+  public static WireConnection to(int port) throws IOException {
+    return open(local(port), DEFAULT_READ_TIMEOUT);
+  }
+
+  /** Like {@link #to}, with the smallest receive buffer that the OS allows. */
+  public static WireConnection withSmallBuffer(int port) throws IOException {
+    return open(local(port), DEFAULT_READ_TIMEOUT, 1);
+  }
+
+  private static URI local(int port) {
+    return URI.create("http://127.0.0.1:" + port);
   }
 
   /** Connects to the server of a URL such as {@code http://127.0.0.1:2379}. */
@@ -112,8 +128,54 @@ public final class WireConnection implements AutoCloseable {
   /** Sends one request and reads the whole response; the connection stays open. */
   public WireResponse exchange(WireRequest request) throws IOException {
     send(request);
-    WireHead head = readHead();
-    boolean empty = request.method().equals("HEAD") || head.status() == 204 || head.status() == 304;
+    return withBody(readHead(), request.method());
+  }
+
+  /** Sends a {@link #request} on a new connection and reads the whole response. */
+  public static WireResponse ask(int port, String method, String target, String... headers)
+      throws IOException {
+    try (WireConnection connection = to(port)) {
+      return connection.request(method, target, headers).readResponse(method);
+    }
+  }
+
+  /** Sends a {@link #form} on a new connection and reads the whole response. */
+  public static WireResponse askForm(int port, String method, String target, String form)
+      throws IOException {
+    try (WireConnection connection = to(port)) {
+      return connection.form(method, target, form);
+    }
+  }
+
+  /** Sends a request with the raw text of a form as its body, and reads the whole response. */
+  public WireResponse form(String method, String target, String form) throws IOException {
+    request(
+        method,
+        target,
+        "Content-Type: application/x-www-form-urlencoded",
+        "Content-Length: " + form.length());
+    return send(form).readResponse(method);
+  }
+
+  /**
+   * Sends the head of a request as raw text. It adds only {@code Host: test} to the header lines.
+   */
+  public WireConnection request(String method, String target, String... headers)
+      throws IOException {
+    StringBuilder head = new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: test\r\n");
+    for (String header : headers) {
+      head.append(header).append("\r\n");
+    }
+    return send(head.append("\r\n").toString());
+  }
+
+  /** Reads the next whole response to a request with the given method, even an interim one. */
+  public WireResponse readResponse(String method) throws IOException {
+    return withBody(readAnyHead(), method);
+  }
+
+  private WireResponse withBody(WireHead head, String method) throws IOException {
+    boolean empty = method.equals("HEAD") || List.of(100, 204, 304).contains(head.status());
     return new WireResponse(head, empty ? Bytes.EMPTY : readBody());
   }
 
@@ -128,7 +190,16 @@ public final class WireConnection implements AutoCloseable {
    * @throws ConnectionDropped when the server has closed the connection
    */
   public void send(WireRequest request) throws IOException {
-    byte[] bytes = request.render(authority).unsafeArray();
+    write(request.render(authority).unsafeArray());
+  }
+
+  /** Sends raw text, which need not be valid HTTP. */
+  public WireConnection send(String text) throws IOException {
+    write(text.getBytes(StandardCharsets.ISO_8859_1));
+    return this;
+  }
+
+  private void write(byte[] bytes) throws ConnectionDropped {
     try {
       socket.getOutputStream().write(bytes);
     } catch (IOException reset) {
@@ -184,24 +255,29 @@ public final class WireConnection implements AutoCloseable {
    * @throws ConnectionDropped when the connection ends within it
    */
   public WireHead readHead() throws IOException {
-    while (true) {
-      String line = line();
-      Matcher status = STATUS_LINE.matcher(line);
-      if (!status.matches()) {
-        throw new ProtocolException("bad status line " + line);
-      }
-      List<WireHeader> headers = new ArrayList<>();
-      for (String field = line(); !field.isEmpty(); field = line()) {
-        int colon = Math.max(0, field.indexOf(':'));
-        headers.add(
-            new WireHeader(field.substring(0, colon).strip(), field.substring(colon + 1).strip()));
-      }
-      WireHead head = new WireHead(Integer.parseInt(status.group(1)), headers);
-      if (head.status() != 100) {
-        expectBody(head);
-        return head;
-      }
+    WireHead head = readAnyHead();
+    while (head.status() == 100) {
+      head = readAnyHead();
     }
+    return head;
+  }
+
+  /** Reads the head of the next response, even of an interim one. */
+  public WireHead readAnyHead() throws IOException {
+    String line = line();
+    Matcher status = STATUS_LINE.matcher(line);
+    if (!status.matches()) {
+      throw new ProtocolException("bad status line " + line);
+    }
+    List<WireHeader> headers = new ArrayList<>();
+    for (String field = line(); !field.isEmpty(); field = line()) {
+      int colon = Math.max(0, field.indexOf(':'));
+      headers.add(
+          new WireHeader(field.substring(0, colon).strip(), field.substring(colon + 1).strip()));
+    }
+    WireHead head = new WireHead(Integer.parseInt(status.group(1)), headers);
+    expectBody(head);
+    return head;
   }
 
   /** Returns the next piece of the body as soon as it arrives, or empty at the end of the body. */
@@ -213,7 +289,7 @@ public final class WireConnection implements AutoCloseable {
         framing = left == 0 ? Framing.NONE : Framing.LENGTH;
         yield Optional.of(piece);
       }
-      case CHUNKED -> readChunk();
+      case CHUNKED -> pieceOfChunk();
       case TO_END -> {
         left = BODY_BYTES_MAX;
         if (start == end && !fill()) {
@@ -223,6 +299,41 @@ public final class WireConnection implements AutoCloseable {
         yield Optional.of(piece());
       }
     };
+  }
+
+  /** Reads one whole chunk as raw text. The last chunk is empty. */
+  public String readChunk() throws IOException {
+    if (framing != Framing.CHUNKED) {
+      throw new ProtocolException("no chunked body is being read");
+    }
+    StringBuilder chunk = new StringBuilder();
+    do {
+      chunk.append(rawText(pieceOfChunk().orElse(Bytes.EMPTY)));
+    } while (left > 0);
+    return chunk.toString();
+  }
+
+  /** Reads the next event of a watch, which has chunks of its own. It is empty at the end. */
+  public String readEvent() throws IOException {
+    StringBuilder event = new StringBuilder();
+    String chunk;
+    do {
+      chunk = readChunk();
+      event.append(chunk);
+    } while (!chunk.isEmpty() && !chunk.endsWith("\n"));
+    return event.toString();
+  }
+
+  /** Discards at least this many bytes of the body. */
+  public void skip(int bytes) throws IOException {
+    for (int skipped = 0; skipped < bytes; ) {
+      skipped += readSome().orElseThrow(() -> new ProtocolException("the body has ended")).length();
+    }
+  }
+
+  /** Waits for more bytes, and returns whether the server closed its side instead. */
+  public boolean isAtEnd() throws IOException {
+    return start == end && !fill();
   }
 
   /** Reads the rest of the body. */
@@ -260,7 +371,7 @@ public final class WireConnection implements AutoCloseable {
     }
   }
 
-  private Optional<Bytes> readChunk() throws IOException {
+  private Optional<Bytes> pieceOfChunk() throws IOException {
     if (left == 0) {
       if (betweenChunks) {
         line();
@@ -327,6 +438,10 @@ public final class WireConnection implements AutoCloseable {
     int read = socket.getInputStream().read(buffer, end, buffer.length - end);
     end += Math.max(0, read);
     return read > 0;
+  }
+
+  static String rawText(Bytes bytes) {
+    return new String(bytes.unsafeArray(), StandardCharsets.ISO_8859_1);
   }
 
   private static long number(String text, int radix) throws ProtocolException {
