@@ -116,6 +116,7 @@
             <configuration>
               <compileSourceRoots>
                 <root>${project.build.testSourceDirectory}</root>
+                <root>${project.basedir}/../actors/src/test/java/io/conclave/fake</root>
                 <!-- The clients need this module's messages, so a dependency on them would be a cycle. -->
                 <root>${project.basedir}/../testkit/src/main/java/io/conclave/testkit/wire</root>
               </compileSourceRoots>

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.fake.FakeDiskValue;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Compare;
@@ -56,44 +57,18 @@ final class ApplyingValuesOnDiskTest {
               new Published<>(KeySpace.initial(100)),
               new WatchFeed(
                   kit.<WatcherHub.Command>createTestProbe().ref(), new EventLog(1000, 1 << 20)),
-              (bytes, unused) -> new OnDisk(bytes),
+              (bytes, unused) -> onDisk(bytes),
               AppliedTree.Observer.NONE));
   private long index;
 
-  private final class OnDisk implements Value {
-    private final Bytes bytes;
+  private Value onDisk(Bytes bytes) {
+    return new FakeDiskValue(bytes, this::onRead, () -> hitsLeft.getAndDecrement() > 0);
+  }
 
-    private OnDisk(Bytes bytes) {
-      this.bytes = bytes;
-    }
-
-    @Override
-    public int length() {
-      return bytes.length();
-    }
-
-    @Override
-    public Bytes cachedOrNull() {
-      return hitsLeft.getAndDecrement() > 0 ? bytes : null;
-    }
-
-    @Override
-    public Bytes read() {
-      readers.add(Thread.currentThread().getName());
-      if (failuresLeft.getAndDecrement() > 0) {
-        throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "damaged");
-      }
-      return bytes;
-    }
-
-    @Override
-    public boolean equals(Object other) {
-      return read().equals(other);
-    }
-
-    @Override
-    public int hashCode() {
-      return read().hashCode();
+  private void onRead() {
+    readers.add(Thread.currentThread().getName());
+    if (failuresLeft.getAndDecrement() > 0) {
+      throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "damaged");
     }
   }
 

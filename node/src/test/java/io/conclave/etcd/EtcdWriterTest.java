@@ -13,6 +13,7 @@ import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.fake.FakeDiskValue;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.Revisions;
@@ -155,22 +156,11 @@ class EtcdWriterTest {
   @Test
   void aFailureLeavesNothingBehind() throws Exception {
     Value damaged =
-        new Value() {
-          @Override
-          public int length() {
-            return 5000;
-          }
-
-          @Override
-          public Bytes cachedOrNull() {
-            return null;
-          }
-
-          @Override
-          public Bytes read() {
-            throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "a value is damaged");
-          }
-        };
+        new FakeDiskValue(
+            Bytes.adopt(new byte[5000]),
+            () -> {
+              throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "a value is damaged");
+            });
     KeySpaceImport store = new KeySpaceImport(0, ValueKeeper.IN_HEAP);
     store.put(Bytes.utf8("k"), damaged, Revisions.first(2), 0);
     KeySpace tree = store.finish(0).continuedFor(Membership.of(List.of(SELF)));

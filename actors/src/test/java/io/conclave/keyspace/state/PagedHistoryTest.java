@@ -10,6 +10,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.fake.FakeDiskValue;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
@@ -55,46 +56,20 @@ final class PagedHistoryTest {
   private long time;
 
   /** A value that is never cached. */
-  private final class OnDisk implements Value {
-    private final Bytes bytes;
+  private Value onDisk(Bytes bytes) {
+    return new FakeDiskValue(bytes, this::onRead);
+  }
 
-    private OnDisk(Bytes bytes) {
-      this.bytes = bytes;
+  private void onRead() {
+    if (damaged) {
+      throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "damaged");
     }
-
-    @Override
-    public int length() {
-      return bytes.length();
-    }
-
-    @Override
-    public Bytes cachedOrNull() {
-      return null;
-    }
-
-    @Override
-    public Bytes read() {
-      if (damaged) {
-        throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "damaged");
-      }
-      reads++;
-      return bytes;
-    }
-
-    @Override
-    public boolean equals(Object other) {
-      return other instanceof Value that && read().equals(that.read());
-    }
-
-    @Override
-    public int hashCode() {
-      return bytes.hashCode();
-    }
+    reads++;
   }
 
   private Value keep(Bytes bytes) {
     disk.add(bytes);
-    return new OnDisk(bytes);
+    return onDisk(bytes);
   }
 
   /** Applies a command, which must not read the disk, and returns the revision after it. */
@@ -151,7 +126,7 @@ final class PagedHistoryTest {
   }
 
   private KeySpace copied(KeySpace from) {
-    TreeCodec.Reader snapshot = new TreeCodec.Reader(OnDisk::new);
+    TreeCodec.Reader snapshot = new TreeCodec.Reader(this::onDisk);
     TreeCodec.write(from, snapshot::accept);
     return snapshot.finish().withHistory(LIMITS);
   }
@@ -250,7 +225,7 @@ final class PagedHistoryTest {
       }
       changes.addAll(watch(tree.changes(), before + 1));
       if (batch == null) {
-        batch = other.batch(bytes -> otherDisk.add(bytes) ? new OnDisk(bytes) : bytes);
+        batch = other.batch(bytes -> otherDisk.add(bytes) ? onDisk(bytes) : bytes);
       }
       batch.apply(command, new Stamp(time, 0));
       if (random.nextInt(40) == 0 || round == ROUNDS - 1) {

@@ -3,6 +3,7 @@ package io.conclave.api.routes;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.fake.FakeDiskValue;
 import io.conclave.keyspace.key.ValueKeeper;
 import java.util.Queue;
 import java.util.Set;
@@ -23,53 +24,26 @@ final class UncachedValues implements ValueKeeper {
 
   @Override
   public Value keep(Bytes bytes) {
-    return new Uncached(bytes);
+    return new FakeDiskValue(bytes, () -> onRead(bytes)) {
+      /** As on disk, the comparison with an operand never fails. */
+      @Override
+      protected boolean matches(Bytes operand) {
+        return bytes.equals(operand);
+      }
+    };
   }
 
-  private final class Uncached implements Value {
-    private final Bytes bytes;
-
-    private Uncached(Bytes bytes) {
-      this.bytes = bytes;
+  private void onRead(Bytes bytes) {
+    Thread thread = Thread.currentThread();
+    if (!thread.getName().matches("read-(?!keys).*")) {
+      forbiddenReads.add(new AssertionError("a value was read on " + thread));
     }
-
-    @Override
-    public int length() {
-      return bytes.length();
+    reads.incrementAndGet();
+    if (released) {
+      throw new UnreadableValue(UnreadableValue.Reason.RELEASED, "file 7 is deleted");
     }
-
-    @Override
-    public Bytes cachedOrNull() {
-      return null;
-    }
-
-    @Override
-    public Bytes read() {
-      Thread thread = Thread.currentThread();
-      if (!thread.getName().matches("read-(?!keys).*")) {
-        forbiddenReads.add(new AssertionError("a value was read on " + thread));
-      }
-      reads.incrementAndGet();
-      if (released) {
-        throw new UnreadableValue(UnreadableValue.Reason.RELEASED, "file 7 is deleted");
-      }
-      if (damaged.contains(bytes)) {
-        throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "file 7 is damaged");
-      }
-      return bytes;
-    }
-
-    /** As on disk, the comparison with an operand never fails. */
-    @Override
-    public boolean equals(Object other) {
-      return other instanceof Bytes operand
-          ? bytes.equals(operand)
-          : other instanceof Value value && read().equals(value.read());
-    }
-
-    @Override
-    public int hashCode() {
-      return read().hashCode();
+    if (damaged.contains(bytes)) {
+      throw new UnreadableValue(UnreadableValue.Reason.DAMAGED, "file 7 is damaged");
     }
   }
 }

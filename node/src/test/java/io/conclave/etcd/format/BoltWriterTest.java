@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.etcd.format.BoltWriter.Bucket;
+import io.conclave.fake.FakeDiskValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -101,24 +102,7 @@ class BoltWriterTest {
   @Test
   void aValueIsReadOnlyWhenItIsWritten() throws Exception {
     int[] reads = {0};
-    Value counted =
-        new Value() {
-          @Override
-          public int length() {
-            return 3;
-          }
-
-          @Override
-          public Bytes cachedOrNull() {
-            return null;
-          }
-
-          @Override
-          public Bytes read() {
-            reads[0]++;
-            return Bytes.utf8("abc");
-          }
-        };
+    Value counted = new FakeDiskValue(Bytes.utf8("abc"), () -> reads[0]++);
     BoltWriter writer = BoltWriter.plan(Map.of("b", to -> to.put(Bytes.utf8("k"), counted)));
     assertEquals(0, reads[0]);
     writer.writeTo(OutputStream.nullOutputStream());
