@@ -207,7 +207,7 @@ public final class Apis {
                 settings.idleTimeout()),
             new BrowseCalls(gateway, v3Access, responseBudget, header),
             new AuthCalls(gateways, v3Access, header),
-            new HistoryCalls(gateway, v3Access, responseBudget, header),
+            new HistoryCalls(gateway, v3Access, responseBudget, header, settings.v3Api()),
             new ResponseValues(responseBudget, gateway::newest, threads));
     var calls = new AgreementGate(gateways, oldTrees, services);
     this.v3 = settings.v3();

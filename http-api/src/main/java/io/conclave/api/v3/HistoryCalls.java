@@ -27,6 +27,7 @@ import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.settings.v3.V3Settings;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -54,14 +55,21 @@ public final class HistoryCalls {
   private final Reads reads;
   private final ResponseBudget budget;
   private final ReplyHeader header;
+  private final V3Settings settings;
   private final UsageCalls usage;
   private final ScanThreads threads;
 
-  public HistoryCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
+  public HistoryCalls(
+      KeyGateway keys,
+      V3Access access,
+      ResponseBudget budget,
+      ReplyHeader header,
+      V3Settings settings) {
     this.keys = keys;
     this.reads = new Reads(keys, access);
     this.budget = budget;
     this.header = header;
+    this.settings = settings;
     this.threads = new ScanThreads(keys.threads().pool(Pool.HISTORY));
     this.usage = new UsageCalls(keys, reads, budget, header);
   }
@@ -142,6 +150,8 @@ public final class HistoryCalls {
               .header(header.at(tree.revision()))
               .changes(changes)
               .firstRevision(history.first())
+              .maxTxnOps(settings.txnOperationsMax())
+              .maxRequestBytes(settings.requestBytesMax())
               .more(found.next().isPresent());
       found.next().ifPresent(next -> response.nextRevision(next.revision()).nextSkip(next.skip()));
       return new Reply.Done(response, reservation);

@@ -306,4 +306,19 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertPrinted("... and 19980 more");
     assertPrinted("several transactions of up to 4 keys");
   }
+
+  @Test
+  void aMemberThatReportsNoLimitsNeverGetsAnAtomicPlanInParts() throws Exception {
+    Store.Transport older = editingPlan(response -> response.maxTxnOps(0).maxRequestBytes(0));
+    undoThrough(older, fillAndDelete(3), PATIENCE);
+    assertEquals(3, keys().size());
+
+    long before = fillAndDelete(9);
+    var refused = assertThrows(StoreFailure.class, () -> undoThrough(older, before, PATIENCE));
+    assertTrue(refused.getMessage().contains("does not report its limits"), refused::getMessage);
+    assertEquals(0, keys().size());
+
+    undoThrough(older, fillAndDelete(129), PATIENCE);
+    assertEquals(129, keys().size());
+  }
 }

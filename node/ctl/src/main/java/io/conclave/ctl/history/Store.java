@@ -25,6 +25,7 @@ import io.conclave.net.grpc.TxnResponse;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The requests that {@code history} and {@code undo} send to the cluster. */
@@ -49,8 +50,16 @@ public final class Store {
    * The revisions that the history has.
    *
    * @param first the oldest revision whose changes are kept
+   * @param limits those of the member that responded, if it reports them
    */
-  record Extent(long first, long current) {}
+  record Extent(long first, long current, Optional<TxnLimits> limits) {
+    Extent(ChangeListResponse response) {
+      this(
+          response.firstRevision(),
+          response.headerOrEmpty().revision(),
+          TxnLimits.reportedIn(response));
+    }
+  }
 
   public Store(Transport transport) {
     this.transport = transport;
@@ -76,7 +85,7 @@ public final class Store {
   Extent extent(KeyRange keys) throws StoreFailure {
     ChangeListResponse response =
         call(HistoryService.CHANGE_LIST, changesOf(keys).newestFirst(true).maxRevision(1));
-    return new Extent(response.firstRevision(), response.headerOrEmpty().revision());
+    return new Extent(response);
   }
 
   long revisionAt(Moment moment) throws StoreFailure {
@@ -101,7 +110,7 @@ public final class Store {
       request.limit(CHANGES_PER_RESPONSE);
     }
     ChangeListResponse response = call(HistoryService.CHANGE_LIST, request);
-    Extent extent = new Extent(response.firstRevision(), response.headerOrEmpty().revision());
+    Extent extent = new Extent(response);
     long last = request.maxRevision();
     long end = last > 0 ? Math.min(last, extent.current) : extent.current;
     while (true) {

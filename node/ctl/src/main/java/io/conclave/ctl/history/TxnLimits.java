@@ -1,17 +1,9 @@
 package io.conclave.ctl.history;
 
-import io.conclave.base.Bytes;
-import io.conclave.keyspace.key.KeyRange;
-import io.conclave.net.grpc.Compare;
-import io.conclave.net.grpc.RangeRequest;
-import io.conclave.net.grpc.TxnRequest;
-import java.util.Collections;
-import java.util.List;
+import io.conclave.net.grpc.ChangeListResponse;
+import java.util.Optional;
 
-/**
- * The size of a transaction that the member accepts. No call reports {@code --max-txn-ops} and
- * {@code --max-request-bytes}, so they are found with requests that change nothing.
- */
+/** The size of a transaction that the member accepts. */
 record TxnLimits(int operations, int bytes) {
   /**
    * No transaction is larger than this, whatever the member's flags are. A request may have 50,000
@@ -22,80 +14,21 @@ record TxnLimits(int operations, int bytes) {
   /** The size of each transaction if a plan needs several, so that other clients wait little. */
   static final TxnLimits BATCH = new TxnLimits(1000, 1 << 20);
 
-  private static final KeyRange NO_KEYS = new KeyRange(Bytes.utf8("b"), Bytes.utf8("a"));
+  /** The defaults of Conclave 1.0.0, which does not report its limits. */
+  static final TxnLimits ASSUMED = new TxnLimits(128, 10 << 20);
 
-  private interface Probe {
-    boolean fits(int size) throws StoreFailure;
-  }
-
-  /** Returns the member's limit on operations, but not more than {@code wanted}. */
-  static int findOperations(Store store, int wanted) throws StoreFailure {
-    return largest(wanted, count -> accepts(store, withOperations(count)));
-  }
-
-  /** Returns the member's limit on the size of a request, but not more than {@code wanted}. */
-  static int findBytes(Store store, int wanted) throws StoreFailure {
-    return largest(wanted, size -> accepts(store, withBytes(size)));
+  /** Returns the limits that the member reports, but not more than {@link #LARGEST}. */
+  static Optional<TxnLimits> reportedIn(ChangeListResponse response) {
+    if (response.maxTxnOps() == 0 && response.maxRequestBytes() == 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new TxnLimits(
+            Math.clamp(response.maxTxnOps(), 1, LARGEST.operations),
+            Math.clamp(response.maxRequestBytes(), 1, LARGEST.bytes)));
   }
 
   TxnLimits min(TxnLimits other) {
     return new TxnLimits(Math.min(operations, other.operations), Math.min(bytes, other.bytes));
-  }
-
-  private static int largest(int wanted, Probe probe) throws StoreFailure {
-    if (probe.fits(wanted)) {
-      return wanted;
-    }
-    int fitting = 1;
-    int refused = wanted;
-    while (refused - fitting > 1) {
-      int middle = (fitting + refused) >>> 1;
-      if (probe.fits(middle)) {
-        fitting = middle;
-      } else {
-        refused = middle;
-      }
-    }
-    return fitting;
-  }
-
-  private static TxnRequest withOperations(int count) {
-    return probe(
-        Collections.nCopies(count, new Compare().key(NO_KEYS.key()).rangeEnd(NO_KEYS.end())));
-  }
-
-  private static TxnRequest withBytes(int size) {
-    long padding = Math.max(0, size - padded(0).encodedBytes());
-    long excess = padded(padding).encodedBytes() - size; // the lengths of the fields have grown
-    return padded(Math.max(0, padding - excess));
-  }
-
-  private static TxnRequest padded(long bytes) {
-    Bytes padding = Bytes.adopt(new byte[(int) bytes]);
-    return probe(List.of(new Compare().key(NO_KEYS.key()).rangeEnd(NO_KEYS.end()).value(padding)));
-  }
-
-  /**
-   * Returns a write, since only writes have the size limit. It reads a future revision, so the
-   * member refuses it after checking the limits, and does not append it to the log.
-   */
-  private static TxnRequest probe(List<Compare> compares) {
-    RangeRequest future = Store.rangeOf(NO_KEYS).revision(Long.MAX_VALUE);
-    return new TxnRequest()
-        .compare(compares)
-        .success(List.of(Store.range(future)))
-        .failure(List.of(Store.delete(NO_KEYS)));
-  }
-
-  private static boolean accepts(Store store, TxnRequest probe) throws StoreFailure {
-    try {
-      store.txn(probe);
-      return true;
-    } catch (StoreFailure refusal) {
-      if (refusal.isTemporary()) {
-        throw refusal;
-      }
-      return !refusal.isTooLarge() && !refusal.hasTooManyOperations();
-    }
   }
 }

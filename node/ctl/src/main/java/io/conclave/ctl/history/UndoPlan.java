@@ -38,6 +38,7 @@ final class UndoPlan {
   long revision;
 
   TxnLimits limits = TxnLimits.BATCH;
+  boolean knowsLimits;
   boolean isAtomic = true;
   boolean hasV2Changes;
 
@@ -57,7 +58,10 @@ final class UndoPlan {
       throws StoreFailure, IOException {
     UndoPlan plan = new UndoPlan(store, scope, target, expiring, values);
     ChangeListRequest request = Store.changesOf(scope.keys()).minRevision(target + 1).values(true);
-    plan.revision = store.changes(request, plan::add).current();
+    Store.Extent extent = store.changes(request, plan::add);
+    plan.revision = extent.current();
+    plan.knowsLimits = extent.limits().isPresent();
+    plan.limits = extent.limits().orElse(TxnLimits.ASSUMED);
     plan.steps.values().removeIf(plan::isUnchanged);
     plan.leaveOutDenied(plan.matching(Step::isPending));
     plan.leaveOutExpiring();
@@ -169,23 +173,8 @@ final class UndoPlan {
     }
   }
 
-  private void fitIntoTransactions() throws StoreFailure {
-    List<Step> pending = matching(Step::isPending);
-    if (pending.isEmpty()) {
-      return;
-    }
-    TxnLimits whole = sizeOf(pending);
-    boolean mayFit = whole.min(TxnLimits.LARGEST).equals(whole);
-    int largest = pending.stream().mapToInt(Step::requestBytes).max().orElseThrow();
-    TxnLimits batch =
-        new TxnLimits(TxnLimits.BATCH.operations(), Math.max(largest, TxnLimits.BATCH.bytes()));
-    // The number of operations is tested first, because a probe of many bytes takes longer.
-    int operations = TxnLimits.findOperations(store, (mayFit ? whole : batch).operations());
-    mayFit &= operations == whole.operations();
-    int bytes = TxnLimits.findBytes(store, (mayFit ? whole : batch).bytes());
-    limits = new TxnLimits(operations, bytes);
-    pending.stream()
-        .filter(step -> step.requestBytes() > bytes)
+  private void fitIntoTransactions() {
+    matching(step -> step.isPending() && step.requestBytes() > limits.bytes())
         .forEach(step -> step.state = State.TOO_LARGE);
     TxnLimits rest = sizeOf(matching(Step::isPending));
     isAtomic = rest.min(limits).equals(rest);

@@ -252,12 +252,18 @@ final class UndoRun {
         return;
       }
     }
-    // After a failover, the next member may have lower limits.
-    if ((failure.isTooLarge() || failure.hasTooManyOperations())
-        && !plan.isAtomic
-        && batch.size() > 1) {
-      limits = new TxnLimits(batch.size() / 2, limits.bytes());
-      return;
+    if (failure.isTooLarge() || failure.hasTooManyOperations()) {
+      // The limits may be assumed, or those of another member before a failover.
+      if (!plan.isAtomic && batch.size() > 1) {
+        limits = new TxnLimits(batch.size() / 2, limits.bytes());
+        return;
+      }
+      if (!plan.knowsLimits) {
+        throw new StoreFailure(
+            failure.getMessage()
+                + "; this member does not report its limits, and they are below the defaults:"
+                + " upgrade it, or use the conclavectl of its release");
+      }
     }
     throw failure;
   }
