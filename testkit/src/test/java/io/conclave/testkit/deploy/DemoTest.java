@@ -39,7 +39,7 @@ final class DemoTest {
   @BeforeEach
   void launchersHaveWhatTheyStart() {
     assumeTrue(
-        Files.exists(ShellScript.root().resolve("node/target/jdk.properties")),
+        Files.exists(ShellScript.root().resolve("node/ctl/target/jdk.properties")),
         "node is not packaged");
   }
 

@@ -100,7 +100,7 @@ class CommandReplayTest {
   private static void replay(CommandRecording recording, ExpectedDifferences expected)
       throws Exception {
     assumeTrue(
-        Files.exists(Path.of("../node/target/jdk.properties")),
+        Files.exists(Path.of("../node/ctl/target/jdk.properties")),
         "node is not packaged, and the launcher would start a build within this one");
     int attempts = recording.isTimed() ? ATTEMPTS_IN_TIME : 1;
     ReplayResult result = replayOnce(recording, expected);

@@ -51,7 +51,7 @@ final class CommandLineTest {
   @BeforeAll
   static void formCluster() throws Exception {
     assumeTrue(
-        Files.exists(Path.of("../node/target/jdk.properties")),
+        Files.exists(Path.of("../node/ctl/target/jdk.properties")),
         "node is not packaged, and the launcher would start a build within this one");
     cluster = ProcessCluster.prepare(LaunchCommand.member(PERSIAN), 3, home);
     cluster.form("--watch-history", Integer.toString(HISTORY));

@@ -32,10 +32,15 @@ final class LockBesideEtcdctlTest {
   private static final String ROOT = "root:secret";
   private static final String APP = "app:secret";
 
-  /** Each command logs in, so the passwords have the lowest cost. */
+  /**
+   * Each command logs in, so the passwords have the lowest cost. Locks must not need the JSON
+   * gateway.
+   */
   @RegisterExtension
   static final ConclaveExtension etcd =
-      ConclaveExtension.builder().withAdditionalArgs("--bcrypt-cost=4").build();
+      ConclaveExtension.builder()
+          .withAdditionalArgs("--bcrypt-cost=4", "--enable-grpc-gateway=false")
+          .build();
 
   @TempDir private Path files;
   private final List<Process> started = new ArrayList<>();
@@ -161,7 +166,7 @@ final class LockBesideEtcdctlTest {
   /** Returns the launcher if node is packaged, because its AOT cache makes each start cheap. */
   private static List<String> conclavectl() throws IOException {
     Path root = LaunchCommand.projectRoot();
-    if (Files.exists(root.resolve("node/target/jdk.properties"))) {
+    if (Files.exists(root.resolve("node/ctl/target/jdk.properties"))) {
       return List.of(root.resolve("deploy/bin/conclavectl").toString());
     }
     return List.of(

@@ -175,6 +175,34 @@ public final class Client implements AutoCloseable {
   }
 
   /**
+   * Sends a request that does no harm if it is repeated, and returns its first response. Each
+   * endpoint has only the dial timeout to respond, so that a frozen member costs little time.
+   */
+  public <Q extends Message, R extends Message> R callAny(Rpc<Q, R> call, Q request)
+      throws CallFailure {
+    Duration timeout =
+        settings.dialTimeout().isPositive() ? settings.dialTimeout() : settings.commandTimeout();
+    int first = current;
+    for (int tries = 1; ; tries++) {
+      try {
+        if (!call.streams()) {
+          return call(call, request, timeout);
+        }
+        try (var stream = open(call, request, timeout)) {
+          return stream
+              .next(timeout)
+              .orElseThrow(() -> new CallFailure(Code.UNAVAILABLE, "the member ended the stream"));
+        }
+      } catch (CallFailure failure) {
+        if (!failure.isTemporary() || tries == addresses.size()) {
+          throw failure;
+        }
+        current = (first + tries) % addresses.size();
+      }
+    }
+  }
+
+  /**
    * Starts a streaming call with its first request. Only connecting is limited by {@code
    * --command-timeout}. The caller closes the stream, and reports its failure to {@link #recover}
    * before it opens another.

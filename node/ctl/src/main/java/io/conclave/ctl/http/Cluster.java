@@ -49,8 +49,7 @@ public final class Cluster {
    */
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
-  private static final Pattern WITHOUT_CLUSTER_ID =
-      Pattern.compile("/version|/v3/.*|" + Diagnosis.PATH);
+  private static final Pattern WITHOUT_CLUSTER_ID = Pattern.compile("/version|" + Diagnosis.PATH);
 
   private static final String V2_OFF =
       "this command line needs the v2 API, which is switched off (--enable-v2=false):"
@@ -286,16 +285,6 @@ public final class Cluster {
     return client(Endpoint.parse(url), timeout).send(request);
   }
 
-  /** Returns the credentials of {@code --username}. */
-  public Optional<Credentials> credentials() {
-    return credentials;
-  }
-
-  /** Returns the TLS context built from the certificate options; empty if none was given. */
-  Optional<SSLContext> tls() {
-    return tls;
-  }
-
   /**
    * Sends a request whose response is streamed and may never end.
    *
@@ -312,7 +301,6 @@ public final class Cluster {
     var attempts = new Attempts(true);
     return attempts.first(
         endpoint -> {
-          refuseV3SecretsWithoutTls(endpoint, request);
           Duration left = nextTimeout();
           List<MemberUrl> url = List.of(endpoint.url());
           var settings =
@@ -438,7 +426,6 @@ public final class Cluster {
     Endpoint at = endpoint;
     Request asked = at(endpoint, request, true);
     for (int redirects = 0; ; redirects++) {
-      refuseV3SecretsWithoutTls(at, request);
       Duration whole = Duration.ofNanos(deadlineNanos - System.nanoTime());
       Response response = client(at, nextTimeout()).send(asked, whole);
       String location = response.headers().getOrDefault("location", "");
@@ -483,17 +470,6 @@ public final class Cluster {
    */
   private Optional<Credentials> credentialsFor(List<MemberUrl> urls) {
     return secured && !urls.stream().allMatch(MemberUrl::isHttps) ? Optional.empty() : credentials;
-  }
-
-  /**
-   * Refuses a v3 request to an endpoint that may not get credentials, because the request itself
-   * contains the password or a token.
-   */
-  private void refuseV3SecretsWithoutTls(Endpoint endpoint, Request request) throws NoResponse {
-    if (request.target().startsWith("/v3/")
-        && !credentialsFor(List.of(endpoint.url())).equals(credentials)) {
-      throw NoResponse.unusable(endpoint + " is not sent credentials, because it does not use TLS");
-    }
   }
 
   /** Returns a plain client for all endpoints, for callers that send their own requests. */

@@ -1,12 +1,14 @@
 package io.conclave.ctl.operator;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
-import io.conclave.ctl.http.Json;
 import io.conclave.ctl.process.Failure;
-import io.conclave.ctl.v2.V3Gateway;
-import java.util.Base64;
+import io.conclave.net.grpc.HistoryService;
+import io.conclave.net.grpc.Usage;
+import io.conclave.net.grpc.UsageGetRequest;
+import io.conclave.net.grpc.UsageGetResponse;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,10 +22,6 @@ import java.util.Optional;
 record LargestPrefix(Bytes prefix, boolean isKey, long keys, long bytes, long totalBytes) {
   private static final int DEPTH_MAX = 16;
   private static final Bytes SLASH = Bytes.utf8("/");
-
-  /** The limits do not count the history, and the search must work without a quorum. */
-  private static final String REQUEST =
-      "{\"prefix\":\"%s\",\"limit\":1,\"live_only\":true,\"serializable\":true}";
 
   /** Returns the line for {@code doctor}. */
   String finding() {
@@ -40,25 +38,33 @@ record LargestPrefix(Bytes prefix, boolean isKey, long keys, long bytes, long to
 
   /** Asks as the user of the command line. Returns empty if that user may read no key. */
   static Optional<LargestPrefix> find(Cluster cluster) throws Failure {
-    V3Gateway gateway = new V3Gateway();
-    gateway.authenticate(cluster);
+    try (Client client = cluster.v3Client()) {
+      if (!client.reachesMember()) {
+        throw cluster.failure("gRPC reaches no member");
+      }
+      return descend(client);
+    }
+  }
+
+  private static Optional<LargestPrefix> descend(Client client) throws Failure {
     Optional<LargestPrefix> found = Optional.empty();
     for (int depth = 0; depth < DEPTH_MAX; depth++) {
       Bytes parent = found.map(LargestPrefix::prefix).orElse(Bytes.EMPTY);
-      String body = REQUEST.formatted(Base64.getEncoder().encodeToString(parent.unsafeArray()));
-      Json response = V3Gateway.result(gateway.send(cluster, "usage", body));
-      List<Json> children = response.at("children").items();
+      // The limits do not count the history, and the search must work without a quorum.
+      var request = new UsageGetRequest().prefix(parent).limit(1).liveOnly(true).serializable(true);
+      UsageGetResponse response = client.call(HistoryService.USAGE_GET, request);
+      List<Usage> children = response.children();
       if (children.isEmpty()) {
         break;
       }
-      Json child = children.getFirst();
-      long parentBytes = response.at("total").at("live_bytes").number();
+      Usage child = children.getFirst();
+      long parentBytes = response.totalOrEmpty().liveBytes();
       var next =
           new LargestPrefix(
-              V3Gateway.decodeBytes(child.at("prefix")),
-              child.at("is_key").isTrue(),
-              child.at("keys").number(),
-              child.at("live_bytes").number(),
+              child.prefix(),
+              child.isKey(),
+              child.keys(),
+              child.liveBytes(),
               found.map(LargestPrefix::totalBytes).orElse(parentBytes));
       // Nearly all keys begin with a slash, so any prefix below it says more.
       boolean saysMore = parent.isEmpty() || parent.equals(SLASH) && !next.isKey;

@@ -140,7 +140,7 @@ public final class Lock {
       if (v2.prefix().equals(name + "/")) {
         return v2;
       }
-      var v3 = new V3LockEntry(name, v2.index());
+      var v3 = new V3LockEntry(cluster.v3Client(), name, v2.index());
       entries.add(v3);
       if (!v3.create(cluster, owner, ttlSeconds, console)) {
         v3.delete(cluster);
@@ -148,7 +148,7 @@ public final class Lock {
         return v2;
       }
       // A new v2 entry is behind all real overtakers, so a key that shows up again is not one.
-      if (!overtakers.addAll(v3.overtakers(cluster))) {
+      if (!overtakers.addAll(v3.overtakers())) {
         return v2;
       }
       leave(cluster);

@@ -1,19 +1,28 @@
 package io.conclave.ctl.v2;
 
-import static io.conclave.ctl.v2.V3Gateway.encode;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.conclave.client.ClusterClient.Request;
-import io.conclave.client.ClusterClient.Response;
-import io.conclave.client.Exchange;
+import io.conclave.base.Bytes;
+import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.http.Cluster;
-import io.conclave.ctl.http.Json;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.SocketTimeoutException;
+import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseKeepAliveRequest;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
+import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,17 +39,13 @@ final class V3LockEntry implements LockEntry {
   /** After this time without an event the queue is read again, in case the member is cut off. */
   private static final Duration SILENCE = Duration.ofSeconds(5);
 
-  private static final int OK = 200;
-  private static final int NOT_FOUND = 404;
-  private static final Set<Integer> NOT_ALLOWED = Set.of(401, 403, NOT_FOUND, 405);
-
-  /** The error for a client without a token, which has status 400. */
-  private static final String NO_USER = "user name is empty";
+  private static final Set<EtcdError> NOT_ALLOWED =
+      Set.of(EtcdError.PERMISSION_DENIED, EtcdError.USER_EMPTY, EtcdError.AUTH_FAILED);
 
   /** The error while some members run a release without v3, when there are no v3 locks either. */
   private static final String NOT_UPGRADED = "not possible yet";
 
-  private final V3Gateway gateway = new V3Gateway();
+  private final Client client;
   private final String lock;
   private final String name;
   private volatile long lease;
@@ -50,11 +55,12 @@ final class V3LockEntry implements LockEntry {
    *
    * @param name without the name of the lock and the slash
    */
-  private record Key(String name, String base64, long created, boolean hasLease) {}
+  private record Key(String name, Bytes whole, long created, boolean hasLease) {}
 
   private record Queue(long revision, Optional<Key> own, List<Key> older) {}
 
-  V3LockEntry(String lock, long v2Index) {
+  V3LockEntry(Client client, String lock, long v2Index) {
+    this.client = client;
     this.lock = lock;
     this.name = "%020d".formatted(v2Index);
   }
@@ -66,52 +72,42 @@ final class V3LockEntry implements LockEntry {
    *     a warning if v3 clients could hold the lock all the same
    */
   boolean create(Cluster cluster, String owner, long ttlSeconds, Console console) throws Failure {
-    Response response;
-    try {
-      gateway.authenticate(cluster);
-      response = gateway.send(cluster, "lease/grant", "{\"TTL\":%d}".formatted(ttlSeconds));
-    } catch (Failure failure) {
-      if (failure.getMessage().contains(NOT_UPGRADED)) {
-        return false;
+    if (!client.reachesMember()) {
+      if (cluster.reportsV3()) {
+        warn("gRPC reaches no member", console);
       }
-      throw failure;
+      return false;
     }
-    if (response.status() == OK) {
-      lease = V3Gateway.result(response).at("ID").number();
-      String put = "{\"key\":\"%s\",\"value\":\"%s\",\"lease\":\"%d\"}";
-      response = gateway.send(cluster, "kv/put", put.formatted(key(), encode(owner), lease));
-    }
-    if (response.status() == OK) {
-      response = gateway.send(cluster, "kv/range", rangeOfQueue());
-    }
-    if (response.status() == OK) {
+    try {
+      lease =
+          client.callAny(LeaseService.LEASE_GRANT, new LeaseGrantRequest().ttl(ttlSeconds)).id();
+      client.callAny(KvService.PUT, new PutRequest().key(key()).value(owner).lease(lease));
+      client.callAny(KvService.RANGE, rangeOfQueue());
       return true;
+    } catch (CallFailure failure) {
+      if (NOT_ALLOWED.stream().anyMatch(failure::is)) {
+        warn(failure.description(), console);
+      } else if (!failure.description().contains(NOT_UPGRADED)) {
+        throw inV2Format(failure);
+      }
+      return false;
     }
-    String problem = V3Gateway.problem(response);
-    if (!NOT_ALLOWED.contains(response.status()) && !problem.contains(NO_USER)) {
-      throw Failure.error(Failure.SERVER, problem);
-    }
-    if (response.status() != NOT_FOUND || !isVersion2(cluster)) {
-      console
-          .err()
-          .println(
-              "warning: this lock does not exclude v3 clients that lock '%s' (%s); use '%s' for both"
-                  .formatted(lock, problem, KeyRequestBuilder.clean("/" + lock + "/.")));
-    }
-    return false;
   }
 
-  private static boolean isVersion2(Cluster cluster) throws Failure {
-    Response version = cluster.send(Request.get("/version"), true);
-    return !V3Gateway.json(version).at("etcdserver").text().startsWith("3");
+  private void warn(String problem, Console console) {
+    console
+        .err()
+        .println(
+            "warning: this lock does not exclude v3 clients that lock '%s' (%s); use '%s' for both"
+                .formatted(lock, problem, KeyRequestBuilder.clean("/" + lock + "/.")));
   }
 
   /**
    * The entries of processes that are behind this one in the v2 queue but ahead of it here. They
    * and this process would wait for each other.
    */
-  List<String> overtakers(Cluster cluster) throws Failure {
-    return read(cluster).older.stream()
+  List<String> overtakers() throws Failure {
+    return read().older.stream()
         .map(key -> key.name.substring(key.name.lastIndexOf('/') + 1))
         .filter(other -> INDEX_NAME.matcher(other).matches() && other.compareTo(name) > 0)
         .toList();
@@ -119,7 +115,7 @@ final class V3LockEntry implements LockEntry {
 
   @Override
   public Position awaitPredecessor(Cluster cluster) throws Failure {
-    Queue queue = read(cluster);
+    Queue queue = read();
     if (queue.own.isEmpty()) {
       return Position.LOST;
     }
@@ -130,78 +126,86 @@ final class V3LockEntry implements LockEntry {
     if (predecessor.isEmpty()) {
       return Position.FIRST;
     }
-    awaitChange(cluster, predecessor.get(), queue.revision + 1);
+    awaitChange(predecessor.get(), queue.revision + 1);
     return Position.BEHIND;
   }
 
-  private Queue read(Cluster cluster) throws Failure {
-    Json found = V3Gateway.result(gateway.send(cluster, "kv/range", rangeOfQueue()));
+  private Queue read() throws Failure {
+    RangeResponse found = call(KvService.RANGE, rangeOfQueue());
     List<Key> keys = new ArrayList<>();
-    for (Json key : found.at("kvs").items()) {
-      keys.add(
-          new Key(
-              V3Gateway.decode(key.at("key")).substring(lock.length() + 1),
-              key.at("key").text(),
-              key.at("create_revision").number(),
-              key.at("lease").number() != 0));
+    for (KeyValue kv : found.kvs()) {
+      String below = kv.key().utf8().substring(lock.length() + 1);
+      keys.add(new Key(below, kv.key(), kv.createRevision(), kv.lease() != 0));
     }
     Optional<Key> own = keys.stream().filter(key -> key.name.equals(name)).findFirst();
     long created = own.map(Key::created).orElse(0L);
     List<Key> older = keys.stream().filter(key -> key.created < created).toList();
-    return new Queue(found.at("header").at("revision").number(), own, older);
+    return new Queue(found.headerOrEmpty().revision(), own, older);
   }
 
-  private void awaitChange(Cluster cluster, Key key, long from) throws Failure {
-    String create = "{\"create_request\":{\"key\":\"%s\",\"start_revision\":\"%d\"}}";
-    Request watch = gateway.request("watch", create.formatted(key.base64, from));
-    try (Exchange exchange = cluster.open(watch, Duration.ZERO, SILENCE, true)) {
-      var lines = new BufferedReader(new InputStreamReader(exchange.body(), UTF_8));
-      lines.readLine(); // It confirms that the watch was created.
-      String next = lines.readLine();
-      if (next == null || !next.contains("\"events\"")) {
-        throw Failure.error(Failure.SERVER, "the watch of the lock has ended");
+  private void awaitChange(Key key, long from) throws Failure {
+    var create = new WatchCreateRequest().key(key.whole).startRevision(from);
+    try (var watch = client.open(WatchService.WATCH, new WatchRequest().createRequest(create))) {
+      WatchResponse response;
+      do {
+        response =
+            watch
+                .next(SILENCE)
+                .filter(next -> !next.canceled())
+                .orElseThrow(
+                    () -> Failure.error(Failure.SERVER, "the watch of the lock has ended"));
+      } while (response.events().isEmpty());
+    } catch (CallFailure failure) {
+      if (failure.code() != Code.DEADLINE_EXCEEDED) {
+        throw inV2Format(failure);
       }
-    } catch (SocketTimeoutException silent) {
-      // The caller reads the queue again.
-    } catch (IOException broken) {
-      throw Failure.error(Failure.SERVER, "the watch of the lock has failed: " + broken);
     }
   }
 
   @Override
   public boolean renew(Cluster cluster) throws Failure {
-    Json renewed = V3Gateway.result(gateway.send(cluster, "lease/keepalive", leaseId()));
-    if (!renewed.at("result").isObject()) {
-      throw Failure.error(Failure.SERVER, renewed.at("error").at("message").text());
-    }
-    if (renewed.at("result").at("TTL").number() <= 0) {
-      return false;
-    }
-    String get = "{\"key\":\"%s\"}".formatted(key());
-    return !V3Gateway.result(gateway.send(cluster, "kv/range", get)).at("kvs").items().isEmpty();
+    // The read is first, because it replaces an expired token, which a stream does not.
+    return !call(KvService.RANGE, new RangeRequest().key(key())).kvs().isEmpty()
+        && call(LeaseService.LEASE_KEEP_ALIVE, new LeaseKeepAliveRequest().id(lease)).ttl() > 0;
   }
 
   @Override
   public void delete(Cluster cluster) throws Failure {
-    if (lease != 0) {
-      gateway.send(cluster, "lease/revoke", leaseId());
+    try {
+      if (lease != 0) {
+        client.callAny(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(lease));
+      }
+    } catch (CallFailure failure) {
+      if (failure.isTemporary()) {
+        throw inV2Format(failure);
+      }
+    } finally {
+      client.close();
     }
   }
 
-  private String key() {
-    return encode(lock + "/" + name);
+  private <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
+      throws Failure {
+    try {
+      return client.callAny(method, request);
+    } catch (CallFailure failure) {
+      throw inV2Format(failure);
+    }
   }
 
-  private String leaseId() {
-    return "{\"ID\":\"%d\"}".formatted(lease);
+  private static Failure inV2Format(CallFailure failure) {
+    return Failure.error(Failure.SERVER, (failure.text() + "\n" + failure.detail()).strip());
+  }
+
+  private String key() {
+    return lock + "/" + name;
   }
 
   /**
    * Returns the range request for the queue. The range ends at the digit 0, which follows the slash
    * in ASCII.
    */
-  private String rangeOfQueue() {
-    return "{\"key\":\"%s\",\"range_end\":\"%s\",\"keys_only\":true}"
-        .formatted(encode(lock + "/"), encode(lock + "0"));
+  private RangeRequest rangeOfQueue() {
+    return new RangeRequest().key(lock + "/").rangeEnd(lock + "0").keysOnly(true);
   }
 }
